@@ -36,8 +36,9 @@ const mistake = (message: string): ConfigFinding => findingAt('migrate-source-no
 
 const filesAt = (workspace: string, given: string): Result<readonly string[], string> => {
   const written = given === workspace ? '.' : withinWorkspace(given, workspace) || '.';
-  if (written === CLUSTER) return problem('`cluster` stands alone; a folder of that name is `./cluster`');
-  const wrong = pathProblem(written, 'what is read');
+  if (written === CLUSTER)
+    return problem('`cluster` cannot be combined with paths. For a folder of that name, use `./cluster`');
+  const wrong = pathProblem(written, 'the files to migrate');
   if (wrong !== null) return problem(wrong);
   const path = posix.normalize(written.replaceAll('\\', '/'));
   const all = path.includes('*')
@@ -49,7 +50,7 @@ const filesAt = (workspace: string, given: string): Result<readonly string[], st
   return problem(
     read?.kind === 'refused'
       ? read.why
-      : `there is no YAML file at ${quote(path)} in the workspace; is there a checkout step before this one?`,
+      : `No YAML file found at ${quote(path)} in the workspace. Check that the repository is checked out before this step`,
   );
 };
 
@@ -83,7 +84,7 @@ const fromCluster = async (
   if (found.kind === 'ok') return ok(found.value);
   return problem(
     found.kind === 'forbidden'
-      ? rejection('forbidden', `${found.message}; \`migrate\` needs the right to \`list\` them`)
+      ? rejection('forbidden', `${found.message}. \`migrate\` needs the \`list\` permission on these resources`)
       : rejection('cluster-unreachable', found.message),
   );
 };
@@ -114,8 +115,8 @@ const translated = async (run: Process): Promise<Result<Translation, Outcome>> =
   const translation = translate(found.value, asked);
   if (translation.migrations.length > 0) return ok(translation);
   const which = `${deployment === null ? '' : ` for ${quote(deployment)}`}${asked.namespace === null ? '' : ` in ${quote(asked.namespace)}`}`;
-  const next = isLive ? "`namespace: '*'` looks in all namespaces" : 'name other files, or `cluster`';
-  const nothing = mistake(`no Canary, Rollout or step of k8s-deploy was found${which}; ${next}`);
+  const next = isLive ? "Use `namespace: '*'` to search all namespaces" : 'Set `from` to other files, or to `cluster`';
+  const nothing = mistake(`No Canary, Rollout or k8s-deploy step found${which}. ${next}`);
   return problem(
     misconfigured([nothing, ...translation.skipped.map(({ place, why }) => mistake(`\`${place}\`: ${why}`))]),
   );
@@ -138,7 +139,7 @@ export const migrate = async (run: Process): Promise<number> => {
   await summary.write(
     made.ok ? summaryOf(made.value) : renderSummary(outcome, { now, journal: [], pods: [], podLines: false }),
   );
-  if (made.ok) log.block('the way over', plainText(logOf(made.value)));
+  if (made.ok) log.block('Migration report', plainText(logOf(made.value)));
   else annotate(outcome, { now, fails: true }, printLine);
   const outputs = outputsOf(outcome, { commentUrl: null, reportPath: summary.path() });
   attempt(log, 'outputs', () => writeOutputs(outputs));

@@ -20,14 +20,15 @@ const HOUR: Ms = 60 * MINUTE;
 const FITS_MS: Ms = 4 * HOUR;
 
 export const APPROVAL =
-  '`approval: true`, given by `/canary resume` or `command: resume`. It does not wait for ever: after `approval-timeout` (1 h) the release is rolled back.';
-export const BEFORE_USERS = 'Give the job an `environment` with required reviewers: it then waits before it starts.';
+  'The step gets `approval: true`. Approve with `/canary resume` or `command: resume`. Without approval, it rolls back after `approval-timeout` (default 1h).';
+export const BEFORE_USERS =
+  'To require approval before the job starts, give it an `environment` with required reviewers.';
 
 /** The other tools take a weight that is finer than one pod, so it must not be refused here. */
 export const byPodsRow = (field: Field): Row =>
   changed(
     field,
-    'Without a router the share follows the number of pods, and stable keeps all of its own. With `allow: rounding` one pod may get more than the first weight: the plan says how much.',
+    'Without a router, traffic is split by pod count and stable keeps all its pods. With `allow: rounding`, one pod may get more than the first weight. The plan shows the actual share.',
     { route: 'replicas', allow: ['rounding'] },
   );
 
@@ -45,7 +46,7 @@ const keysOf = (steps: readonly Held[]): Keys => {
 
 /** A release that needs more than the default `timeout`. */
 export const timeoutRows = (field: Field, total: Ms): readonly Row[] => {
-  const long = `The steps take \`${formatDuration(total)}\`, and a runner works as long; one of GitHub's stops after 6 h. Shorten them, use a runner of your own with \`timeout-minutes\`, or keep the controller.`;
+  const long = `The steps take \`${formatDuration(total)}\` and occupy a runner throughout, but GitHub-hosted jobs stop after 6h. Shorten the steps, use a self-hosted runner with \`timeout-minutes\`, or keep the controller.`;
   return total > FITS_MS ? [remark(byHand(field, long, { timeout: formatDuration(total + HOUR) }))] : [];
 };
 
@@ -53,13 +54,13 @@ export const timeoutRows = (field: Field, total: Ms): readonly Row[] => {
 export const courseRows = (field: Field, steps: readonly Held[], isGated = false): readonly Row[] => {
   if (steps.every(({ weight }) => weight === 0) && (isGated || steps.length > 0))
     return [
-      remark(changed(field, `It holds no share of the traffic: a step of ${LOW_WEIGHT} % is added.`)),
+      remark(changed(field, `The source has no partial traffic step, so a ${LOW_WEIGHT}% step is added.`)),
       ...courseRows(field, [...steps, { weight: LOW_WEIGHT, intervalMs: MINUTE, approval: isGated }]),
     ];
   if (steps.length === 0)
     return [
       remark(
-        changed(field, 'It holds no share of the traffic: the default `weights` apply, a minute each.', {
+        changed(field, 'The source has no partial traffic step, so the default `weights` apply, for one minute each.', {
           interval: '1m',
         }),
       ),
@@ -70,8 +71,10 @@ export const courseRows = (field: Field, steps: readonly Held[], isGated = false
 
 /** Why a weight cannot follow the steps so far; null: it can. */
 export const unfit = (weight: number, before: readonly Held[], byPods: boolean): string | null => {
-  if (weight < (before.at(-1)?.weight ?? 0)) return 'Weights only rise here: this one is left out.';
-  return byPods && weight >= 100 ? 'By pods the canary never has all traffic: stable is updated instead.' : null;
+  if (weight < (before.at(-1)?.weight ?? 0)) return 'Not converted, because weights can only increase.';
+  return byPods && weight >= 100
+    ? 'With replica-based splitting, the canary never gets all traffic. Stable is updated instead.'
+    : null;
 };
 
 /** One cookie among others, as the documentation of Flagger writes it: `^(.*?;)?(type=insider)(;.*)?$`. */
@@ -90,4 +93,4 @@ export const cohortIn = (header: string, matcher: Field, isNginx = false): strin
 };
 
 export const ONE_COHORT =
-  'Users are chosen by one header or cookie with one exact value: `header NAME=VALUE` or `cookie NAME=VALUE`. Let your CDN or login set one for all of them.';
+  'Users can only be selected by one exact header or cookie value, as `header NAME=VALUE` or `cookie NAME=VALUE`. Have your CDN or login service set one for the whole group.';

@@ -32,30 +32,30 @@ import {
 
 // The inputs: Azure/k8s-deploy 4fa6d56, action.yml.
 const OF_INPUTS: Fates = [
-  ['action strategy', carried, 'the steps'],
-  ['token', carried, "`github-token` is the job's"],
-  ['imagepullsecrets', byHand, 'Write them into the manifest, as `imagePullSecrets`.'],
+  ['action strategy', carried, 'The steps.'],
+  ['token', carried, "`github-token` defaults to the job's token."],
+  ['imagepullsecrets', byHand, 'Add them to the manifest as `imagePullSecrets`.'],
   [
     'baseline-and-canary-replicas',
     changed,
-    'There is no baseline: the canary is compared with stable, and has the pods that its weight needs.',
+    'There is no baseline. The canary is compared with stable, and scaled to match its weight.',
   ],
-  ['traffic-split-annotations', byHand, 'The TrafficSplit is one of your manifests: write them there.'],
+  ['traffic-split-annotations', byHand, 'Add them to the TrafficSplit in your manifests.'],
   [
     'route-method',
     byHand,
-    'No selector is switched: a route that can split requests has to lead to the Service, and is looked for.',
+    "The Service's selector is not switched. It needs a route that can split traffic, which the action discovers.",
   ],
-  ['version-switch-buffer', byHand, 'The time before the switch is `interval`; add it, with its unit.'],
-  ['force server-side', byHand, 'Give it to the `kubectl apply` of your other objects.'],
-  ['annotate-resources annotate-namespace pull-images', lost, 'Objects get no lasting annotations about the run.'],
+  ['version-switch-buffer', byHand, 'Set `interval`, with a unit, for the time before the switch.'],
+  ['force server-side', byHand, 'Pass this to the `kubectl apply` step for your other objects.'],
+  ['annotate-resources annotate-namespace pull-images', lost, 'The action leaves no run annotations on objects.'],
   [
     'private-cluster resource-group name resource-type',
     byHand,
-    'Nothing is sent through Azure: the runner has to reach the API server.',
+    'Commands are not tunnelled through Azure. The runner must be able to reach the API server.',
   ],
-  ['skip-tls-verify', byHand, 'The kubeconfig says how the API server is verified.'],
-  ['kubectl-version', carried, 'not needed: no kubectl is run'],
+  ['skip-tls-verify', byHand, 'TLS verification is configured in the kubeconfig.'],
+  ['kubectl-version', carried, 'Not needed, because the action does not run kubectl.'],
 ];
 
 interface Use {
@@ -94,7 +94,7 @@ const deploymentsOf = (use: Use, { sources }: World): readonly Source[] => {
 
 const inputRow = (field: Field, name: string, value: string): Row => ({
   ...(/\$\{\{(?!\s*(?:secrets|vars|github)\.)/.test(value)
-    ? byHand(field, `\`${name}\` needs a value that your workflow makes: bring along what makes it.`)
+    ? byHand(field, `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`)
     : carried(field, `\`${name}\``)),
   inputs: { [name]: value },
 });
@@ -115,25 +115,22 @@ const imageRows = (use: Use, deployment: Source | null): readonly Row[] => {
   const unknown = images.find((image) => deployment === null || repositoryOf(image).includes('${{'));
   if (unknown === undefined)
     return [
-      changed(
-        field,
-        'No container of the Deployment has one of these repositories: the manifest is released as it is.',
-      ),
+      changed(field, 'No container in the Deployment uses these repositories, so the manifest is released unchanged.'),
     ];
   return [
     inputRow(field, 'image', unknown),
-    byHand(field, 'What was read does not tell which container gets which image: check `image`.'),
+    byHand(field, 'The sources do not show which container gets which image. Check `image`.'),
   ];
 };
 
 const OTHER_OBJECTS =
-  'Only the pod template of the Deployment is released. Apply all other objects in a step before, with `kubectl apply`.';
+  "Only the Deployment's pod template is released. Apply other objects in an earlier step with `kubectl apply`.";
 
 const workloadRows = (use: Use, deployment: Source | null): readonly Row[] => {
   const field = at(use.step, 'with', 'manifests');
   const namespace = inputOf(use, 'namespace') || (deployment?.namespace ?? '').replace(/.*\{.*/s, '');
   const unknown =
-    'No Deployment was read there. Make the variable `DEPLOYMENT` with its name; to release more than the image, give its file as `manifest`.';
+    'No Deployment was found there. Create the variable `DEPLOYMENT` with its name. To release more than the image, pass its file as `manifest`.';
   return [
     deployment === null
       ? { ...byHand(field, `${unknown} ${OTHER_OBJECTS}`), inputs: { deployment: expression('vars.DEPLOYMENT') } }
@@ -176,11 +173,11 @@ const stepRows = (first: Use, uses: readonly Use[]): readonly Row[] => {
     const percentage = numberIn(inputOf(use, 'percentage'));
     const weight = percentage || 5;
     const read = percentage
-      ? fatesIn(use.step, [['with.percentage', carried, 'the weights']])
+      ? fatesIn(use.step, [['with.percentage', carried, 'The weights.']])
       : [
           changed(
             at(use.step, 'with', 'percentage'),
-            'No share is given as a number: 5 % of the users have the new version first.',
+            'The percentage is not a literal number, so the first step uses 5%.',
           ),
         ];
     return [
@@ -188,7 +185,7 @@ const stepRows = (first: Use, uses: readonly Use[]): readonly Row[] => {
         weight,
         intervalMs: MINUTE,
         approval: gates.length > 0,
-        rows: [...read, ...gates.map((gate) => changed(gate, `Somebody decides how it goes on: ${APPROVAL}`))],
+        rows: [...read, ...gates.map((gate) => changed(gate, `Promotion is manual. ${APPROVAL}`))],
       },
     ];
   });
@@ -200,13 +197,15 @@ const stepRows = (first: Use, uses: readonly Use[]): readonly Row[] => {
 const splitRows = (use: Use): readonly Row[] => {
   const field = at(use.step, 'with', 'traffic-split-method');
   if (inputOf(use, 'strategy').toLowerCase() !== 'canary')
-    return fatesIn(at(use.step, 'with'), [['traffic-split-method percentage', carried, 'not used with this strategy']]);
+    return fatesIn(at(use.step, 'with'), [
+      ['traffic-split-method percentage', carried, 'Not used with this strategy.'],
+    ]);
   if (inputOf(use, 'traffic-split-method').toLowerCase() !== 'smi') return [byPodsRow(field)];
   // src/strategyHelpers/canary/smiCanaryHelper.ts
   return [
     byHand(
       field,
-      'k8s-deploy made the TrafficSplit `SERVICE-workflow-rollout`, and objects that end in `-stable`. Leave only the backend `-stable` in it, and name them in `route`, `service` and `deployment`.',
+      'k8s-deploy created the TrafficSplit `SERVICE-workflow-rollout` and objects ending in `-stable`. Keep only the `-stable` backend, and set `route`, `service` and `deployment` to these objects.',
     ),
   ];
 };
@@ -218,7 +217,7 @@ const rowsOf = (first: Use, uses: readonly Use[], deployment: Source | null): re
       return [
         changed(
           use.step,
-          'This step goes: a release promotes or rolls back by itself. Name the tests that decided in `checks`.',
+          'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.',
         ),
       ];
     const timeout = at(inputs, 'timeout');
@@ -231,13 +230,13 @@ const rowsOf = (first: Use, uses: readonly Use[], deployment: Source | null): re
         : [becomes(timeout, { 'ready-timeout': `${textAt(timeout)}m` })]),
       ...fatesIn(inputs, OF_INPUTS),
       ...fatesIn(use.step, [
-        ['uses name id', carried, 'the step'],
-        ['if env continue-on-error timeout-minutes', byHand, 'Give it to the new step.'],
+        ['uses name id', carried, 'The new step.'],
+        ['if env continue-on-error timeout-minutes', byHand, 'Copy this to the new step.'],
       ]),
     ];
   });
   const around =
-    'Triggers, environment, build and login of this workflow are not copied. Best put the new step here, in the place of this one; after a login step it needs no `kubeconfig`.';
+    "This workflow's triggers, environment, build and login steps are not copied. Consider replacing this step in place with the new one. After a login step, it does not need `kubeconfig`.";
   const all = [...rows, ...stepRows(first, uses), remark(byHand(first.step, around))];
   return [...all, ...uses.flatMap(({ step }) => unaccounted(step, all))];
 };

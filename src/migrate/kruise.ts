@@ -16,9 +16,9 @@ import { becomes, byHand, carried, changed, type Fates, fatesIn, lost, type Row 
 
 // The fields: openkruise/rollouts 0.6.2, api/v1beta1/rollout_types.go; `objectRef` and `weight` are those of v1alpha1.
 const OF_STRATEGY: Fates = [
-  ['enableExtraWorkloadForCanary', carried, 'the canary always has a Deployment of its own'],
-  ['failureThreshold', lost, 'No share of ready pods can be chosen.'],
-  ['patchPodTemplateMetadata', lost, 'Pods get no labels or annotations for their role.'],
+  ['enableExtraWorkloadForCanary', carried, 'The canary always has its own Deployment.'],
+  ['failureThreshold', lost, 'The ready threshold is not configurable.'],
+  ['patchPodTemplateMetadata', lost, 'Role-specific pod labels and annotations are not supported.'],
 ];
 
 const routingRows = (routing: Field): readonly Row[] => {
@@ -32,13 +32,13 @@ const routingRows = (routing: Field): readonly Row[] => {
     ...route(gateway, 'httproute'),
     ...itemsOf(at(routing, 'customNetworkRefs')).flatMap((one) =>
       textAt(one, 'kind') === 'DestinationRule'
-        ? [carried(one, 'copied for the canary')]
+        ? [carried(one, 'Copied for the canary.')]
         : [
             ...route(at(one, 'name'), textAt(one, 'kind').toLowerCase()),
             ...fatesIn(one, [['apiVersion kind', carried, '`route`']]),
           ],
     ),
-    ...fatesIn(routing, [['gracePeriodSeconds', changed, 'Each weight is verified as far as the router tells.']]),
+    ...fatesIn(routing, [['gracePeriodSeconds', changed, 'Each weight is verified as far as the router allows.']]),
   ];
 };
 
@@ -50,7 +50,7 @@ const matchRow = (condition: Field, isFirst: boolean): Row => {
       ? cohortOf('header', textAt(header, 'name'), textAt(header, 'value'))
       : null;
   return match === null
-    ? byHand(condition, `Left out. ${ONE_COHORT} They are the first step.`)
+    ? byHand(condition, `Not converted. ${ONE_COHORT} Matched users get the canary in the first step.`)
     : becomes(condition, { match });
 };
 
@@ -62,7 +62,7 @@ const stepRows = (list: Field, byPods: boolean): readonly Row[] => {
       textAt(step, 'traffic') || textAt(step, 'weight') || (/^\d+%$/.exec(textAt(step, 'replicas'))?.[0] ?? '');
     const weight = matches.some(({ fate }) => fate === 'carried') ? 0 : numberIn(share.replace(/%$/, '')) || null;
     if (weight === null || weight === steps.at(-1)?.weight)
-      return [lost(step, 'Left out: it names no new share of the traffic.')];
+      return [lost(step, 'Not converted, because it sets no new weight.')];
     const wrong = unfit(weight, steps, byPods);
     if (wrong !== null) return [lost(step, wrong)];
     const duration = durationAt(step, 'pause', 'duration');
@@ -71,9 +71,9 @@ const stepRows = (list: Field, byPods: boolean): readonly Row[] => {
       ...matches,
       duration === null ? changed(at(step, 'pause'), APPROVAL) : carried(at(step, 'pause', 'duration'), '`interval`'),
       ...fatesIn(step, [
-        ['traffic weight', carried, 'the weights'],
-        ['replicas', changed, 'The canary has the pods that its weight needs.'],
-        ['requestHeaderModifier', lost, "The canary's requests get no headers of their own."],
+        ['traffic weight', carried, 'The weights.'],
+        ['replicas', changed, 'The canary is scaled to match its weight.'],
+        ['requestHeaderModifier', lost, 'Request headers cannot be modified for the canary.'],
       ]),
     ];
   });

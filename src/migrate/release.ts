@@ -23,10 +23,10 @@ export interface Release {
 export const otherWorkload = (reference: Field): Row | null =>
   ['', 'Deployment'].includes(textAt(reference, 'kind'))
     ? null
-    : lost(reference, `Only Deployments and Services of Knative are released, not a \`${textAt(reference, 'kind')}\`.`);
+    : lost(reference, `Only Deployments and Knative Services are supported, not \`${textAt(reference, 'kind')}\`.`);
 
 export const partial = (field: Field, what: string): Row =>
-  byHand(field, `It has no ${what}. If it is a patch, name what \`kustomize build\` prints in \`from\`.`);
+  byHand(field, `The object has no ${what}. If it is a patch, pass the output of \`kustomize build\` in \`from\`.`);
 
 const REPOSITORY = /^[a-z0-9][\w.:/-]*$/;
 
@@ -45,8 +45,8 @@ export const imageRow = (field: Field, template: Field | null, name: string): Ro
   const repository = isKnown ? found : `ghcr.io/${expression('github.repository')}`;
   const image = `${REPOSITORY.test(container) ? `${container}=` : ''}${repository}:${expression('github.sha')}`;
   const row = isKnown
-    ? carried(field, '`image`, with the commit as its tag')
-    : byHand(field, 'What was read does not tell the image: correct `image` in the workflow.');
+    ? carried(field, '`image`, tagged with the commit SHA.')
+    : byHand(field, 'The sources do not name the image. Correct `image` in the workflow.');
   return { ...remark(row), inputs: { image } };
 };
 
@@ -68,7 +68,7 @@ export const namespaceRow = (source: Source): Row => {
   return namespace === null || namespace.includes('{')
     ? byHand(
         field,
-        "It names no namespace: add `namespace` to the workflow, unless it is that of the kubeconfig's context.",
+        'The object has no namespace. Add `namespace` to the workflow, unless the kubeconfig context already sets it.',
       )
     : { ...carried(field, '`namespace`'), inputs: { namespace } };
 };
@@ -76,7 +76,7 @@ export const namespaceRow = (source: Source): Row => {
 export const notRead = (field: Field, kind: string, name: string): Row =>
   byHand(
     field,
-    `Left out: the ${kind} \`${name}\` is not among what was read. ${field.source.file === null ? 'It does not exist, or may not be listed.' : 'Add its file to `from`, or read the cluster.'}`,
+    `Not converted, because the ${kind} \`${name}\` was not found. ${field.source.file === null ? 'Check that it exists and that RBAC allows listing it.' : 'Add its file to `from`, or use `from: cluster`.'}`,
   );
 
 /** The values by which a release, or the Deployment of this name, selects its pods. */

@@ -67,7 +67,7 @@ const isEmpty = (field: Field): boolean =>
 export const unaccounted = (field: Field, rows: readonly Row[]): readonly Row[] => {
   const own = rows.filter((row) => row.field.source === field.source && row.isRemark !== true);
   if (own.some((row) => begins(field.path, row.field.path))) return [];
-  if (isEmpty(field)) return [carried(field, 'empty')];
+  if (isEmpty(field)) return [carried(field, 'Empty.')];
   const within = rows.filter((row) => row.field.source === field.source && begins(row.field.path, field.path));
   const parts = partsOf(field);
   return parts.length > 0 && (within.length > 0 || parts.every(isEmpty))
@@ -75,7 +75,7 @@ export const unaccounted = (field: Field, rows: readonly Row[]): readonly Row[] 
     : [
         byHand(
           field,
-          'Left out: this field, or its value, is not known at this place. Check its spelling and indentation.',
+          'Not converted, because this field or its value is not recognised here. Check its spelling and indentation.',
         ),
       ];
 };

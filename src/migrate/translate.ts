@@ -78,7 +78,7 @@ const leavingOf = (source: Source, world: World, { unlisted }: Found): Leaving |
   const missing = unlisted?.get(source.namespace ?? '') ?? [];
   if (missing.length > 0)
     return problem(
-      `The order depends on what could not be listed: ${missing.map((one) => `\`${one}\``).join(', ')}. Give the account \`list\` on these, and ask again.`,
+      `The cutover depends on resources that could not be listed: ${missing.map((one) => `\`${one}\``).join(', ')}. Grant \`list\` on them, then rerun \`migrate\`.`,
     );
   const here = { ...world, sources: world.sources.filter(({ namespace }) => namespace === source.namespace) };
   return isA(source, CANARY)
@@ -87,11 +87,10 @@ const leavingOf = (source: Source, world: World, { unlisted }: Found): Leaving |
 };
 
 const whyUnused = (source: Source): string | null => {
-  if (isA(source, ...NAMED_KINDS)) return 'is used by no release that came over';
-  if (isA(source, EXPERIMENT))
-    return 'has no counterpart: in every step of a release the canary is compared with stable';
+  if (isA(source, ...NAMED_KINDS)) return 'is not used by any converted release';
+  if (isA(source, EXPERIMENT)) return 'is not supported. Every step compares the canary with stable instead';
   return /^(?:Canary|Rollout)\b/.test(source.type)
-    ? `is a \`${source.type}\`, which only has the name of a kind that is read`
+    ? `is a \`${source.type}\`, which is not from a supported API group`
     : null;
 };
 

@@ -61,14 +61,14 @@ describe('leaving Flagger', () => {
   });
 
   test.each([
-    ['under way', { canary: { ...canary({}), status: { phase: 'Progressing' } } }],
-    ['under way', { canary: { ...canary({}), status: { phase: 'Failed', canaryWeight: 100 } } }],
+    ['in progress', { canary: { ...canary({}), status: { phase: 'Progressing' } } }],
+    ['in progress', { canary: { ...canary({}), status: { phase: 'Failed', canaryWeight: 100 } } }],
     [
-      'other pods than those that serve',
+      'differs from the serving pods',
       { target: objectOf('apps/v1', 'Deployment', podsOf('web', { image: 'bad' })) },
     ],
-    ['No route of Flagger', { route: {} }],
-    ['has not taken it over', { primary: {} }],
+    ['No route managed by Flagger', { route: {} }],
+    ['has not initialised', { primary: {} }],
     ['`gloo`', { canary: { ...canary({}, { provider: 'gloo' }), status: idle } }],
   ])('has no order where it says "%s"', (why, changes) =>
     expect(printed({ ...usual, ...changes })).toMatch(new RegExp(`^no order: .*${why}`)),
@@ -106,7 +106,7 @@ describe('leaving Argo Rollouts', () => {
     ['Degraded', { rollout: { ...usual.rollout, status: { ...status, phase: 'Degraded' } } }],
     ['too old', { rollout: { ...usual.rollout, status: {} } }],
     ['pingPong', { rollout: { ...rollout({ ...ROUTED, pingPong: {} }), status } }],
-    ['exists already', { deployment: objectOf('apps/v1', 'Deployment', podsOf()) }],
+    ['already exists', { deployment: objectOf('apps/v1', 'Deployment', podsOf()) }],
     ["Only Argo's hash", { worker: objectOf('v1', 'Pod', {}, 'worker', { labels: { app: 'web' } }) }],
   ])('has no order where it says "%s"', (why, changes) =>
     expect(printed({ ...usual, ...changes })).toMatch(new RegExp(`^no order: .*${why}`)),
@@ -127,7 +127,7 @@ describe('leaving Argo Rollouts', () => {
     const text = printed({ ...usual, route: {} });
 
     expect(text).not.toContain('delete service');
-    expect(text).toContain('`web-next` stays');
+    expect(text).toContain('`web-next` is kept');
   });
 });
 

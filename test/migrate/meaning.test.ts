@@ -105,7 +105,7 @@ describe('a query that was not about the canary alone', () => {
   ])('limits that applied only later are to be checked by hand (%#)', (strategy, place) => {
     const rows = rowsOf(byArgo(strategy, [metricOf(GAUGE)]), 'by-hand').split('\n');
 
-    expect(rows.filter((row) => row.includes('from the first weight on'))).toEqual(
+    expect(rows.filter((row) => row.includes('apply from the first weight'))).toEqual(
       place === null ? [] : [expect.stringContaining(`${place}:`)],
     );
   });

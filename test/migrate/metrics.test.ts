@@ -224,7 +224,7 @@ describe('other stores', () => {
     ['cloudWatch', '`store: cloudwatch`'],
     ['job', '`- job: FILE`'],
     ['web', '`checks`'],
-    ['wavefront', 'keep the controller'],
+    ['wavefront', 'Keep the controller'],
   ])('%s is left to the user, with what to do', (type, advice) => {
     expect(rowsOf(byArgo({ name: 'm', provider: { [type]: { query: 'q' } } }), 'by-hand')).toContain(advice);
   });

@@ -70,7 +70,7 @@ describe('a Canary', () => {
   test('of a DaemonSet gives no files, and says why', () => {
     const read = fromObjects(canary({}, { targetRef: { kind: 'DaemonSet', name: 'web' } }));
 
-    expect(summaryOf(read)).toMatch(/0 of 1 release.*cannot come over.*DaemonSet/s);
+    expect(summaryOf(read)).toMatch(/0 of 1 release.*cannot be converted.*DaemonSet/s);
   });
 
   test('names a value that a variable was to fill in', () => {
@@ -198,6 +198,6 @@ describe('files', () => {
     });
 
     expect(Buffer.byteLength(summary)).toBeLessThan(1024 * 1024);
-    expect(summary).toMatch(/to leave\.\n\n⚠️ The rest is too long/);
+    expect(summary).toMatch(/cutover script\.\n\n⚠️ The rest exceeds/);
   });
 });

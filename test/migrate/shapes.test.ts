@@ -112,7 +112,7 @@ describe('shapes of public manifests', () => {
       metrics: [{ preset: 'auto' }],
       prometheus: 'service://monitoring/metrics:80',
     });
-    expect(rowsOf(read, 'by-hand')).toMatch(/:19 spec.metrics\[0\]: .*judge both together/);
+    expect(rowsOf(read, 'by-hand')).toMatch(/:19 spec.metrics\[0\]: .*measure both together/);
   });
 
   test("an indented Rollout of OpenKruise is not taken for Argo's, and keeps one header and one router", () => {

@@ -8,7 +8,7 @@ import { type MigrationRequest, type Translation, translate } from '../../src/mi
 export const REQUEST: MigrationRequest = {
   deployment: null,
   namespace: null,
-  action: 'acme/canary-rollout@v1',
+  action: 'OWNER/canary-rollout@v1',
   catalogue: CATALOGUE,
 };
 

@@ -101,7 +101,7 @@ const afterFailure = async (scene: Scene): Promise<void> => {
     stale.output.trim().split('\n').at(-1),
   );
   const refused = await ask(scene);
-  const why = /No order is printed.*/.exec(refused.summary)?.[0] ?? null;
+  const why = /No cutover script was generated.*/.exec(refused.summary)?.[0] ?? null;
   context.claims.claim(
     'after a failed release no order is printed',
     why !== null && blocksIn(refused, 'sh').length === 0,

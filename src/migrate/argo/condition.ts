@@ -79,7 +79,7 @@ export const readCondition = (written: string, isOfFailure: boolean): Result<Con
   const isRange =
     parts.length === 1 || (!text.includes(isOfFailure ? '&&' : '||') && new Set(ends).size === ends.length);
   if (value === undefined || others.length > 0 || parts.includes(null) || !isRange)
-    return problem('its condition is no range of one number, as `min` and `max` are');
+    return problem('its condition is not a numeric range that `min` and `max` can express');
   const isGuarded = terms.length > compared.length || written.includes('default(');
   const path = value.replace(/^result(?:\[0\])?/, '');
   return ok({ limits: Object.assign({}, ...parts), path, isGuarded, ...seriesOf(written, isOfFailure) });

@@ -52,10 +52,10 @@ interface Measuring {
 }
 
 const OF_ANALYSIS: Fates = [
-  ['args', carried, 'put into the metrics'],
+  ['args', carried, 'Substituted into the metrics.'],
   ['dryRun', carried, '`dry-run`'],
-  ['startingStep', changed, 'Metrics are judged from the first step on.'],
-  ['measurementRetention analysisRunMetadata', lost, 'There is no AnalysisRun: measurements stand in the report.'],
+  ['startingStep', changed, 'Metrics are analysed from the first step.'],
+  ['measurementRetention analysisRunMetadata', lost, 'There is no AnalysisRun. Measurements appear in the report.'],
 ];
 
 /** `metadata.labels['app']`, `spec.template.spec.containers[0].name` */
@@ -136,7 +136,7 @@ const readAnalysis = (
       ...unmet.map((one) =>
         byHand(
           one,
-          `${isPlain(textAt(one, 'metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can roll a release back. Add \`dry-run: true\` to those that should only report.`,
+          `${isPlain(textAt(one, 'metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can trigger a rollback. Add \`dry-run: true\` to report-only metrics.`,
         ),
       ),
     ],
@@ -161,8 +161,8 @@ export const lengthOf = (analysis: Field, world: World): Ms =>
 
 const OF_WEB: Fates = [
   ['method jsonPath', carried, '`query`'],
-  ['timeoutSeconds', lost, 'The time for an answer cannot be chosen.'],
-  ['insecure', lost, 'Certificates are checked: `web-ca` takes an authority of your own.'],
+  ['timeoutSeconds', lost, 'The request timeout is not configurable.'],
+  ['insecure', lost, 'TLS certificates are always verified. Put a private CA in `web-ca`.'],
 ];
 
 const OF_A_SERVICE =
@@ -205,46 +205,50 @@ const webMetric = (
 ): Translated => {
   const { metric } = measuring;
   const web = at(metric, 'provider', 'web');
-  if (!['', 'GET'].includes(textAt(web, 'method'))) return problem('a metric with `url` sends only GET');
+  if (!['', 'GET'].includes(textAt(web, 'method'))) return problem('`url` metrics only support GET');
   if (['headers', 'authentication'].some((key) => holdsSomething(at(web, key))))
     return problem(
-      'its login is not printed; write it as a metric with `url`, beside the inputs `web` and `web-headers`',
+      'its credentials are not printed. Add it as a `url` metric, with the inputs `web` and `web-headers`',
     );
   const written = settingOf(measuring, 'provider', 'web', 'url');
   const [, service = '', , path = '/'] = OF_A_SERVICE.exec(written) ?? [];
-  const conditions = fatesIn(metric, [['successCondition failureCondition', carried, 'the limit']]);
+  const conditions = fatesIn(metric, [['successCondition failureCondition', carried, 'The threshold.']]);
   if (conditions.length === 0 && !measuring.isDry && analysisInput.names.services.includes(service)) {
     const text =
-      "One of `checks`: the canary's pods are asked at the start and at each weight, on the port of their users.";
+      'Converted to `checks`. The canary pods are probed on their traffic port, at the start and at each weight.';
     return ok([changed(metric, text, { checks: [{ path }] })]);
   }
   if (conditions.length === 0)
-    return problem("it only asks whether an address answers; if that is the app's, add its path to `checks`");
+    return problem("it only checks that a URL responds. If the URL is the app's, add its path to `checks`");
   const [url, judged] = [urlOf(written, analysisInput.names), thresholdsOf(measuring, condition)];
   if (url === null)
-    return problem('its address may hold a key, or is none that a runner reaches; write it as a metric with `url`');
+    return problem('its URL may contain a key or be unreachable from a runner. Add it as a `url` metric');
   if (!judged.ok) return judged;
   const metrics = [{ name: textAt(metric, 'name'), url, ...judged.value, ...pace, ...dryKeys(measuring) }];
-  const text = '`url`, asked from the runner or through the API server. Only JSON is an answer.';
+  const text = 'Converted to `url`, requested from the runner or through the API server. The response must be JSON.';
   return accepted([changed(at(web, 'url'), text, { metrics }), ...conditions, ...fatesIn(web, OF_WEB)], analysisInput);
 };
 
 // The fields: argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/analysis_types.go.
 const OF_METRIC: Fates = [
   ['name', carried, '`metrics`'],
-  ['interval', carried, '`every` of a `query`; counts are read all the time'],
-  ['count', changed, 'It is judged for as long as the release lasts, not a number of times.'],
+  ['interval', carried, '`every` for a `query`. Counters are read continuously.'],
+  ['count', changed, 'The metric is measured for the whole rollout, not a fixed number of times.'],
   [
     'initialDelay',
     changed,
-    "It is judged from the canary's first requests on. For pods that start cold set `ignore-first`.",
+    "The metric is analysed from the canary's first requests. Set `ignore-first` if pods need to warm up.",
   ],
   [
     'consecutiveErrorLimit',
     changed,
-    'A store that does not answer holds the step, and rolls back after `no-data-timeout` (5 min).',
+    'Provider errors hold the step, and trigger a rollback after `no-data-timeout` (default 5m).',
   ],
-  ['inconclusiveLimit consecutiveSuccessLimit', lost, 'A measurement is good or bad, and a step ends by its time.'],
+  [
+    'inconclusiveLimit consecutiveSuccessLimit',
+    lost,
+    'A measurement either passes or fails, and a step ends after its interval.',
+  ],
 ];
 
 /** With both, only what succeeded went on by itself. */
@@ -258,10 +262,10 @@ const conditionOf = ({ metric, fill }: Measuring): Result<Condition, string> => 
       const text = fill(at(metric, key));
       return text.ok ? readCondition(text.value, key === 'failureCondition') : text;
     });
-  const [first = problem('it has no condition, so it never failed by its value'), second = first] = all;
+  const [first = problem('it has no condition, so its value never failed an analysis'), second = first] = all;
   if (!first.ok) return first;
   if (!second.ok) return second;
-  if (first.value.path !== second.value.path) return problem('its conditions are about two numbers');
+  if (first.value.path !== second.value.path) return problem('its conditions refer to two different values');
   const both = [first.value.limits, second.value.limits];
   const [mins, maxes] = [both.flatMap(({ min }) => min ?? []), both.flatMap(({ max }) => max ?? [])];
   const limits = {
@@ -274,14 +278,11 @@ const conditionOf = ({ metric, fill }: Measuring): Result<Condition, string> => 
 const conditionRows = (metric: Field, { isGuarded }: Condition): readonly Row[] => {
   const field = conditionField(metric);
   const both =
-    'Only what meets both conditions is good. A value between them rolls back; it does not pause as inconclusive.';
+    'A value must meet both conditions. A value between them triggers a rollback instead of pausing as inconclusive.';
   return [
     isGuarded
-      ? changed(
-          field,
-          'The limit stays. No data is neither good nor bad: the step waits, unless `on-no-data` says otherwise.',
-        )
-      : carried(field, 'the limit'),
+      ? changed(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.')
+      : carried(field, 'The threshold.'),
     ...(keyOf(field) === 'successCondition' ? fatesIn(metric, [['failureCondition', changed, both]]) : []),
   ];
 };
@@ -296,26 +297,26 @@ const prometheusRows = (provider: Field, measuring: Measuring): readonly Row[] =
     ...[at(provider, 'headers'), at(login, 'basicAuth')].filter(isSet).map(headersRow),
     ...[at(login, 'oauth2')]
       .filter(isSet)
-      .map((one) => byHand(one, 'Get the token in a step before, and give it in `prometheus-headers`.')),
+      .map((one) => byHand(one, 'Fetch the token in an earlier step, and pass it in `prometheus-headers`.')),
     ...[at(login, 'sigv4')].filter(isSet).map((one) => ({
       ...byHand(
         one,
-        '`prometheus-login: aws`. Log in to AWS in a step before, or add `role=ARN` of a role that trusts the repository.',
+        'Converted to `prometheus-login: aws`. Authenticate to AWS in an earlier step, or add `role=ARN` for a role that trusts the repository.',
       ),
       inputs: { 'prometheus-login': 'aws' },
     })),
     ...fatesIn(provider, [
-      ['timeout', lost, 'The time for an answer cannot be chosen.'],
-      ['rangeQuery', changed, 'It is asked for its newest value, again and again, not for a range.'],
-      isOn(provider, 'insecure') ? ['insecure', byHand, UNVERIFIED] : ['insecure', carried, 'off'],
+      ['timeout', lost, 'The request timeout is not configurable.'],
+      ['rangeQuery', changed, 'The action polls instant queries instead of running a range query.'],
+      isOn(provider, 'insecure') ? ['insecure', byHand, UNVERIFIED] : ['insecure', carried, 'Disabled.'],
     ]),
   ];
 };
 
 const OF_STORE: Fates = [
   ['query queries formula apiVersion address profile secretRef', carried, '`store`'],
-  ['interval aggregator', changed, 'Each minute is one measurement.'],
-  ['timeout requestTimeout', lost, 'The time for an answer cannot be chosen.'],
+  ['interval aggregator', changed, 'There is one measurement per minute.'],
+  ['timeout requestTimeout', lost, 'The request timeout is not configurable.'],
 ];
 
 /** Datadog may have named queries, and a formula of them. */
@@ -409,8 +410,8 @@ const isLate = (analysis: Field): boolean => {
 };
 
 const lateRows = (analysis: Field): readonly Row[] => {
-  const when = keyOf(analysis) === 'analysis' ? 'from a later step on' : 'after the switch, with all traffic';
-  const text = `Argo applied these limits only ${when}. Here they apply from the first weight on. If a good canary cannot meet them that early, loosen them, set \`ignore-first\`, or add \`dry-run: true\` to the metric.`;
+  const when = keyOf(analysis) === 'analysis' ? 'from a later step' : 'after the switch, at full traffic';
+  const text = `Argo applied these thresholds only ${when}. They now apply from the first weight. If a healthy canary cannot meet them that early, relax them, set \`ignore-first\`, or add \`dry-run: true\` to the metric.`;
   return isLate(analysis) ? [remark(byHand(analysis, text))] : [];
 };
 
@@ -426,17 +427,17 @@ const toleranceOf = (measuring: Measuring): readonly [Keys, string] => {
     const checks = count > 0 ? Math.max(1, count - (numberOf('consecutiveSuccessLimit') ?? 1) + 1) : inAnHour;
     return [
       { 'failed-checks': checks },
-      `In Argo a bad measurement never failed it. Here a \`query\` holds the step while it is bad, and rolls back at ${checks} bad measurements: raise \`failed-checks\` to wait longer. Counted metrics roll back as soon as the evidence is enough.`,
+      `In Argo, failed measurements never failed this metric. Now a failing \`query\` holds the step, and rolls back after ${checks} failed measurements. Raise \`failed-checks\` to wait longer. Error rate and latency metrics roll back as soon as there is enough evidence.`,
     ];
   }
   if (limit > 0 && isBackground(measuring.analysis))
     return [
       { 'failed-checks': limit + 1 },
-      '`failed-checks` of a `query`, counted over the whole release as in Argo. No step ends while a measurement is bad. Counted metrics need none.',
+      'Converted to `failed-checks` for a `query`, counted over the whole rollout as in Argo. A failing measurement holds the step. Error rate and latency metrics do not need it.',
     ];
   return [
     limit > 0 ? { 'failure-limit': limit } : {},
-    '`failure-limit` of a `query`, counted anew in each step. Counted metrics need none.',
+    'Converted to `failure-limit` for a `query`, which resets at each step. Error rate and latency metrics do not need it.',
   ];
 };
 

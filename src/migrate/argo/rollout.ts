@@ -85,28 +85,28 @@ const OF_PLUGINS: Kinds = {
   virtualService: 'gloovirtualservice',
 };
 
-const FOUND = 'Without `route` the one that leads to the Service is looked for; name it if there are several.';
-const ELSEWHERE = "The route has to be in the Deployment's namespace.";
+const FOUND = 'Without `route`, the action discovers the route from the Service. Set `route` if there are several.';
+const ELSEWHERE = "The route must be in the Deployment's namespace.";
 
 const OF_ROUTE: Fates = [
-  ['routes rules', changed, 'Every rule that leads to the Service is split, not only these.'],
+  ['routes rules', changed, 'Every rule that points to the Service is split, not only these.'],
   ['tlsRoutes tcpRoutes', lost, 'Only the `http` rules of a VirtualService are split.'],
-  ['useHeaderRoutes', carried, 'a preview is made for each route'],
+  ['useHeaderRoutes', carried, 'A preview is created for each route.'],
 ];
 
 const OF_ROUTER: Fates = [
   [
     'destinationRule',
     changed,
-    'The canary has a Service of its own, and a copy of the DestinationRule: its subset is not needed.',
+    'The canary subset is not needed. The canary gets its own Service and a copy of the DestinationRule.',
   ],
-  ['servicePort rootService', carried, 'read from the route'],
-  ['annotationPrefix', lost, 'Annotations have their usual prefix.'],
-  ['stickinessConfig', lost, 'Nothing is added to keep a user on one version.'],
+  ['servicePort rootService', carried, 'Read from the route.'],
+  ['annotationPrefix', lost, 'The annotation prefix is not configurable.'],
+  ['stickinessConfig', lost, 'Sticky sessions are not supported.'],
   [
     'additionalIngressAnnotations canaryIngressAnnotations',
     byHand,
-    "The canary's Ingress gets no annotations of your choice. For testers with a header or cookie write `preview`.",
+    'Custom annotations on the canary Ingress are not supported. Use `preview` to route testers by header or cookie.',
   ],
   ['httpRouteSelector grpcRouteSelector tcpRouteSelector tlsRouteSelector', byHand, FOUND],
 ];
@@ -161,9 +161,9 @@ const routingRows = (routing: Field): readonly Row[] => {
     }),
     ...partsOf(at(routing, 'plugins')).flatMap((plugin) => routerRows(plugin, OF_PLUGINS)),
     ...fatesIn(routing, [
-      ['appMesh', byHand, 'Name the VirtualRouter of this VirtualService: `route: virtualrouter/NAME`.'],
-      ['managedRoutes', carried, 'rules for a preview are made and removed'],
-      ['maxTrafficWeight', carried, 'the weights, in percent'],
+      ['appMesh', byHand, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
+      ['managedRoutes', carried, 'Preview rules are created and removed automatically.'],
+      ['maxTrafficWeight', carried, 'The weights, as percentages.'],
     ]),
   ];
 };
@@ -199,21 +199,23 @@ const stagesOf = (parts: readonly Field[], total: number, world: World): readonl
 
 const pauseRows = (pause: Field, isFirst: boolean, isKept: boolean): readonly Row[] => {
   if (isApproval(pause)) {
-    const instead = isFirst ? BEFORE_USERS : `Its weight is left out, so the step before it waits: ${APPROVAL}`;
+    const instead = isFirst ? BEFORE_USERS : `This weight is dropped, so the previous step waits instead. ${APPROVAL}`;
     return [remark(isKept ? changed(pause, APPROVAL) : byHand(pause, instead))];
   }
   const duration = at(pause, 'duration');
   if (durationAt(duration) === null) return [];
-  return [isKept ? carried(duration, '`interval`') : lost(duration, 'There is no step at the weight that it held.')];
+  return [
+    isKept ? carried(duration, '`interval`') : lost(duration, 'The weight that this pause applied to has no step.'),
+  ];
 };
 
 const headerRow = (part: Field): Row => {
   const [match, ...more] = itemsOf(at(part, 'match'));
-  if (match === undefined) return changed(part, 'A preview stays until the release ends.');
+  if (match === undefined) return changed(part, 'A preview lasts until the rollout ends.');
   const preview = more.length > 0 ? null : cohortIn(textAt(match, 'headerName'), at(match, 'headerValue'));
   return preview === null
-    ? byHand(part, `Left out. ${ONE_COHORT}`)
-    : changed(part, '`preview`, from before the first weight to the end. What its users meet is not judged.', {
+    ? byHand(part, `Not converted. ${ONE_COHORT}`)
+    : changed(part, 'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.', {
         preview,
       });
 };
@@ -221,31 +223,31 @@ const headerRow = (part: Field): Row => {
 const otherRows = (part: Field): readonly Row[] => {
   if (!isGiven(part))
     return [
-      byHand(
-        part,
-        'This step is empty, and did nothing. If the lines below it are its content, they are indented too little.',
-      ),
+      byHand(part, 'This step is empty and had no effect. If the following lines belong to it, indent them further.'),
     ];
   switch (keyOf(part)) {
     case 'analysis':
-      return [remark(changed(part, 'Its metrics are judged in every step, not only here.'))];
+      return [remark(changed(part, 'Its metrics are analysed in every step, not only this one.'))];
     case 'experiment':
       return [
         lost(
           part,
-          'No experiment is run, and its analyses are left out. In every step the canary is compared with stable instead.',
+          'Experiments and their analyses are not converted. Every step compares the canary with stable instead.',
         ),
       ];
     case 'setCanaryScale':
-      return [lost(part, 'The canary has the pods that its weight needs.')];
+      return [lost(part, 'The canary is scaled to match its weight.')];
     case 'setHeaderRoute':
       return [headerRow(part)];
     case 'setMirrorRoute':
       return [
-        byHand(part, 'Left out: `mirror` copies requests of every method and path. Add it if each may happen twice.'),
+        byHand(
+          part,
+          'Not converted. `mirror` copies requests of every method and path. Add it only if they are all safe to repeat.',
+        ),
       ];
     case 'plugin':
-      return [byHand(part, 'Plugins are not run. Make a workflow of it, and name it in `checks`.')];
+      return [byHand(part, 'Step plugins are not supported. Move the logic to a workflow, and add that to `checks`.')];
     default:
       return [];
   }
@@ -262,14 +264,15 @@ const stepRows = (canary: Field, world: World): readonly Row[] => {
     const { field, weight, holds } = stage;
     const wrong =
       weight === steps.at(-1)?.weight
-        ? 'It was held before: weights only rise here.'
+        ? 'Not converted. Weights can only increase, and an earlier step already reached this one.'
         : unfit(weight, steps, !isGiven(at(canary, 'trafficRouting')));
     const isPassed = holds.length === 0 && (isAnyHeld || weight >= 100 || field === null);
     const isKept = !isPassed && wrong === null && (weight > 0 || hasPreview);
     // Whoever had to approve still has to.
     const before = isKept || !stage.approval ? undefined : steps.pop();
     steps.push(...(isKept ? [stage] : []), ...(before === undefined ? [] : [{ ...before, approval: true }]));
-    if (field !== null && isPassed && weight < 100) rows.push(changed(field, 'Left out: nothing held this weight.'));
+    if (field !== null && isPassed && weight < 100)
+      rows.push(changed(field, 'Not converted, because no pause or analysis holds this weight.'));
     if (field !== null && !isPassed && wrong !== null) rows.push(lost(field, wrong));
     rows.push(
       ...holds
@@ -278,62 +281,63 @@ const stepRows = (canary: Field, world: World): readonly Row[] => {
     );
   }
   const weights = parts.filter((part) => keyOf(part) === 'setWeight' && numberAt(part) !== null);
-  return [...rows, ...weights.map((part) => carried(part, 'the weights')), ...courseRows(at(canary, 'steps'), steps)];
+  return [...rows, ...weights.map((part) => carried(part, 'The weights.')), ...courseRows(at(canary, 'steps'), steps)];
 };
 
-const IN_DEPLOYMENT = 'It belongs into a Deployment, which takes the place of the Rollout in your manifests.';
+const IN_DEPLOYMENT = 'Move this to the Deployment that replaces the Rollout in your manifests.';
 
 // The fields: argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
 const OF_SPEC: Fates = [
   ['replicas selector template minReadySeconds revisionHistoryLimit', byHand, IN_DEPLOYMENT],
-  ['workloadRef.scaleDown', carried, 'not needed: the Deployment runs the pods'],
-  ['progressDeadlineAbort', changed, 'Pods that are not ready in time always roll the release back.'],
-  ['rollbackWindow', changed, '`command: rollback` brings the version before back, step by step.'],
-  ['paused', changed, '`command: pause` stops a release that is under way.'],
+  ['workloadRef.scaleDown', carried, 'Not needed, because the Deployment runs the pods.'],
+  ['progressDeadlineAbort', changed, 'Pods that are not ready in time always trigger a rollback.'],
+  ['rollbackWindow', changed, '`command: rollback` restores the previous version as a canary release.'],
+  ['paused', changed, 'Use `command: pause` to pause a running rollout.'],
   ['restartAt', lost, 'Use `kubectl rollout restart`.'],
-  ['analysis', lost, 'There is no AnalysisRun: measurements stand in the report.'],
+  ['analysis', lost, 'There is no AnalysisRun. Measurements appear in the report.'],
   [
     'strategy.type strategy.rollingUpdate',
     byHand,
-    "This is a Deployment's strategy, which Argo Rollouts does not read. Put it into the Deployment.",
+    'This is a Deployment strategy, which Argo Rollouts ignores. Move it to the Deployment.',
   ],
 ];
 
 const OF_STRATEGY: Fates = [
   ['maxSurge maxUnavailable', byHand, IN_DEPLOYMENT],
-  ['antiAffinity', lost, 'Nothing keeps the two versions on different nodes.'],
+  ['antiAffinity', lost, 'No anti-affinity is added between canary and stable.'],
   [
     'canaryMetadata stableMetadata previewMetadata activeMetadata',
     lost,
-    'Pods get no labels or annotations for their role. Queries tell them by `{{pods}}`.',
+    'Role-specific pod labels and annotations are not supported. Select by `{{pods}}` in queries.',
   ],
   [
     'abortScaleDownDelaySeconds',
     changed,
-    'After a rollback the canary goes when it gets no more requests, at the latest after `drain`.',
+    'After a rollback, the canary is removed once it is drained, or after `drain` at the latest.',
   ],
-  ['scaleDownDelayRevisionLimit', carried, 'not needed: no older version keeps pods'],
+  ['scaleDownDelayRevisionLimit', carried, 'Not needed, because older versions keep no pods.'],
   [
     'minPodsPerReplicaSet replicaProgressThreshold previewReplicaCount',
     lost,
-    'The canary has the pods that its weight needs.',
+    'The canary is scaled to match its weight.',
   ],
-  ['pingPong', byHand, 'Stable has one Service. Let the route lead to it, and name it in `service`.'],
+  ['pingPong', byHand, 'Stable has a single Service. Point the route at it, and set `service`.'],
   [
     'canaryService',
     byHand,
-    "Take this Service, and the route's entry for it, out of your manifests: a release makes its own.",
+    'Remove this Service and its route backend from your manifests. The action creates a canary Service for each rollout.',
   ],
   [
     'previewService',
     byHand,
-    'It no longer leads to the new version. Testers reach that by `preview`, with a header or cookie.',
+    'This Service no longer points to the new version. Use `preview` to route testers by header or cookie.',
   ],
 ];
 
 const canaryRows = (canary: Field, world: World): readonly Row[] => {
   const [service, dynamic] = [at(canary, 'stableService'), at(canary, 'dynamicStableScale')];
-  const inPlace = '`promote-at: last-step`: stable is not scaled down, but no second full set of pods runs.';
+  const inPlace =
+    'Converted to `promote-at: last-step`. Stable is not scaled down, but no second full set of pods is needed.';
   return [
     ...routingRows(at(canary, 'trafficRouting')),
     ...(isGiven(service) ? [becomes(service, { service: textAt(service) })] : []),
@@ -341,12 +345,12 @@ const canaryRows = (canary: Field, world: World): readonly Row[] => {
     ...becomesDuration(at(canary, 'scaleDownDelaySeconds'), 'drain'),
     ...(isOn(dynamic)
       ? [changed(dynamic, inPlace, { 'promote-at': 'last-step' })]
-      : fatesIn(canary, [['dynamicStableScale', carried, 'off']])),
+      : fatesIn(canary, [['dynamicStableScale', carried, 'Disabled.']])),
   ];
 };
 
 const NEEDS_ROUTE =
-  'Its selector is not switched: a route that can split requests has to lead to it, and is looked for.';
+  "The Service's selector is not switched. It needs a route that can split traffic, which the action discovers.";
 const FIRST_SHARE = 5;
 const SCALE_DOWN_DELAY_MS = 30_000;
 
@@ -361,10 +365,10 @@ const blueGreenRows = (blueGreen: Field, world: World): readonly Row[] => {
     remark(
       changed(
         blueGreen,
-        `${FIRST_SHARE} % of the users have the new version before the switch, to compare it with the old one.`,
+        `The new version gets ${FIRST_SHARE}% of traffic before the switch, so that it can be compared with stable.`,
       ),
     ),
-    ...fatesIn(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds autoPromotionEnabled', carried, 'the steps']]),
+    ...fatesIn(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds autoPromotionEnabled', carried, 'The steps.']]),
   ];
   if (!isGiven(automatic) || isOn(automatic))
     return [
@@ -380,7 +384,7 @@ const blueGreenRows = (blueGreen: Field, world: World): readonly Row[] => {
     ];
   return [
     ...common,
-    changed(automatic, `At first only who sends the header of \`preview\` has the new version. Then ${APPROVAL}`, {
+    changed(automatic, `At first, only requests with the \`preview\` header reach the new version. ${APPROVAL}`, {
       preview: 'header x-canary=always',
     }),
     ...courseRows(blueGreen, [
@@ -438,7 +442,7 @@ const rowsOf = (spec: Field, world: World): readonly Row[] => {
     at(spec, 'progressDeadlineSeconds'),
   ];
   if (!isGiven(reference) && !(isGiven(at(spec, 'template')) && isGiven(at(spec, 'selector'))))
-    return [partial(spec, '`template` with a `selector`, nor a `workloadRef`')];
+    return [partial(spec, '`template` with a `selector`, and no `workloadRef`')];
   const other = otherWorkload(reference);
   if (other !== null) return [other];
   const name = at(wholeOf(source), 'metadata', 'name');

@@ -17,18 +17,18 @@ import { metricRows } from './metrics.ts';
 import { apexOf, providerOf, routeRows } from './provider.ts';
 import { stepRows } from './steps.ts';
 
-const TEST = 'Make a Job or a workflow of this test, and name it in `checks`';
-const GATE = `The gate is not asked. In its place: ${APPROVAL}`;
+const TEST = 'Move this test to a Job or workflow, and add it to `checks`';
+const GATE = `The gate webhook is not called. ${APPROVAL}`;
 
 /** By `type`: flagger 1.44.0, pkg/controller/scheduler_hooks.go. */
 const HOOKS: Readonly<Record<string, readonly [make: typeof byHand, text: string]>> = {
   'confirm-rollout': [byHand, BEFORE_USERS],
   'pre-rollout': [byHand, `${TEST}, with \`at: start\`.`],
-  rollout: [byHand, `${TEST}: it runs at each weight.`],
-  'confirm-traffic-increase': [changed, `${GATE} The first weight needs none.`],
+  rollout: [byHand, `${TEST}. It runs at each weight.`],
+  'confirm-traffic-increase': [changed, `${GATE} The first weight needs no approval.`],
   'confirm-promotion': [changed, GATE],
-  'post-rollout': [byHand, 'Call it in a step after the release, with `if: always()` and the output `status`.'],
-  rollback: [byHand, 'It is not asked. Whoever decides there sends `/canary abort` or `command: abort`.'],
+  'post-rollout': [byHand, 'Call it from a step after the release, using `if: always()` and the `status` output.'],
+  rollback: [byHand, 'The webhook is not called. Have that system send `/canary abort` or `command: abort`.'],
 };
 
 const LOAD = /^(?:hey|ghz|wrk2?|k6|vegeta|ab|fortio|siege)\s/;
@@ -44,7 +44,7 @@ const hookRow = (hook: Field, canaryService: string): readonly Row[] => {
     return [
       byHand(
         hook,
-        'No load is made here. With few users, send it through the route from a job beside the release: a step needs `min-requests`.',
+        'The action does not generate load. If traffic is too low for `min-requests`, send load through the route from a parallel job.',
       ),
     ];
   const usual = textAt(specOf(hook.source), 'service', 'port');
@@ -54,7 +54,7 @@ const hookRow = (hook: Field, canaryService: string): readonly Row[] => {
     return [
       changed(
         hook,
-        "One of `checks`: the canary's pods are asked at the start and at each weight, which needs `get` on `pods/proxy`.",
+        'Converted to `checks`. The canary pods are probed at the start and at each weight, which needs `get` on `pods/proxy`.',
         { checks },
       ),
     ];
@@ -81,47 +81,51 @@ const alertRows = (analysis: Field, { sources }: World): readonly Row[] =>
     return [
       alertRow(at(spec, 'type'), textAt(spec, 'type')),
       ...fatesIn(spec, [
-        ['address secretRef channel', carried, 'not read: a secret of the repository says where it goes'],
-        ['username', lost, 'Messages have the name of their webhook.'],
-        ['proxy', byHand, 'Give the job `HTTPS_PROXY`.'],
+        ['address secretRef channel', carried, 'Not read. A repository secret holds the destination.'],
+        ['username', lost, "Messages use the webhook's own name."],
+        ['proxy', byHand, 'Set `HTTPS_PROXY` on the job.'],
       ]),
       ...fatesIn(alert, [
-        ['name providerRef', carried, 'its AlertProvider'],
-        ['severity', lost, 'Messages are not chosen by severity.'],
+        ['name providerRef', carried, 'See its AlertProvider.'],
+        ['severity', lost, 'Notifications cannot be filtered by severity.'],
       ]),
     ];
   });
 
 // The fields: flagger 1.44.0, pkg/apis/flagger/v1beta1/canary.go.
 const OF_SPEC: Fates = [
-  ['autoscalerRef.apiVersion autoscalerRef.kind autoscalerRef.name', carried, 'the autoscaler is found and held'],
+  [
+    'autoscalerRef.apiVersion autoscalerRef.kind autoscalerRef.name',
+    carried,
+    'The autoscaler is discovered and held during the rollout.',
+  ],
   [
     'autoscalerRef.primaryScalerQueries autoscalerRef.primaryScalerReplicas',
     byHand,
-    "There is no primary with an autoscaler of its own: before you leave, give your autoscaler these values, for the Deployment's pods.",
+    "There is no primary with its own autoscaler. Before the cutover, copy these values to your autoscaler, adapted to the Deployment's pods.",
   ],
-  ['upstreamRef', byHand, 'The Upstream of your Service must have these settings.'],
-  ['revertOnDeletion', carried, 'not needed: nothing stays in the cluster'],
+  ['upstreamRef', byHand, "Add these settings to your Service's Upstream."],
+  ['revertOnDeletion', carried, 'Not needed, because nothing stays in the cluster.'],
 ];
 
 const OF_SERVICE: Fates = [
   [
     'port portName targetPort appProtocol trafficDistribution portDiscovery headless apex',
     byHand,
-    'Flagger made the Service of this. From now on it is one of your manifests.',
+    'Flagger generated the Service from this. Add the Service to your manifests.',
   ],
   [
     'timeout backendTimeout gateways gatewayRefs hosts delegation trafficPolicy match rewrite retries headers mirror corsPolicy meshName backends',
     byHand,
-    'Flagger made the route of this. From now on it is one of your manifests; a release writes only its weights.',
+    'Flagger generated the route from this. Add the route to your manifests. The action only changes its weights.',
   ],
   ['primary canary unmanagedMetadata', lost, "There is no primary, and the canary's Service is a copy of yours."],
 ];
 
 const OF_ANALYSIS: Fates = [
-  ['stepWeightPromotion', changed, 'Traffic returns to the updated stable in two judged steps, 20 % and 100 %.'],
-  ['primaryReadyThreshold canaryReadyThreshold', lost, 'No share of ready pods can be chosen.'],
-  ['sessionAffinity', lost, 'No cookie is set to keep a user on one version: each request is split anew.'],
+  ['stepWeightPromotion', changed, 'Traffic returns to the updated stable in two analysed steps, 20% and 100%.'],
+  ['primaryReadyThreshold canaryReadyThreshold', lost, 'The ready threshold is not configurable.'],
+  ['sessionAffinity', lost, 'Session affinity is not supported. Each request is routed independently.'],
 ];
 
 /** `canaryAnalysis` is its name in v1alpha3. */
@@ -129,7 +133,7 @@ export const analysisOf = (spec: Field): Field =>
   at(spec, isGiven(at(spec, 'analysis')) || !isGiven(at(spec, 'canaryAnalysis')) ? 'analysis' : 'canaryAnalysis');
 
 const switchRows = (field: Field, text: string): readonly Row[] =>
-  isGiven(field) ? [isOn(field) ? changed(field, text) : carried(field, 'off')] : [];
+  isGiven(field) ? [isOn(field) ? changed(field, text) : carried(field, 'Disabled.')] : [];
 
 const rowsOf = (spec: Field, world: World): readonly Row[] => {
   const target = at(spec, 'targetRef');
@@ -156,10 +160,10 @@ const rowsOf = (spec: Field, world: World): readonly Row[] => {
     ...(isGiven(deadline)
       ? becomesDuration(deadline, 'ready-timeout')
       : [becomes(deadline, { 'ready-timeout': '10m' })]),
-    ...switchRows(at(spec, 'suspend'), 'Flagger releases nothing now; the workflow will, until you disable it.'),
+    ...switchRows(at(spec, 'suspend'), 'Flagger is suspended, but the workflow will release unless you disable it.'),
     ...switchRows(
       at(spec, 'skipAnalysis'),
-      'Flagger skips steps and metrics now; here they apply. `command: promote` skips the steps.',
+      'Flagger currently skips analysis, but the action runs it. Use `command: promote` to skip the steps.',
     ),
     ...fatesIn(spec, OF_SPEC),
     ...fatesIn(at(spec, 'service'), OF_SERVICE),

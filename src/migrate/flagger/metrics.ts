@@ -89,7 +89,7 @@ const limitFields = (metric: Field): readonly Field[] =>
 
 const commonRows = (
   metric: Field,
-  limit: (field: Field) => Row = (field) => carried(field, 'the limit'),
+  limit: (field: Field) => Row = (field) => carried(field, 'The threshold.'),
 ): readonly Row[] => [
   ...limitFields(metric).map(limit),
   ...fatesIn(metric, [
@@ -101,7 +101,7 @@ const commonRows = (
     [
       'interval',
       changed,
-      'A rate or ratio covers the time since the weight was set. A query such as `increase` keeps its range.',
+      'Rates and ratios cover the time since the weight was set. Functions such as `increase` keep their range.',
     ],
   ]),
 ];
@@ -117,7 +117,7 @@ const durationRows = (metric: Field, preset: string, analysed: Analysed): readon
     return commonRows(metric, (field) =>
       lost(
         field,
-        "The preset compares latency with stable's, without a fixed limit. To keep one, add a `query` with `max`.",
+        'The preset compares latency with stable instead of a fixed threshold. To keep the threshold, add a `query` with `max`.',
       ),
     );
   const query = `histogram_quantile(0.99, sum by (le) (rate(${histogram}[{{window}}])))${histogram.includes('_seconds') ? ' * 1000' : ''}`;
@@ -135,7 +135,10 @@ const builtInRows = (metrics: readonly Field[], analysed: Analysed): readonly Ro
   const limit = (field: Field): Row =>
     hasCeiling && numberAt(field) === least
       ? changed(field, ON_EVIDENCE)
-      : lost(field, "This limit makes no `ceiling`. The canary's failures are compared with stable's.");
+      : lost(
+          field,
+          "This threshold cannot be converted to a `ceiling`. The canary's error rate is compared with stable's.",
+        );
   return metrics.flatMap((metric) => [
     carried(at(metric, 'name'), '`metrics`', config),
     ...(successes.includes(metric) ? commonRows(metric, limit) : durationRows(metric, preset, analysed)),
@@ -177,7 +180,7 @@ const prometheusRows = (provider: Field): readonly Row[] => [
     ['type', carried, '`prometheus`'],
     isOn(provider, 'insecureSkipVerify')
       ? ['insecureSkipVerify', byHand, UNVERIFIED]
-      : ['insecureSkipVerify', carried, 'off'],
+      : ['insecureSkipVerify', carried, 'Disabled.'],
   ]),
 ];
 
@@ -185,7 +188,7 @@ const isPrometheus = (provider: Field): boolean => ['', 'prometheus'].includes(t
 
 /** `holder` has the query: the template's `spec`, or the metric itself. */
 const translated = (metric: Field, holder: Field, analysed: Analysed): Translated => {
-  if (textAt(holder, 'query') === '') return problem('it has no query, and is none that Flagger has built in');
+  if (textAt(holder, 'query') === '') return problem('it has no query and is not a Flagger built-in');
   const limited = limitedOf(metric, at(holder, 'query'), analysed);
   if (!limited.ok) return limited;
   const provider = at(holder, 'provider');
@@ -201,7 +204,7 @@ const translated = (metric: Field, holder: Field, analysed: Analysed): Translate
       ? externalMetric(limited.value, analysed)
       : vendorMetric(limited.value, asking, analysed);
   return made.ok
-    ? ok([...made.value, ...fatesIn(provider, [['type address secretRef', carried, 'where it is asked']])])
+    ? ok([...made.value, ...fatesIn(provider, [['type address secretRef', carried, 'The metrics provider.']])])
     : made;
 };
 
@@ -235,13 +238,13 @@ export const metricRows = (analysed: Analysed): readonly Row[] => {
   const hasBuiltIn = metrics.some((metric) => !isGiven(at(metric, 'templateRef')));
   const hasAddress = server !== '' || !custom.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
   const threshold =
-    '`failed-checks` of each `query`, counted for each by itself. Counted metrics and `checks` need none: they roll back as soon as they are sure.';
+    'Converted to `failed-checks`, counted separately for each `query`. Error rate and latency metrics and `checks` do not need it, and roll back as soon as there is enough evidence.';
   const rows = [
     ...builtInRows(builtIn, analysed),
     ...custom,
     ...(hasBuiltIn && hasAddress
       ? [addressRow(at(spec, 'metricsServer'), server)]
-      : fatesIn(spec, [['metricsServer', carried, 'no metric asks it']])),
+      : fatesIn(spec, [['metricsServer', carried, 'No metric uses it.']])),
     ...fatesIn(analysis, [['threshold', changed, threshold]]),
   ];
   return metrics.length === 0 ? rows : withFallbackPreset(at(analysis, 'metrics'), rows, server);
@@ -252,7 +255,7 @@ const QUERY = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
 
 const externalMetric = ({ name, field, query, limits, pace }: Limited, analysisInput: AnalysisInput): Translated => {
   const [, external, search] = QUERY.exec(query) ?? [];
-  if (external === undefined) return problem('its query is not `NAMESPACE/NAME?labelSelector=…`');
+  if (external === undefined) return problem('its query is not in the form `NAMESPACE/NAME?labelSelector=…`');
   const { deployment, services } = analysisInput.names;
   const labels = (new URLSearchParams(search).get('labelSelector') ?? '').replace(/(?<==)[\w.-]+/g, (value) => {
     if (value === deployment) return '{{deployment}}';
@@ -260,6 +263,6 @@ const externalMetric = ({ name, field, query, limits, pace }: Limited, analysisI
   });
   const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...pace }];
   const text =
-    "`external`, asked of the cluster's API server, in the namespace of the release. Check that `labels` tell the versions apart.";
+    "Converted to `external`, read from the API server in the release's namespace. Check that `labels` distinguishes canary from stable.";
   return accepted([changed(field, text, { metrics })], analysisInput);
 };

@@ -69,14 +69,14 @@ export const stableServiceOf = (spec: Field, provider: string): string =>
 const routeRow = (spec: Field, provider: string): Row => {
   const field = at(spec, 'provider');
   if (provider === 'kubernetes') return byPodsRow(field);
-  if (provider === 'knative') return carried(field, 'a Service of Knative is its own route');
+  if (provider === 'knative') return carried(field, 'A Knative Service is its own route.');
   if (provider === 'kuma')
-    return byHand(field, "Flagger's TrafficRoute cannot be split here: write a MeshHTTPRoute, and name it in `route`.");
+    return byHand(field, "Kuma's TrafficRoute is not supported. Create a MeshHTTPRoute, and set it as `route`.");
   const [kind, reference] = [entryIn(ROUTES, provider), entryIn(NAMED_BY, provider)];
   if (kind === undefined)
     return byHand(
       field,
-      "What was read does not tell the router (Flagger's `-mesh-provider`). Without `route` the one that leads to the Service is looked for.",
+      "The sources do not name the router (Flagger's `-mesh-provider`). Without `route`, the action discovers it from the Service.",
     );
   return becomes(field, {
     route: `${kind}/${reference === undefined ? apexOf(spec) : textAt(spec, reference, 'name')}`,
@@ -90,7 +90,7 @@ export const routeRows = (spec: Field, provider: string): readonly Row[] => [
       ? [
           'ingressRef routeRef',
           byHand,
-          'If this splits the traffic, name it in `route`: `nginx/NAME`, `skipper/NAME` or `apisixroute/NAME`.',
+          'If this object splits traffic, set `route` to `nginx/NAME`, `skipper/NAME` or `apisixroute/NAME`.',
         ]
       : ['ingressRef routeRef', carried, '`route`'],
   ]),

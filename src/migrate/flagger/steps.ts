@@ -25,9 +25,9 @@ const byWeights = (analysis: Field): Course => {
   return {
     steps: weights.map((weight) => ({ weight: Math.min(100, weight), intervalMs: intervalOf(analysis) })),
     rows: [
-      ...read.filter((one) => numberAt(one) !== null).map((one) => carried(one, 'the weights')),
+      ...read.filter((one) => numberAt(one) !== null).map((one) => carried(one, 'The weights.')),
       ...fatesIn(analysis, [
-        ['match', lost, 'Weights apply to all requests of the route. For chosen users first there is `match`.'],
+        ['match', lost, 'Weights apply to all requests on the route. Use `match` to start with selected users.'],
       ]),
     ],
   };
@@ -43,11 +43,11 @@ const cohortRows = (match: Field, provider: string): readonly Row[] => {
   });
   const chosen = cohorts.findIndex((cohort) => cohort !== null);
   const text =
-    '`match`. Chosen users differ from the others: their numbers are shown, and only a total failure rolls back.';
+    'Converted to `match`. Matched users are not a random sample, so their metrics are reported but only a total failure triggers a rollback.';
   return itemsOf(match).map((condition, index) =>
     index === chosen
       ? changed(condition, text, { match: cohorts[index] ?? '' })
-      : byHand(condition, `Left out. ${ONE_COHORT}`),
+      : byHand(condition, `Not converted. ${ONE_COHORT}`),
   );
 };
 
@@ -57,31 +57,33 @@ const byIterations = (analysis: Field, iterations: number, provider: string): Co
   const cohort = hasRouter ? cohortRows(at(analysis, 'match'), provider) : [];
   const hasCohort = cohort.some(({ fate }) => fate === 'changed');
   const text = hasCohort
-    ? `The chosen users have the canary for so many intervals. Then ${LOW_WEIGHT} % of all users have it for as long, and are judged.`
-    : `Flagger gave the canary no share of all users. Here ${LOW_WEIGHT} % of them have it for so many intervals, and are compared with the others.`;
+    ? `Matched users get the canary for this many intervals. Then ${LOW_WEIGHT}% of all traffic gets it for the same time, with analysis.`
+    : `Flagger sent no general traffic to the canary. Now it gets ${LOW_WEIGHT}% for this many intervals, and is compared with stable.`;
   const unused = `stepWeight stepWeights maxWeight${hasRouter ? '' : ' match'}`;
   return {
     steps: [...(hasCohort ? [0] : []), LOW_WEIGHT].map((weight) => ({ weight, intervalMs })),
     rows: [
       changed(at(analysis, 'iterations'), text),
       ...cohort,
-      ...fatesIn(analysis, [[unused, carried, 'not used by Flagger either, which counts iterations here']]),
+      ...fatesIn(analysis, [[unused, carried, 'Flagger also ignores this when `iterations` is set.']]),
     ],
   };
 };
 
 const mirrorRows = (analysis: Field, provider: string): readonly Row[] => {
-  if (!isOn(analysis, 'mirror')) return fatesIn(analysis, [['mirror mirrorWeight', carried, 'off']]);
+  if (!isOn(analysis, 'mirror')) return fatesIn(analysis, [['mirror mirrorWeight', carried, 'Disabled.']]);
   // `runAB` never mirrors.
   if ((numberAt(analysis, 'iterations') ?? 0) > 0 && itemsOf(at(analysis, 'match')).length > 0)
-    return fatesIn(analysis, [['mirror mirrorWeight', carried, 'not used by Flagger either, in an A/B test']]);
+    return fatesIn(analysis, [['mirror mirrorWeight', carried, 'Flagger also ignores this in an A/B test.']]);
   if (!['istio', 'gatewayapi', ''].includes(provider))
-    return fatesIn(analysis, [
-      ['mirror mirrorWeight', lost, 'Only Istio and routes of the Gateway API copy requests.'],
-    ]);
+    return fatesIn(analysis, [['mirror mirrorWeight', lost, 'Traffic mirroring requires Istio or Gateway API.']]);
   const config = { mirror: `${numberAt(analysis, 'mirrorWeight') || 100}%`, allow: ['repeated-requests'] };
   return [
-    changed(at(analysis, 'mirror'), '`mirror`: copies for one interval, before the first users.', config),
+    changed(
+      at(analysis, 'mirror'),
+      'Converted to `mirror`, which runs for one interval before the canary gets users.',
+      config,
+    ),
     ...fatesIn(analysis, [['mirrorWeight', carried, '`mirror`']]),
   ];
 };

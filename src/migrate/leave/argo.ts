@@ -135,24 +135,24 @@ const movesOf = (scene: Scene): readonly Move[] => {
   const routes = written(rerouted).map(({ route }) => unchanged(route, 'metadata.generation'));
   return [
     { why: GUARD, commands: [unchanged(rollout, 'status.phase', 'status.currentPodHash'), ...routes] },
-    { why: 'Start the Deployment, with the same pods as the Rollout and as many.', commands: startCommands(scene) },
-    { why: 'Take Services and route from the Rollout. Both sets of pods serve.', commands: letGo(scene) },
+    { why: "Start the Deployment with the Rollout's pod template and replica count.", commands: startCommands(scene) },
+    { why: 'Detach the Services and route from the Rollout. Both sets of pods serve traffic.', commands: letGo(scene) },
     {
-      why: "Keep the Services to the Deployment's pods, and give proxies the time to follow.",
+      why: "Point the Services at the Deployment's pods only, and wait for proxies to update.",
       commands: drained(scene),
     },
     {
-      why: 'Delete the Rollout with its pods, and what only it needed.',
+      why: 'Delete the Rollout, its pods and the objects that only it used.',
       commands: [kubectl('delete', rollout, '--cascade=foreground'), ...spare.map((one) => kubectl('delete', one))],
     },
     {
-      why: 'Give the Services their plain selectors. Do not leave this out: they would not find the next version.',
+      why: "Restore the Services' original selectors. Do not skip this, or they will not select the next version.",
       commands: own
         .filter((one) => !spare.includes(one))
         .map((one) => patch(one, { spec: { selector: { 'pod-template-hash': null } } })),
     },
     {
-      why: 'Let the autoscaler scale the Deployment.',
+      why: 'Point the autoscaler at the Deployment.',
       commands: [
         ...scalersOf(rollout, sources).map((one) => patch(one, { spec: { scaleTargetRef } })),
         ...scalersOf(deployment, sources).flatMap((one) => free(one)),
@@ -168,7 +168,7 @@ export const leaveArgo = (rollout: Source, world: World): Leaving => {
   if (why !== null) return problem(why);
   const { services, own, rerouted, deployment, spare } = scene;
   const canary = textAt(strategyIn(rollout), 'canaryService');
-  const stays = `The Service \`${canary}\` stays: its entry was found in no route of this namespace. Delete it when nothing names it.`;
+  const stays = `The Service \`${canary}\` is kept, because its backend entry was not found in any route in this namespace. Delete it once nothing refers to it.`;
   const routes = written(rerouted).map(({ route }) => route);
   return ok({
     before: [
@@ -177,16 +177,16 @@ export const leaveArgo = (rollout: Source, world: World): Leaving => {
         .filter((one) => !own.includes(one))
         .map(
           (one) =>
-            `\`${titleOf(one)}\` selects other pods too, and is left as it is: there the Rollout's pods end as in a rolling update.`,
+            `\`${titleOf(one)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`,
         ),
     ],
     moves: movesOf(scene),
     after: [
       ...(canary === '' || spare.length > 0 ? [] : [stillNamed(rerouted, canary) ?? stays]),
-      `In your manifests, put the Deployment \`${deployment.name}\`, with its \`replicas\`, in the place of the Rollout.`,
-      ...spare.map((one) => `Take \`${titleOf(one)}\` out of them.`),
+      `In your manifests, replace the Rollout with the Deployment \`${deployment.name}\`, including its \`replicas\`.`,
+      ...spare.map((one) => `Remove \`${titleOf(one)}\` from your manifests.`),
       ...[...routes, ...scalersOf(rollout, scene.sources)].map(
-        (one) => `Write \`${titleOf(one)}\` there as the cluster has it now.`,
+        (one) => `Update \`${titleOf(one)}\` in your manifests to match the cluster.`,
       ),
     ],
   });
@@ -251,26 +251,26 @@ const isPinned = (service: Source): boolean => isGiven(at(specOf(service), 'sele
 const obstacle = ({ rollout, deployment, sources, services, own }: Scene): string | null => {
   const [status, strategy] = [at(wholeOf(rollout), 'status'), strategyIn(rollout)];
   if (textAt(status, 'phase') === '')
-    return 'Its status has no `phase`: no controller has it, or one that is too old to tell when it has let go.';
+    return 'The Rollout has no `status.phase`. Its controller is missing, or too old to report when it has released the Services.';
   if (textAt(status, 'phase') !== 'Healthy' || textAt(status, 'stableRS') !== textAt(status, 'currentPodHash'))
-    return `It is \`${textAt(status, 'phase')}\`, so its template may not be what serves. Let the release end, or set an aborted one back, and ask again.`;
+    return `The Rollout is \`${textAt(status, 'phase')}\`, so its template may differ from the serving pods. Let the rollout finish, or revert it if it was aborted, then rerun \`migrate\`.`;
   if (numberAt(specOf(rollout), 'replicas') === 0)
-    return 'It has no pods, so no order is needed: put a Deployment in its place.';
+    return 'The Rollout has no pods, so you can replace it with a Deployment directly.';
   const plugins = partsOf(at(strategy, 'trafficRouting', 'plugins')).filter(
     (one) => !/gatewayapi|contour|openshift/i.test(keyOf(one)),
   );
   const unknown = [at(strategy, 'pingPong'), at(strategy, 'trafficRouting', 'appMesh'), ...plugins].find(isGiven);
-  if (unknown !== undefined) return `No order is known for \`${keyOf(unknown)}\`.`;
+  if (unknown !== undefined) return `Cutover is not supported for \`${keyOf(unknown)}\`.`;
   const exists = named(sources, rollout, DEPLOYMENT, deployment.name) !== null;
   if (exists !== refers(rollout))
-    return `The Deployment \`${deployment.name}\` ${exists ? 'exists already, beside the Rollout. Remove it if it is left over' : 'does not exist. Apply it'}, and ask again.`;
+    return `The Deployment \`${deployment.name}\` ${exists ? 'already exists next to the Rollout. Delete it if it is a leftover' : 'does not exist. Apply it'}, then rerun \`migrate\`.`;
   const loose = services.find(
     (one) => isPinned(one) && (!own.includes(one) || partsOf(at(specOf(one), 'selector')).length === 1),
   );
   if (loose !== undefined)
-    return `Only Argo's hash keeps \`${titleOf(loose)}\` to these pods. Give it a selector for them alone, and ask again.`;
+    return `Only Argo's hash limits \`${titleOf(loose)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
   return refers(rollout) && Object.keys(roleOf(rollout)).length > 0
-    ? "Argo gives the pods labels that the Deployment's would lack. Move them from the strategy into its template, and ask again when that is released."
+    ? "Argo adds pod labels that the Deployment's pods would lack. Move them from the strategy to the pod template, release that change, then rerun `migrate`."
     : null;
 };
 

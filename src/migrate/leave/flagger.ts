@@ -42,7 +42,7 @@ const FINALIZER = 'finalizer.flagger.app';
 const WITHOUT_ORDER = ['appmesh', 'gloo', 'kuma', 'knative'];
 
 const NO_ROUTE =
-  "No route of Flagger's was found. If it runs without a router, write `provider: kubernetes` into the Canary, and ask again.";
+  'No route managed by Flagger was found. If Flagger runs without a router, set `provider: kubernetes` on the Canary, then rerun `migrate`.';
 
 const podsOf = (deployment: Source): string =>
   canonical(at(specOf(deployment), 'template', 'spec').value).replaceAll('-primary"', '"');
@@ -50,10 +50,10 @@ const podsOf = (deployment: Source): string =>
 const obstacle = (canary: Source, target: Source, primary: Source): string | null => {
   const status = at(wholeOf(canary), 'status');
   if (!['Initialized', 'Succeeded', 'Failed'].includes(textAt(status, 'phase')) || numberAt(status, 'canaryWeight'))
-    return `A release is under way (\`${textAt(status, 'phase')}\`). Ask again when it has ended.`;
+    return `A rollout is in progress (\`${textAt(status, 'phase')}\`). Rerun \`migrate\` when it has finished.`;
   return podsOf(target) === podsOf(primary)
     ? null
-    : `\`${titleOf(target)}\` has other pods than those that serve, as after a failed release: leaving would give them all traffic. Set it back to what \`${primary.name}\` runs, and ask again.`;
+    : `\`${titleOf(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
 };
 
 /** `configmap/NAME` and `secret/NAME`, of which the primary has copies. */
@@ -131,24 +131,24 @@ const movesOf = (scene: Scene): readonly Move[] => {
   return [
     { why: GUARD, commands: [unchanged(canary, 'status.phase'), ...same] },
     {
-      why: 'Stop if a ConfigMap or Secret differs from the copy that serves: that change was never promoted.',
+      why: "Stop if a ConfigMap or Secret differs from the primary's copy, because that change was never promoted.",
       commands: trackedBy(canary).map((key) => sameData(canary, key)),
     },
-    { why: 'Delete the Canary, and keep all that it owns. The primary goes on serving.', commands: letGo(canary) },
+    { why: 'Delete the Canary and orphan its objects. The primary keeps serving.', commands: letGo(canary) },
     {
-      why: 'Start your Deployment with as many pods as the primary has.',
+      why: "Scale your Deployment to the primary's replica count.",
       commands: [`replicas=${current(primary, 'spec.replicas')}`, ...scalers.map(hold), ...started(target)],
     },
     {
-      why: 'Lead Services and route to it, and give proxies the time to follow.',
+      why: 'Point the Services and route at it, and wait for proxies to update.',
       commands: [...policyCopy(scene), ...repointed(scene), ...rerouteCommands(rerouted), DRAIN],
     },
     {
-      why: 'Remove what Flagger made. It has no traffic any more.',
+      why: "Delete Flagger's objects, which no longer get traffic.",
       commands: [...spare, ...copies, primary, ...spareConfigs(scene)].map((one) => kubectl('delete', one)),
     },
     {
-      why: "Let your autoscaler work, in the range of the primary's.",
+      why: "Re-enable your autoscaler with the primary's replica range.",
       commands: scalers.flatMap((one) =>
         free(
           one,
@@ -184,13 +184,13 @@ const orderOf = (three: Pick<Scene, 'canary' | 'target' | 'primary'>, world: Wor
   return ok({
     before: [
       ...ownerNotes([canary, target]),
-      `Look for what names \`${rerouting.from}\` or its label, and is no route of this namespace: callers, policies, budgets, monitors. It has to cover \`${target.name}\` too.`,
+      `Find everything other than this namespace's routes that refers to \`${rerouting.from}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
     ],
     moves: movesOf({ canary, target, primary, sources, rerouted, spare }),
     after: [
       ...services.flatMap((name) => stillNamed(rerouted, name) ?? []),
-      'Take the Canary out of your manifests. The Deployment there needs its `replicas`, or an autoscaler.',
-      ...kept.map((one) => `Add \`${titleOf(one)}\` to your manifests, as \`kubectl get -o yaml\` prints it.`),
+      'Remove the Canary from your manifests. Give the Deployment `replicas` or an autoscaler.',
+      ...kept.map((one) => `Add \`${titleOf(one)}\` to your manifests, using the output of \`kubectl get -o yaml\`.`),
     ],
   });
 };
@@ -200,12 +200,14 @@ export const leaveFlagger = (canary: Source, world: World, provider: string): Le
   const { sources } = world;
   const spec = specOf(canary);
   if (WITHOUT_ORDER.includes(provider))
-    return problem(`No order is known for the provider \`${provider}\`, which does not find pods by Services alone.`);
+    return problem(
+      `Cutover is not supported for the provider \`${provider}\`, which does not select pods through Services alone.`,
+    );
   const [target = null, primary = null] = ['', '-primary'].map((suffix) =>
     named(sources, canary, DEPLOYMENT, `${textAt(spec, 'targetRef', 'name')}${suffix}`),
   );
   if (target === null || primary === null)
-    return problem('Its Deployment or its primary does not exist: Flagger has not taken it over.');
+    return problem('The target Deployment or its primary does not exist, so Flagger has not initialised this Canary.');
   const why = obstacle(canary, target, primary);
   return why === null ? orderOf({ canary, target, primary }, world, provider) : problem(why);
 };

@@ -49,7 +49,7 @@ export const unchanged = (source: Source, ...paths: readonly string[]): string =
   return `test "${current(source, ...all)}" = ${word(all.map((path) => textAt(wholeOf(source), ...path.split('.'))).join(' '))}`;
 };
 
-export const GUARD = 'Stop if this is another cluster, or if something has changed since this was printed.';
+export const GUARD = 'Stop if this is a different cluster, or if anything changed since the script was generated.';
 /** The default of `drain`. */
 export const DRAIN = 'sleep 30';
 
@@ -92,7 +92,7 @@ export const ownerNotes = (sources: readonly Source[]): readonly string[] => {
   });
   return [...new Map(owners.toReversed())].map(
     ([owner, title]) =>
-      `\`${title}\` is applied by ${owner}. Let it apply nothing until your manifests say what the cluster has afterwards.`,
+      `\`${title}\` is managed by ${owner}. Suspend syncing until your manifests match the cluster after the cutover.`,
   );
 };
 

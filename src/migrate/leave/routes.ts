@@ -92,5 +92,5 @@ export const stillNamed = (all: readonly Rerouted[], service: string): string | 
   });
   return found === undefined
     ? null
-    : `The Service \`${service}\` stays, and leads to the Deployment, because \`${titleOf(found.route)}\` still names it. Take it out there, then delete it.`;
+    : `The Service \`${service}\` is kept and points to the Deployment, because \`${titleOf(found.route)}\` still refers to it. Remove that reference, then delete the Service.`;
 };

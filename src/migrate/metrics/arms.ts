@@ -142,9 +142,9 @@ export interface ForArms {
 }
 
 export const CANNOT_TELL =
-  'no name in its query is known to tell the canary from stable, so it might judge both together';
+  'its query has no known label that distinguishes canary from stable, so it might measure both together';
 
-export const READS_STABLE = 'its query reads stable too; write it for one version, and compare by `max-increase`';
+export const READS_STABLE = 'its query also reads stable. Rewrite it for one version, and compare with `max-increase`';
 
 interface Rewritten extends Matcher {
   readonly node: Node;
@@ -186,7 +186,7 @@ export const forArms = (written: string, names: Names): Result<ForArms, string> 
   if (selectsByVersion(query) && !query.includes(CANARY_HASH)) return ok({ query, replaced: [...replaced], wasWider });
   return problem(
     query.includes('nginx_ingress')
-      ? 'ingress-nginx counts each version in another way, which one query cannot ask; `preset: nginx` does'
-      : `${CANNOT_TELL}; if the series are the app's own, add \`pod=~"{{pods}}"\` to each selector`,
+      ? 'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`'
+      : `${CANNOT_TELL}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`,
   );
 };

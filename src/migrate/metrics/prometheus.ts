@@ -198,7 +198,7 @@ export interface AnalysisInput {
 }
 
 export const ON_EVIDENCE =
-  'The canary is compared with stable on evidence, so it can be rolled back below your limit, which stays as `ceiling`.';
+  'The canary is compared with stable, so it can be rolled back below your threshold, which is kept as `ceiling`.';
 
 export const dryKeys = ({ isDry }: Pick<Limited, 'isDry'>): Keys => (isDry ? { 'dry-run': true } : {});
 
@@ -211,13 +211,13 @@ export const accepted = (rows: readonly Row[], { world, names }: AnalysisInput):
 };
 
 export const WIDER =
-  "It measured stable, or both versions together. Here the limit applies to the canary alone: check that it fits the canary's share of the traffic.";
+  "The query measured stable or both versions. The threshold now applies to the canary alone, so check that it suits the canary's share of traffic.";
 
 /** `> 0` asks only that there is traffic, which holds at any share. */
 const ANY_AT_ALL = 1e-9;
 
 const FLOOR =
-  'its lower limit is on a total, which the canary cannot reach with its first share of the traffic; write a ratio, or add the `query` with a `min` that fits the first weight';
+  'it has a minimum on a total, which the canary cannot reach at its first weight. Use a ratio, or add the `query` with a `min` that suits the first weight';
 
 /** A `query` must give one number, so of several series the one that decides is taken: one metric for each end. */
 const reduced = (query: string, { limits, series }: Limited): readonly Keys[] => {
@@ -241,7 +241,7 @@ const queryRows = (written: string, limited: Limited): readonly Row[] => {
     ...dryKeys(limited),
   }));
   const several =
-    'The query may give several series, of which the controller read only one. Here every series has to be within the limit: narrow the selector if only one is meant.';
+    'The query may return several series, and the controller read only one. Now every series must meet the threshold. Narrow the selector if you need only one.';
   return [
     isSingle || series !== undefined ? carried(field, '`query`', { metrics }) : changed(field, several, { metrics }),
   ];
@@ -254,14 +254,14 @@ export const prometheusMetric = (limited: Limited, analysisInput: AnalysisInput)
   const { query, replaced, wasWider } = found.value;
   if ((wasWider || isLate === true) && (limits.min ?? 0) > ANY_AT_ALL && isTotal(query)) return problem(FLOOR);
   if (series === 'any' && Object.keys(limits).length > 1 && !givesOneSeries(query))
-    return problem('it passes if any one series is within a range; write a query that gives one number');
+    return problem('it passes if any series is within a range. Rewrite the query to return one value');
   const counted = asCounted(query, limits);
   const metrics = [{ name, language: 'promql', ...counted, ...dryKeys(limited) }];
-  const relabelled = `It selects each version by its pods or workload, no longer by ${listed(replaced)}. The plan tells whether your series have that label.`;
+  const relabelled = `The query now selects each version by pod or workload instead of ${listed(replaced)}. The plan checks that your series have that label.`;
   const rows = [
     ...(counted === null
       ? queryRows(query, limited)
-      : [changed(field, `Now \`requests\` and \`failures\`. ${ON_EVIDENCE}`, { metrics })]),
+      : [changed(field, `Converted to \`requests\` and \`failures\`. ${ON_EVIDENCE}`, { metrics })]),
     ...(replaced.length > 0 ? [changed(field, relabelled)] : []),
     ...(wasWider ? [changed(field, WIDER)] : []),
   ];
@@ -269,7 +269,7 @@ export const prometheusMetric = (limited: Limited, analysisInput: AnalysisInput)
 };
 
 export const leftOut = (field: Field, name: string, why: string): Row =>
-  byHand(field, `The metric \`${name}\` is left out: ${why}.`);
+  byHand(field, `The metric \`${name}\` is not converted, because ${why}.`);
 
 const IN_CLUSTER = /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
 /** `prometheus.monitoring` is a Service, `example.com` is not. */
@@ -288,28 +288,28 @@ export const addressRow = (field: Field, address: string = textAt(field)): Row =
   const prometheus = reachable(address);
   if (prometheus !== null) return becomes(field, { prometheus });
   const why = /[@?]/.test(address)
-    ? 'The address may hold credentials'
-    : 'What was read does not tell how a runner reaches Prometheus';
-  const text = `${why}: make the secret \`PROMETHEUS_URL\`, with \`https://…\` or \`service://NAMESPACE/NAME:PORT\`.`;
+    ? 'The URL may contain credentials'
+    : 'The sources do not show how a runner can reach Prometheus';
+  const text = `${why}. Create the secret \`PROMETHEUS_URL\` with \`https://…\` or \`service://NAMESPACE/NAME:PORT\`.`;
   return { ...byHand(field, text), inputs: { prometheus: expression('secrets.PROMETHEUS_URL') } };
 };
 
 export const headersRow = (field: Field): Row => ({
   ...byHand(
     field,
-    'Make the secret `PROMETHEUS_HEADERS`, one `Name: value` a line. `Authorization` needs an `https://` address that the runner reaches: the API server does not pass it on.',
+    'Create the secret `PROMETHEUS_HEADERS` with one `Name: value` per line. The API server does not forward `Authorization`, so that header needs an `https://` URL that the runner can reach.',
   ),
   inputs: { 'prometheus-headers': expression('secrets.PROMETHEUS_HEADERS') },
 });
 
-export const UNVERIFIED =
-  'The certificate of an `https://` address is always checked: give its authority as `prometheus-ca`.';
+export const UNVERIFIED = 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.';
 
 /** A release that was judged must not come over as one that is not. `address`: of the Prometheus to use where no row has one. */
 export const withFallbackPreset = (field: Field, rows: readonly Row[], address = ''): readonly Row[] => {
   const { config, inputs } = keysOf(rows);
   if ('metrics' in config || 'checks' in config) return rows;
-  const text = 'None of its metrics came over. `preset: auto` stands in: failures and latency by their usual names.';
+  const text =
+    'No metrics could be converted. `preset: auto` is used instead, which analyses standard error rate and latency metrics.';
   const hasAddress = 'prometheus' in config || 'prometheus' in inputs;
   const added = [
     byHand(field, text, { metrics: [{ preset: 'auto' }] }),

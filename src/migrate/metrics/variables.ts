@@ -10,5 +10,5 @@ export const filled = (text: string, find: (name: string) => string | null): Res
     return value ?? use;
   });
   const [first] = unknown;
-  return first === undefined ? ok(whole) : problem(`${quote(first)} has no value in what was read, or is a secret`);
+  return first === undefined ? ok(whole) : problem(`${quote(first)} is a secret or has no value in the sources`);
 };

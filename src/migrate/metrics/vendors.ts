@@ -53,7 +53,7 @@ const VENDORS: Readonly<Record<string, Vendor>> = {
       'store-headers': `Api-Key: ${secret('NEW_RELIC_USER_KEY')}`,
     }),
     query: (written) => written.replace(/ since \d+ \w+ ago/i, ''),
-    note: ' An account in Europe needs `region: eu`.',
+    note: ' EU accounts need `region: eu`.',
   },
   dynatrace: {
     inputs: (asking) => ({
@@ -76,21 +76,22 @@ const VENDORS: Readonly<Record<string, Vendor>> = {
 };
 
 const rewrite = (store: string, form: string): string =>
-  `write its query anew for \`store: ${store}\`, which takes ${form}`;
+  `\`store: ${store}\` takes ${form}. Rewrite the query in that form`;
 
 const INSTEAD: Readonly<Record<string, string>> = {
   cloudwatch: rewrite('cloudwatch', 'a statistic, a metric and its dimensions on one line'),
   stackdriver: rewrite('google', 'a filter, not MQL'),
   influxdb: rewrite('influxdb', 'InfluxQL, not Flux'),
   splunk: rewrite('splunk-observability', 'one expression, without `publish`'),
-  kayenta: 'comparing the canary with stable needs no Kayenta here; name the counters that it compared in `metrics`',
-  job: "save it as the manifest of a Job, with `{{service}}` for the canary's Service, and add `- job: FILE` to `checks` (it may hold secrets, and is not printed)",
+  kayenta: 'the action compares canary and stable without Kayenta. Add the counters that it compared to `metrics`',
+  job: 'a Job may contain secrets and is not printed. Save it as a Job manifest, use `{{service}}` for the canary Service, and add `- job: FILE` to `checks`',
 };
 
 /** Why what is asked of this store does not come over; null: it can. */
 export const whyNotOf = (type: string): string | null =>
   entryIn(VENDORS, type.toLowerCase()) === undefined
-    ? (entryIn(INSTEAD, type.toLowerCase()) ?? `\`${type}\` cannot be read here; keep the controller if you need it`)
+    ? (entryIn(INSTEAD, type.toLowerCase()) ??
+      `the provider \`${type}\` is not supported. Keep the controller if you need it`)
     : null;
 
 /** `kube_deployment:checkout`, `deploymentName = 'checkout'`, `eq("k8s.workload.name","checkout")`; Graphite has only positions. */
@@ -119,7 +120,7 @@ export const vendorMetric = (limited: Limited, asking: Asking, analysisInput: An
   );
   if (query.includes(STABLE_HASH) || query.includes('-primary') || services.size > 1) return problem(READS_STABLE);
   if (!selectsByVersion(query) || query.includes(CANARY_HASH))
-    return problem(`${CANNOT_TELL}; write it for \`store: ${store}\`, and select by \`{{deployment}}\``);
+    return problem(`${CANNOT_TELL}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
   const { every: _, ...pace } = limited.pace;
   const metrics = [{ name: limited.name, query, ...limited.limits, ...pace, ...dryKeys(limited) }];
   const inputs = { store, ...vendor.inputs(asking) };
@@ -127,7 +128,7 @@ export const vendorMetric = (limited: Limited, asking: Asking, analysisInput: An
     Object.values(inputs)
       .join()
       .match(/(?<=secrets\.)\w+/g) ?? [];
-  const text = `A \`query\` of \`store: ${store}\`, measured once a minute, over that minute: check a limit on a sum. As \`requests\` and \`failures\` it would be compared with stable.`;
+  const text = `Converted to a \`query\` for \`store: ${store}\`, measured over one-minute buckets. Check any threshold on a sum. Use \`requests\` and \`failures\` to compare with stable instead.`;
   const { isShared, canaryService } = analysisInput.names;
   const isOfCanary = [CANARY_HASH, canaryService || CANARY_HASH].some((name) => limited.query.includes(name));
   const wasWider = !isOfCanary && (isShared === true || !query.includes('{{deployment}}'));
@@ -137,7 +138,7 @@ export const vendorMetric = (limited: Limited, asking: Asking, analysisInput: An
       ...(wasWider ? [changed(limited.field, WIDER)] : []),
       ...(secrets.length === 0
         ? []
-        : [remark(byHand(asking.field, `Make the secrets ${listed(secrets)}.${vendor.note ?? ''}`))]),
+        : [remark(byHand(asking.field, `Create the secrets ${listed(secrets)}.${vendor.note ?? ''}`))]),
     ],
     analysisInput,
   );

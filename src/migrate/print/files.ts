@@ -31,7 +31,7 @@ jobs:
           persist-credentials: false
       - uses: ${action}
         with:
-          command: plan # first run only: checks everything, writes nothing
+          command: plan # remove after reviewing the plan
 ${yamlOf(inputs).replace(/^(?=.)/gm, ' '.repeat(10))}`;
 };
 

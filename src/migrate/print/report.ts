@@ -10,16 +10,16 @@ import type { Fate, Row } from '../row.ts';
 import type { Migration, Translation } from '../translate.ts';
 
 const TITLES: readonly (readonly [Fate, string])[] = [
-  ['by-hand', 'To do by hand'],
-  ['lost', 'No counterpart'],
-  ['changed', 'Another meaning'],
+  ['by-hand', 'Manual steps'],
+  ['lost', 'Not supported'],
+  ['changed', 'Changed behaviour'],
 ];
 
 const WITHOUT_CONTROLLER = [
-  'A release starts from the workflow and lasts as long as its job. A change of the Deployment by anybody else, or of a ConfigMap, starts no canary.',
-  'Missing data is no failed check: the step waits, and is rolled back after `no-data-timeout`.',
-  'A bad version is rolled back at once, not at the next interval.',
-  'When the runner is lost, the canary keeps its share until a watchdog, a sweep or the next run comes.',
+  'A rollout starts from the workflow and lasts as long as its job. Changing the Deployment or a ConfigMap in another way does not start a canary.',
+  'Missing data does not count as a failed check. The step waits, and rolls back after `no-data-timeout`.',
+  'A bad version is rolled back immediately, not at the next interval.',
+  'If the runner dies, the canary keeps its traffic until the watchdog, a sweep or the next run recovers it.',
 ];
 
 const text = (message: string): string => toMarkdown(prose(message));
@@ -48,12 +48,12 @@ const rowBlocks = ({ rows }: Migration, isForLog: boolean): readonly string[] =>
     const groups = groupsOf(rows, fate);
     if (groups.length === 0) return [];
     if (isForLog) return [groups.map(([said, places]) => `${places.join('\n')}\n    ${text(said)}`).join('\n')];
-    return [table([['where', 'what'], ...groups.map(([said, places]) => [places.join('<br>'), text(said)])])];
+    return [table([['Source', 'Notes'], ...groups.map(([said, places]) => [places.join('<br>'), text(said)])])];
   };
   return [
     ...TITLES.flatMap(([fate, title]) => blockOf(fate).flatMap((block) => [`#### ${title}`, block])),
     ...(isForLog ? [] : blockOf('carried')).map(
-      (block) => `<details><summary>Carried over</summary>\n\n${block}\n\n</details>`,
+      (block) => `<details><summary>Converted</summary>\n\n${block}\n\n</details>`,
     ),
   ];
 };
@@ -61,19 +61,19 @@ const rowBlocks = ({ rows }: Migration, isForLog: boolean): readonly string[] =>
 const leavingBlocks = (migration: Migration): readonly string[] => {
   const { leaving, tool } = migration;
   if (!hasController(migration)) return [];
-  const title = `#### Leaving ${tool}`;
-  const danger = `Do not just delete the ${tool === 'Flagger' ? 'Canary' : 'Rollout'}: the pods that serve go with it.`;
-  if (leaving === null) return [title, `${danger} \`from: cluster\` prints the order in which to leave.`];
-  if (!leaving.ok) return [title, `⚠️ No order is printed. ${text(leaving.problem)} ${danger}`];
+  const title = `#### Cutover from ${tool}`;
+  const danger = `Do not simply delete the ${tool === 'Flagger' ? 'Canary' : 'Rollout'}, because that also deletes the serving pods.`;
+  if (leaving === null) return [title, `${danger} Run \`migrate\` with \`from: cluster\` to get a cutover script.`];
+  if (!leaving.ok) return [title, `⚠️ No cutover script was generated. ${text(leaving.problem)} ${danger}`];
   const { before, after } = leaving.value;
   return [
     title,
     'Before:',
-    bullets(['Release nothing meanwhile, and have room for a second set of pods.', ...before]),
-    'Save this as a file, and run it with `sh`. It stops at the first command that fails; users are served at every point. Then mend the cause, and go on by hand from that line.',
+    bullets(['Pause releases, and make sure there is capacity for a second set of pods.', ...before]),
+    'Save this script and run it with `sh`. It stops at the first failing command, and traffic is served at every point. After a failure, fix the cause and continue manually from that line.',
     markdownFence(scriptOf(leaving.value), 'sh'),
     'Afterwards:',
-    bullets([...after, 'Run the workflow, read its plan, and delete the line `command: plan`.']),
+    bullets([...after, 'Run the workflow, review the plan, then remove `command: plan`.']),
   ];
 };
 
@@ -81,7 +81,7 @@ const migrationText = (migration: Migration, isForLog: boolean): string => {
   const { name, tool, field, files, warnings } = migration;
   return [
     `### ${markdownCode(name)} from ${tool}, ${markdownCode(placeOf(field))}`,
-    ...(files.length === 0 ? ['⛔ It cannot come over as it is.'] : []),
+    ...(files.length === 0 ? ['⛔ This release cannot be converted as it is.'] : []),
     ...files.flatMap((file) => [markdownCode(file.path), markdownFence(file.text, 'yaml')]),
     ...warnings.map((warning) => `⚠️ ${text(warning)}`),
     ...rowBlocks(migration, isForLog),
@@ -95,7 +95,7 @@ export const headlineOf = ({ migrations }: Translation): string => {
   const done = migrations.filter(({ files }) => files.length > 0);
   const tasks = done.reduce((sum, { rows }) => sum + groupsOf(rows, 'by-hand').length, 0);
   const some = done.length === migrations.length ? '' : `${done.length} of `;
-  return `${some}${counted(migrations.length, 'release')} translated, ${counted(tasks, 'thing')} to do by hand; nothing was written`;
+  return `${some}${counted(migrations.length, 'release')} converted, with ${counted(tasks, 'manual step')}. Nothing was changed`;
 };
 
 /** No field that is meant for credentials is quoted; this is for those that stand where none belongs. */
@@ -109,7 +109,7 @@ const blocksOf = (translation: Translation, isForLog: boolean): readonly string[
     ...(skipped.length === 0
       ? []
       : [
-          `### Not translated\n\n${skipped.map(({ place, why }) => `- ${markdownCode(place)}: ${text(why)}`).join('\n')}`,
+          `### Not converted\n\n${skipped.map(({ place, why }) => `- ${markdownCode(place)}: ${text(why)}`).join('\n')}`,
         ]),
     ...(migrations.some(hasController) ? [`### Without a controller\n\n${bullets(WITHOUT_CONTROLLER)}`] : []),
   ].map(withoutSecrets);
@@ -125,7 +125,7 @@ export const summaryOf = (translation: Translation): string => {
   });
   const rest =
     shown.length < all.length
-      ? ['⚠️ The rest is too long for a summary, and stands in the log. `deployment` asks for one release.']
+      ? ['⚠️ The rest exceeds the job summary limit and is in the log. Set `deployment` to convert one release.']
       : [];
   return `${[...shown, ...rest].join('\n\n')}\n`;
 };

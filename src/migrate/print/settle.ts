@@ -28,7 +28,7 @@ const withoutRivals = (rows: readonly Row[]): readonly Row[] => {
     if (taken.length > 0)
       return refusedRow(
         row,
-        `Left out: a release has one ${listed(taken.slice(0, 1))}, and an earlier field gave it another value.`,
+        `Not converted. A release has only one ${listed(taken.slice(0, 1))}, and an earlier field set a different value.`,
       );
     for (const [key, value] of single) first.set(key, value);
     return row;
@@ -40,7 +40,7 @@ const withOneRouter = (rows: readonly Row[], { routeKinds }: Catalogue): readonl
   const routerOf = ({ config = {} }: Row): string | undefined =>
     routeKinds.find(({ aliases }) => aliases.includes(String(config['route']).split('/')[0] ?? ''))?.router;
   const first = rows.map(routerOf).find((router) => router !== undefined);
-  const text = `Left out: a release goes through one router, here \`${first}\`. Requests that come this way stay with stable; the plan says what that needs.`;
+  const text = `Not converted. A rollout uses one router, here \`${first}\`. Requests through this route stay on stable. See the plan for what that requires.`;
   return rows.map((row) => ((routerOf(row) ?? first) === first ? row : refusedRow(row, text)));
 };
 
@@ -98,10 +98,10 @@ export const settle = (given: readonly Row[], catalogue: Catalogue): Settled => 
   const [issue] = issues;
   if (issue === undefined) return { rows, keys, warnings };
   const key = keyOf(issue);
-  const text = `As \`${key}\` it would be refused: ${issue.message}.`;
+  const text = `The converted \`${key}\` would be invalid. ${issue.message}.`;
   const isCause = (row: Row): boolean => key in keysIn(row);
   if (!rows.some(isCause))
     return { rows: [...rows, ...rows.slice(0, 1).map((row) => refusedRow(row, text))], keys: null, warnings: [] };
-  const rest = rows.map((row) => (isCause(row) ? refusedRow(row, `Left out. ${text}`) : row));
+  const rest = rows.map((row) => (isCause(row) ? refusedRow(row, `Not converted. ${text}`) : row));
   return NEEDED.includes(key) ? { rows: rest, keys: null, warnings: [] } : settle(rest, catalogue);
 };

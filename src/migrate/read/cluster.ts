@@ -80,7 +80,7 @@ const sourcesIn = (all: readonly Listed[]): readonly Source[] => all.flatMap(({ 
 
 const skippedIn = (all: readonly Listed[]): readonly Skipped[] =>
   all.flatMap(({ resource, problem }) =>
-    problem === null ? [] : [{ place: resource, why: `could not be listed: ${problem.message}` }],
+    problem === null ? [] : [{ place: resource, why: `Could not be listed: ${problem.message}` }],
   );
 
 /** One namespace after the other: a cluster may have hundreds. */

@@ -56,7 +56,7 @@ const SUPPORTING_KINDS = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
 const DEFINITION = /^kind: *CustomResourceDefinition/m;
 /** Queries and annotations have braces too. */
 const OF_HELM = /\{\{[^{}\n]*\.(?:Values|Release|Chart)\b|\{\{-? *include /;
-const RENDER = 'a template: render it first, with `helm template` for one, and name the result in `from`';
+const RENDER = 'This is a template. Render it first, for example with `helm template`, and pass the output in `from`';
 
 const isWorthReading = (text: string): boolean => OF_A_CONTROLLER.test(text) || SUPPORTING_KINDS.test(text);
 
