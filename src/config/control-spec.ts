@@ -51,10 +51,7 @@ const targetOf = (reading: Reading, command: ControlSpec['command']): Where | nu
 const everywhere = (reading: Reading): Where => {
   const given = reading.given('deployment');
   if (given?.source === 'input')
-    reading.report(
-      given.tree.place,
-      '`deployment` names one, and `namespace: *` means all namespaces; give one of them',
-    );
+    reading.report(given.tree.place, '`deployment` cannot be combined with `namespace: *`. Remove one of them');
   return { deployment: null, namespace: EVERYWHERE };
 };
 

@@ -36,8 +36,7 @@ export const readFile = (file: ConfigFile, inputs: Inputs = {}): FileRead => {
   if (tree.kind !== 'map') {
     const blank = tree.kind === 'scalar' && tree.text.trim() === '';
     if (blank) return { tree: empty, issues };
-    const message =
-      'the config file must be a map with the names of the inputs as keys, such as `deployment: checkout`';
+    const message = 'The config file must be a map of input names to values, such as `deployment: checkout`';
     return { tree: null, issues: [...issues, findingAt('invalid-config-file', tree.place, message)] };
   }
   const other = otherFile(tree);
@@ -71,25 +70,25 @@ const readKeys = (tree: MapTree, text: string, inputs: Inputs): FileRead => {
 
 const placeProblem = ({ key, value }: Entry): string | null => {
   if (key === ENVIRONMENTS)
-    return 'an environment has no `environments` of its own; `<<: *anchor` shares keys between two';
+    return '`environments` cannot be nested. Use `<<: *anchor` to share keys between environments';
   const isLikely = value.kind === 'map' && (/^envs?$/.test(key) || nearest(key, [ENVIRONMENTS]) !== null);
-  return isLikely ? `unknown key ${quote(key)}; did you mean \`${ENVIRONMENTS}\`?` : null;
+  return isLikely ? `Unknown key ${quote(key)}. Did you mean \`${ENVIRONMENTS}\`?` : null;
 };
 
 const fixedProblem = ({ key }: Entry, open: readonly string[]): string | null =>
   open.includes(key)
     ? null
-    : `\`${key}\` is fixed by the workflow, whose \`config-keys\` leaves ${listed(open) || 'nothing'} to this file; remove it here`;
+    : `\`${key}\` cannot be set here. The workflow's \`config-keys\` allows ${listed(open) || 'nothing'} in this file. Remove the key`;
 
 /** A file that is no configuration at all, of which each key would be a mistake of its own. */
 const otherFile = ({ entries }: MapTree): string | null => {
   const keys = entries.map(({ key }) => key);
   if (keys.includes('apiVersion') && keys.includes('kind'))
-    return 'this is an object of Kubernetes, and the config file has the names of the inputs as keys, such as `deployment: checkout`; a Deployment to release is given as `manifest`';
+    return 'This is a Kubernetes manifest. The config file takes input names as keys, such as `deployment: checkout`. Pass a Deployment as `manifest`';
   if (keys.includes('jobs') && keys.includes('on'))
-    return 'this is a workflow, which belongs into `.github/workflows/`; the config file has the names of the inputs as keys, such as `deployment: checkout`';
+    return 'This is a workflow, which belongs in `.github/workflows/`. The config file takes input names as keys, such as `deployment: checkout`';
   return keys.length === 1 && ['with', 'inputs'].includes(keys[0] ?? '')
-    ? `the keys of the config file are the inputs themselves; leave \`${keys[0]}:\` out, and the spaces before the others`
+    ? `Inputs must be top-level keys in the config file. Remove \`${keys[0]}:\` and unindent its contents`
     : null;
 };
 
@@ -98,7 +97,7 @@ const credentialIssues = (entries: readonly Entry[]): readonly ConfigFinding[] =
   entries.flatMap(({ key, value }) => {
     if (key !== 'prometheus' || value.kind !== 'scalar' || !holdsCredentials(value.text)) return [];
     const message =
-      'a URL in the config file must not hold a user, password or token; give it, or `prometheus-headers`, as an input, from a secret';
+      'URLs in the config file must not contain credentials. Pass the URL or `prometheus-headers` as an input, from a secret';
     return [findingAt('credentials-in-config-file', value.place, message)];
   });
 
@@ -106,11 +105,11 @@ const keyProblem = (entry: Entry): string | null => {
   const definition = inputNamed(entry.key);
   if (definition === null) {
     if (CREDENTIAL.test(entry.key))
-      return `${quote(entry.key)} is not allowed in the config file: credentials are given as inputs, from secrets`;
-    return `unknown key ${quote(entry.key)}${inputInstead(entry.key) ?? suggestion(entry.key, suggestible(entry.key))}`;
+      return `${quote(entry.key)} is not allowed in the config file. Pass credentials as inputs, from secrets`;
+    return `Unknown key ${quote(entry.key)}${inputInstead(entry.key) ?? suggestion(entry.key, suggestible(entry.key))}`;
   }
   if (!definition.inConfigFile) {
-    const why = definition.secret ? ': credentials are given as inputs, from secrets' : '; give it as an input';
+    const why = definition.secret ? '. Pass credentials as inputs, from secrets' : '. Set it in the workflow';
     return `\`${entry.key}\` is not allowed in the config file${why}`;
   }
   return null;
@@ -136,7 +135,7 @@ const openKeys = (text = ''): { readonly keys: readonly string[]; readonly issue
       findingAt(
         'invalid-config-key',
         tree.place,
-        `${quote(name)} is no key of the config file${suggestion(name, FILE_KEY_NAMES)}`,
+        `Unknown config file key ${quote(name)}${suggestion(name, FILE_KEY_NAMES)}`,
       ),
     );
   return { keys: names.filter((name) => FILE_KEY_NAMES.includes(name)), issues };

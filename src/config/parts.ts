@@ -40,7 +40,7 @@ const readClusterOptions = (reading: Reading): ClusterOptionsSpec => ({
     if (ALLOWED.test(text)) return text;
     reading.report(
       part.place,
-      `${quote(part.text)} names nothing that could be allowed; write it as the refusal does, such as \`NetworkPolicy/deny-all\` or \`drift\``,
+      `Invalid \`allow\` entry ${quote(part.text)}. Use the value shown in the pre-flight error, such as \`NetworkPolicy/deny-all\` or \`drift\``,
     );
     return null;
   }),
@@ -62,7 +62,7 @@ const copiedKind = (reading: Reading, { text, place }: Part): CopiedKind | null 
   const word = SHORT[lower] ?? lower.replace(/ies$/, 'y').replace(/([a-z])s$/, '$1');
   const kind = COPIED_KINDS.find((known) => known.toLowerCase() === word || known.toLowerCase() === lower);
   if (kind === undefined)
-    reading.report(place, `objects of the kind ${quote(text)} cannot be copied${suggestion(text, COPIED_KINDS)}`);
+    reading.report(place, `Objects of kind ${quote(text)} cannot be copied${suggestion(text, COPIED_KINDS)}`);
   return kind ?? null;
 };
 
@@ -86,7 +86,7 @@ const readMetricsAndVendor = (
   if (metrics?.every((metric) => metric.store === undefined))
     reading.warn(
       'store-unused',
-      '`store` is not used: no metric has `requests` and `failures`, or `query`, in its language',
+      '`store` is unused, because no metric has `requests` and `failures`, or `query`, in its query language',
     );
   for (const warning of queryWarnings(metrics ?? [], store.kind)) reading.warn(...warning);
   return { metrics: metrics && withCost(metrics, store), store: store.spec && withNeeds(store.spec, metrics ?? []) };

@@ -89,7 +89,7 @@ const readAll = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
   if (text.spareFile !== undefined)
     texts.warn(
       'config-file-shadowed',
-      `\`${text.spareFile}\` is not read, because there is \`${text.file?.path}\` too; remove one of them`,
+      `\`${text.spareFile}\` is ignored, because \`${text.file?.path}\` also exists. Remove one of them`,
     );
   const word = choiceOf(texts, 'command', ALL_COMMANDS, texts.given('command') === null ? 'run' : null);
   // `migrate` needs what `status` does: where to look.
@@ -115,7 +115,7 @@ const readAll = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
   if (control === null || command === null || fatal.length > 0)
     return { issues: fatal.length > 0 ? fatal : harmless, ...common };
   const ignored = harmless.map((issue) =>
-    asWarning({ ...issue, message: `${issue.message} (\`${word}\` does without it)` }),
+    asWarning({ ...issue, message: `${issue.message} (ignored by \`${word}\`)` }),
   );
   return { control, ...common, warnings: [...warnings, ...ignored] };
 };
@@ -172,7 +172,7 @@ const inputNameIssues = (text: ConfigText): readonly ConfigFinding[] => {
     findingAt(
       'unknown-input',
       atInput(name),
-      `unknown input ${quote(name)}${inputInstead(name) ?? suggestion(name, names)}`,
+      `Unknown input ${quote(name)}${inputInstead(name) ?? suggestion(name, names)}`,
     ),
   );
 };
@@ -186,7 +186,7 @@ const inputTrees = (inputs: ConfigText['inputs'], issues: ConfigFinding[]): Read
     if (definition === null || isBlank(text)) continue;
     // An image may have other text round it, and has words of its own for this.
     if (name !== 'image' && LIST_AS_TEXT.test(text.trim())) {
-      const message = `${quote(text)} is what GitHub makes of a list or an object; write \`toJSON(…)\` round it in the expression`;
+      const message = `${quote(text)} is how GitHub renders an array or object. Wrap the expression in \`toJSON(…)\``;
       issues.push(findingAt('invalid-type', atInput(name), message));
       trees.set(name, null);
       continue;

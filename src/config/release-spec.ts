@@ -21,10 +21,10 @@ const KNATIVE = 'ksvc';
 
 /** What a Deployment needs, and what keeps and splits its versions itself has no use for. */
 const OF_DEPLOYMENTS = {
-  'canary-deployment': 'it keeps its versions side by side itself',
-  service: 'its traffic is split by its own `spec.traffic`',
-  manifest: 'it is released by `image`',
-  copy: 'its versions are made by its own controller',
+  'canary-deployment': 'it manages its own revisions',
+  service: 'it splits traffic with its own `spec.traffic`',
+  manifest: 'it can only be released with `image`',
+  copy: 'its controller creates the revisions',
 } as const;
 
 const placeOf = (reading: Reading, name: string) => reading.given(name)?.tree.place ?? atInput(name);
@@ -32,14 +32,17 @@ const placeOf = (reading: Reading, name: string) => reading.given(name)?.tree.pl
 const reportOthers = (reading: Reading, { conduct, surroundings }: Parts, what: string): void => {
   for (const [name, why] of Object.entries(OF_DEPLOYMENTS))
     if (reading.given(name) !== null)
-      reading.report(placeOf(reading, name), `not with a ${what}: ${why}; leave it out`);
+      reading.report(placeOf(reading, name), `This input is not supported for a ${what}, because ${why}. Remove it`);
   if (conduct.until?.kind === 'promotion')
     reading.report(
       placeOf(reading, 'until'),
-      `not with a ${what}: at the end there is nothing left for a deploy step to update; name a weight`,
+      `\`until: promotion\` is not supported for a ${what}, because a deploy step would have nothing to update. Use a weight`,
     );
   if (surroundings.promoteAt === 'last-step')
-    reading.report(placeOf(reading, 'promote-at'), `not with a ${what}: its canary is the next stable; leave it out`);
+    reading.report(
+      placeOf(reading, 'promote-at'),
+      `This input is not supported for a ${what}, because the canary revision becomes stable. Remove it`,
+    );
 };
 
 const isOwn = (route: RouteChoice | null, name: string | null): boolean =>
@@ -60,7 +63,7 @@ const ownRoute = (
     if (route?.kind === 'objects' && route.routes.some(({ kind }) => kind === KNATIVE))
       reading.report(
         place,
-        'a Service of Knative leads to its own versions only; release it by `deployment: ksvc/NAME`',
+        'A Knative Service only routes to its own revisions. Release it with `deployment: ksvc/NAME`',
       );
     return {};
   }
@@ -68,12 +71,12 @@ const ownRoute = (
   if (command === 'rollback')
     reading.report(
       placeOf(reading, 'command'),
-      `\`rollback\` knows the version before of Deployments only; release that one's image with \`run\``,
+      '`rollback` only supports Deployments. Use `run` with the previous image',
     );
   if (!isOwn(route, name))
     reading.report(
       place,
-      `a ${other.title} splits its traffic itself; leave \`route\` out, or write ${quote(`${KNATIVE}/${name}`)}`,
+      `A ${other.title} splits its own traffic. Remove \`route\`, or set it to ${quote(`${KNATIVE}/${name}`)}`,
     );
   return { workload: other.workload, route: { kind: 'objects', routes: [{ kind: KNATIVE, name: name ?? '' }] } };
 };
@@ -84,11 +87,11 @@ const reportPair = (reading: Reading, deployment: string | null, canary: string 
   if (given === null || canary === null) return;
   const { place } = given.tree;
   if (canary === deployment)
-    reading.report(place, `names stable itself, as \`deployment\` does; name the other Deployment`);
+    reading.report(place, '`canary-deployment` is the same as `deployment`. Name a different Deployment');
   if (reading.given('manifest') !== null)
     reading.report(
       place,
-      'not with `manifest`, whose whole template a Deployment of your own would not keep; use `image`, or leave `canary-deployment` out',
+      '`canary-deployment` cannot be combined with `manifest`, which would replace its pod template. Use `image`, or remove `canary-deployment`',
     );
 };
 
@@ -104,18 +107,18 @@ const reportInPlace = (
   if (conduct.until?.kind === 'promotion')
     reading.report(
       placeOf('until'),
-      `\`promotion\` waits with all traffic on the canary, which it never has with \`promote-at: last-step\`; write one of the weights ${listed(weights.map(formatPercent))}, or leave \`promote-at\` out`,
+      `\`until: promotion\` pauses with all traffic on the canary, which never happens with \`promote-at: last-step\`. Use one of the weights ${listed(weights.map(formatPercent))}, or remove \`promote-at\``,
     );
   if (weights.at(-1) === ALL_TRAFFIC)
     reading.report(
       placeOf('promote-at'),
-      '`last-step` updates stable while it has users, and at the last weight, 100 %, it has none; end the weights below 100, or leave `promote-at` out',
+      '`promote-at: last-step` updates stable while it serves traffic, but the last weight is 100%. End below 100, or remove `promote-at`',
     );
 };
 
 /** https://docs.github.com/en/enterprise-server@3.15/actions/writing-workflows/choosing-what-your-workflow-does/passing-information-between-jobs */
 const LOST =
-  '. If it is the output of another job: one that holds a secret, such as the name of the registry, arrives empty';
+  '. If it comes from another job, note that GitHub drops outputs that contain a secret, such as a registry name';
 
 /** What `run`, `plan` and `rollback` need, with the rules between inputs. null: something is missing or wrong, and reported. */
 export const releaseSpec = (reading: Reading, parts: Parts, command: Spec['command']): Spec | null => {
@@ -169,12 +172,12 @@ const noVersion = (reading: Reading): readonly ImageChange[] => {
     if (given?.source === 'input')
       reading.report(
         given.tree.place,
-        `not with \`rollback\`, which brings back what stable ran before; leave \`${name}\` out, or use \`run\` to release this ${what}`,
+        `\`${name}\` cannot be combined with \`rollback\`, which restores the previous version. Remove it, or use \`run\` to release this ${what}`,
       );
     if (given?.source === 'file')
       reading.warn(
         'rollback-ignores-version',
-        `\`rollback\` does not use the \`${name}\` of the config file: it brings back what stable ran before`,
+        `\`rollback\` restores the previous version and ignores \`${name}\` in the config file`,
       );
   }
   return [];
@@ -184,10 +187,7 @@ const noVersion = (reading: Reading): readonly ImageChange[] => {
 export const namespaceOf = (reading: Reading): string | null => {
   const given = reading.given('namespace')?.tree;
   if (given?.kind !== 'scalar' || given.text.trim() !== '*') return nameOf(reading, 'namespace', 'label');
-  reading.report(
-    given.place,
-    '`*` stands for all namespaces, only with `status` and `sweep`; name the one of the Deployment',
-  );
+  reading.report(given.place, "`namespace: *` is only valid with `status` and `sweep`. Use the Deployment's namespace");
   return null;
 };
 
@@ -202,17 +202,14 @@ const reportUnusedAnalysis = (reading: Reading, { metrics, judgement }: Parts): 
   const evidence = metrics.filter(({ kind }) => kind !== 'measured');
   const place = reading.given('require-evidence')?.tree.place;
   if (judgement.requireEvidence !== null && place !== undefined && evidence.every(({ dryRun }) => dryRun)) {
-    const found = evidence.length === 0 ? 'there is none' : 'all of them have `dry-run: true`';
+    const found = evidence.length === 0 ? 'none is configured' : 'all of them have `dry-run: true`';
     reading.report(
       place,
-      `evidence comes from metrics with \`requests\` and \`failures\`, \`histogram\` or \`preset\`, and ${found}`,
+      `\`require-evidence\` needs a metric with \`requests\` and \`failures\`, \`histogram\` or \`preset\`, but ${found}`,
     );
   }
   if (judgement.mode === 'dry-run' && metrics.length > 0)
-    reading.warn(
-      'analysis-dry-run',
-      '`mode: dry-run`: metrics are judged and reported, but none of them rolls the canary back',
-    );
+    reading.warn('analysis-dry-run', 'With `mode: dry-run`, metrics are reported but cannot trigger a rollback');
 };
 
 /**
@@ -230,7 +227,7 @@ const reportSameCounts = (reading: Reading, metrics: NonNullable<Parts['metrics'
   reading.reportBlind(
     'metric-compares-with-itself',
     reading.given('metrics')?.tree.place ?? atInput('metrics'),
-    `nothing would notice a bad version: metric ${quote(first.name)} compares the same counts with themselves; select by \`{{pods}}\`, or take \`preset: auto\``,
+    `No metric can detect a bad version. Metric ${quote(first.name)} reads the same data for canary and stable. Select by \`{{pods}}\`, or use \`preset: auto\``,
   );
 };
 

@@ -24,22 +24,22 @@ const FORMS: Readonly<
 > = {
   address: [
     (text) => (/^https?:\/\/[^\s/]\S*$/i.test(text) && URL.canParse(text) ? text : null),
-    'this is not one address; give all of it in one line, from `https://` on, as the runner reaches it',
+    'Expected one full URL on a single line, starting with `https://` and reachable from the runner',
   ],
   token: [
     (text) => (/^[!-~]+$/.test(text) ? text : null),
-    'this is not one token: it has spaces, several lines or letters outside of ASCII; store the token alone in the secret',
+    'The token contains spaces, line breaks or non-ASCII characters. Store only the token in the secret',
   ],
   channel: [
     (text) =>
       /^https:\/\/\S+\/([CG][A-Z\d]{6,20})\/?$/.exec(text)?.[1] ??
       /^#?[\p{L}\p{M}\p{N}_.-]{1,80}$/u.exec(text)?.[0] ??
       null,
-    'this is not one channel; give its ID, such as `C0123456789`, or its name',
+    'Expected one channel name or ID, such as `C0123456789`',
   ],
   people: [
     people,
-    'Slack mentions by ID, not by name; give `here`, `channel`, or IDs of members (`U…`) and groups (`S…`)',
+    'Slack mentions need IDs instead of names. Use `here`, `channel`, member IDs (`U…`) or group IDs (`S…`)',
   ],
 };
 
@@ -49,10 +49,15 @@ const isSecret = (name: string): boolean => RECEIVER_INPUTS.some((one) => one.na
 const checkNeeds = (reading: Reading, { name, needs }: ReceiverInput, place: Place): void => {
   if (needs.length === 0 || needs.some((other) => reading.given(other) !== null)) return;
   const wanted = needs.map((other) => `\`${other}\``).join(' or ');
-  const hint = wanted.includes('channel') ? '; in YAML a `#` begins a comment, so write the name without it' : '';
+  const hint = wanted.includes('channel')
+    ? '. In YAML, `#` starts a comment, so write the channel name without it'
+    : '';
   if (needs.every(isSecret))
-    reading.warn('notifier-secret-missing', `\`${name}\` does nothing without ${wanted}; does the secret exist?`);
-  else reading.report(place, `it needs ${wanted} beside it${hint}`);
+    reading.warn(
+      'notifier-secret-missing',
+      `\`${name}\` has no effect without ${wanted}. Check that the secret exists`,
+    );
+  else reading.report(place, `This input requires ${wanted}${hint}`);
 };
 
 const readValue = (
@@ -125,6 +130,6 @@ const readClusterName = (reading: Reading): string | null => {
   const name = tree?.text.trim() ?? '';
   if (tree === null || name === '') return null;
   if (isClusterName(name)) return name;
-  reading.report(tree.place, `${quote(name)} cannot be the name of a cluster in reports: ${CLUSTER_NAME_RULE}`);
+  reading.report(tree.place, `Invalid cluster name ${quote(name)}. Use ${CLUSTER_NAME_RULE}`);
   return null;
 };

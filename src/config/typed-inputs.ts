@@ -182,7 +182,7 @@ const matchingChoice = (lower: string, allowed: readonly string[]): string | nul
 /** A word between two paths, or a comma that belongs to neither. */
 const BETWEEN = /,?\s+|,(?=\/)|,$/;
 const METHOD = /^(?:GET|HEAD)$/i;
-const HEAD_AS_GET = 'a check with `HEAD` is sent as `GET`; leave the method out';
+const HEAD_AS_GET = '`HEAD` checks are sent as `GET`. Remove the method';
 /** `:8080/healthz`, as a probe or a port that was forwarded has it. */
 const WITH_PORT = /^(?:https?:\/\/localhost)?:([\w-]+)(\/.*)$/i;
 

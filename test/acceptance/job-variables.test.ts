@@ -32,7 +32,9 @@ const checkout = (line: string): string => {
 };
 
 const ignored = ({ annotations }: Release): readonly string[] =>
-  annotations.flatMap(({ level, message }) => (level === 'warning' && message.startsWith('Ignored') ? [message] : []));
+  annotations.flatMap(({ level, message }) =>
+    level === 'warning' && message.startsWith('Ignoring unknown inputs') ? [message] : [],
+  );
 
 describe('a variable INPUT_* of the job', () => {
   const env = { ...RUNNER, INPUT_VERSION: '7', INPUT_GITHUB_TOKEN: 'x', 'INPUT_NODE-VERSION': '24' };
@@ -94,7 +96,7 @@ describe('an undeclared key of `with:`', () => {
       const release = await shop.release({ command: 'plan', wieghts: '5' }, { env: RUNNER });
 
       expect(release.outputs['status']).toBe('planned');
-      expect(ignored(release)).toEqual([expect.stringContaining('did you mean `weights`?')]);
+      expect(ignored(release)).toEqual([expect.stringContaining('Did you mean `weights`?')]);
     }),
   );
 });

@@ -37,8 +37,8 @@ export const CATALOGUE: Catalogue = {
     },
   ],
   wordsInstead: [
-    { words: ['osm'], advice: 'Open Service Mesh is archived; use `replicas`' },
-    { words: ['service', 'svc'], advice: 'a Service splits nothing by weight: name the route that leads to it' },
+    { words: ['osm'], advice: 'Open Service Mesh is archived. Use `replicas`' },
+    { words: ['service', 'svc'], advice: 'a Service cannot split traffic by weight. Use the route in front of it' },
   ],
   presets: ['traefik', 'istio', 'linkerd', 'nginx', 'envoy-gateway', 'contour', 'consul', 'http', 'otel'],
 };

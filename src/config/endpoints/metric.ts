@@ -36,11 +36,11 @@ const textOf = (
   if (given === null) return '';
   const text = given.text.trim();
   const wrong = [
-    ...(text === '' || text.length > LONGEST ? [`1 to ${LONGEST} characters are expected`] : []),
+    ...(text === '' || text.length > LONGEST ? [`Expected 1 to ${LONGEST} characters`] : []),
     ...placeholdersIn(text).flatMap(({ name }) =>
-      known.includes(name) ? [] : [`no placeholder ${quote(name)} is filled in here${suggestion(name, known)}`],
+      known.includes(name) ? [] : [`Unknown placeholder ${quote(name)}${suggestion(name, known)}`],
     ),
-    ...(unclosedPlaceholders(text).length > 0 ? ['a `{{` is not closed by `}}`'] : []),
+    ...(unclosedPlaceholders(text).length > 0 ? ['A `{{` has no closing `}}`'] : []),
   ];
   for (const message of wrong.length > 0 ? wrong : [problemOf(text)])
     if (message !== null) report(given.place, message);
@@ -53,18 +53,18 @@ const pathProblem = (text: string): string | null => {
   const path = parseJsonPath(example(text));
   return path.ok
     ? null
-    : `with \`url\` this is the path of one value in its JSON, and ${quote(path.problem)} is no part of one; write \`$.a.b\`, \`$.list[0]\` or \`$.list[?(@.name == "a")].count\``;
+    : `Unsupported JSONPath syntax at ${quote(path.problem)}. With \`url\`, select one value, such as \`$.a.b\`, \`$.list[0]\` or \`$.list[?(@.name == "a")].count\``;
 };
 
 const nameProblem = (text: string): string | null =>
   /^\w[\w.:@|-]*$/.test(example(text))
     ? null
-    : `${quote(text)} is no name of an external metric; write \`|\` for a \`/\`, and its labels as \`labels\``;
+    : `Invalid external metric name ${quote(text)}. Replace \`/\` with \`|\`, and put labels in \`labels\``;
 
 const selectorProblem = (text: string): string | null =>
   SELECTOR.test(example(text))
     ? null
-    : `${quote(text)} is no label selector; write \`deployment={{deployment}},queue=orders\``;
+    : `Invalid label selector ${quote(text)}. Use the form \`deployment={{deployment}},queue=orders\``;
 
 export const readEndpointQuery = (fields: MetricFields, key: string): string => {
   // What does not belong to it is reported by its key.
@@ -81,14 +81,14 @@ const FOREIGN: Readonly<Record<string, readonly string[]>> = {
 export const readEndpoint = (fields: MetricFields): Endpoint | null => {
   const { tree, report, placeOf } = fields;
   const own = has(tree, 'external') ? 'external' : 'url';
-  if (own === 'url' && has(tree, 'labels')) report(placeOf('labels'), '`labels` belongs to a metric with `external`');
+  if (own === 'url' && has(tree, 'labels')) report(placeOf('labels'), '`labels` is only valid with `external`');
   if (!isOfEndpoint(tree)) return null;
   const gives =
     own === 'url'
-      ? 'has `requests` and `failures`, or `query`'
-      : 'names one number, for `min`, `max` or `max-increase`';
+      ? 'takes `requests` and `failures`, or `query`'
+      : 'returns one value to check with `min`, `max` or `max-increase`';
   for (const { key, place } of tree.entries)
-    if (FOREIGN[own]?.includes(key)) report(place, `\`${key}\` does not go with \`${own}\`, which ${gives}`);
+    if (FOREIGN[own]?.includes(key)) report(place, `\`${key}\` cannot be combined with \`${own}\`, which ${gives}`);
   if (own === 'external') return { kind: 'external', labels: textOf(fields, 'labels', NAMES, selectorProblem) };
   const wrong = (url: string): string | null =>
     urlProblem(bindUrl(url.startsWith('/') ? `https://web${url}` : url, EXAMPLES));
@@ -112,18 +112,18 @@ export const atEndpoint = (
     reportBlind(
       'metric-compares-with-itself',
       tree.place,
-      `metric ${quote(metric.name)} compares canary and stable, and reads the same for both: tell them apart by \`{{deployment}}\`, \`{{service}}\` or \`{{arm}}\``,
+      `Metric ${quote(metric.name)} reads the same data for canary and stable, so it cannot compare them. Select by \`{{deployment}}\`, \`{{service}}\` or \`{{arm}}\``,
     );
   if (metric.kind === 'counted' && uses(where, ['window']))
     reportBlind(
       'endpoint-window-as-total',
       placeOf('url'),
-      '`requests` and `failures` are totals that only rise; a number of the last `{{window}}` is judged by `query`',
+      '`requests` and `failures` must be cumulative counters. Use `query` for a value over `{{window}}`',
     );
   if (metric.kind === 'counted' && uses(/^(?:service:\/\/[^/]+\/|https?:\/\/)[^/]+/.exec(where)?.[0] ?? '', OF_ARM))
     warn(
       'endpoint-per-pod-totals',
-      `metric ${quote(metric.name)} asks one pod of a version at a time: each must tell the total of all. Counters of single pods are read by \`scrape\``,
+      `Metric ${quote(metric.name)} queries one pod per version at a time, so every pod must report the total for its version. Use \`scrape\` for per-pod counters`,
     );
   return { ...metric, endpoint };
 };

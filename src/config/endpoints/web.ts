@@ -13,10 +13,10 @@ const SECRET_PARAMETER = /[?&](?:[\w-]*(?:token|secret|password|signature|api[-_
 /** Why an address is refused; it is never quoted. */
 export const urlProblem = (url: string): string | null => {
   if (/^\w+:\/\/[^/?]*@/.test(url) || SECRET_PARAMETER.test(url))
-    return 'the address must not hold a user, password or token, because addresses are saved with the rollout; give them as `web-headers`';
+    return 'The URL must not contain credentials, because it is saved with the rollout. Pass them in `web-headers`';
   const isKnown = serviceAddress(url) !== null || (/^https?:\/\/[^/]/i.test(url) && URL.canParse(url));
-  if (!isKnown) return 'this is no address; write `https://…`, `http://…` or `service://NAMESPACE/NAME:PORT/PATH`';
-  return climbs(url) || url.includes('#') ? 'the address must have no `..`, `\\` or `#`; write the path itself' : null;
+  if (!isKnown) return 'Invalid URL. Use `https://…`, `http://…` or `service://NAMESPACE/NAME:PORT/PATH`';
+  return climbs(url) || url.includes('#') ? 'The URL must not contain `..`, `\\` or `#`. Use the resolved path' : null;
 };
 
 /** Nothing, where it is not given or something of it is wrong and reported. */
@@ -31,21 +31,21 @@ export const readWeb = (reading: Reading): Pick<SourcesSpec, 'web'> => {
   const ca = caTree === null ? null : readCertificates(caTree, report);
   if (address === null) {
     for (const tree of [headersTree, caTree])
-      if (tree !== null) report(tree.place, 'say which address this is for: add `web: https://HOST`');
+      if (tree !== null) report(tree.place, 'This input requires `web`. Add `web: https://HOST`');
     return {};
   }
   const url = address.text.trim().replace(/\/+$/, '');
   const isLost = serviceAddress(url) !== null && (ca !== null || headers?.some(([name]) => KEPT.test(name)));
   const wrong = [
     urlProblem(url),
-    /[?{]/.test(url) && 'parameters and placeholders belong into the `url` of a metric',
+    /[?{]/.test(url) && "`web` cannot contain query parameters or placeholders. Put them in the metric's `url`",
     isLost &&
-      'with `service://` the API server makes the request, and neither `web-ca` nor `Authorization` is passed on; use another header, or `https://…`',
+      'The API server proxies `service://` requests and does not forward `web-ca` or `Authorization`. Use another header, or an `https://…` URL',
   ].filter((message) => typeof message === 'string');
   for (const message of wrong) report(address.place, message);
   if (wrong.length > 0 || headers === null || (caTree !== null && ca === null)) return {};
   if (goesInClear(url, headers))
-    reading.warn('credentials-over-http', 'credentials go to `web` over plain `http://`, readable on the way');
+    reading.warn('credentials-over-http', 'Credentials are sent to `web` unencrypted, over `http://`');
   return { web: { url, headers, ca } };
 };
 
@@ -67,9 +67,9 @@ export const belowWeb = (
   if (below !== undefined && reading.given('web') === null)
     reading.report(
       atInput('web'),
-      `\`web\` is missing: the \`url\` of metric ${quote(below.name)} is a path; add \`web: https://HOST\`, or write the whole address`,
+      `\`web\` is missing, and the \`url\` of metric ${quote(below.name)} is only a path. Add \`web: https://HOST\`, or use a full URL`,
     );
   if (below === undefined && web !== undefined)
-    reading.warn('web-unused', '`web` is not used: no metric has a `url` below it');
+    reading.warn('web-unused', "`web` is unused, because no metric's `url` is under it");
   return all;
 };

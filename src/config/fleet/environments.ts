@@ -36,17 +36,27 @@ const formIssues = (tree: Tree): readonly ConfigFinding[] => {
       findingAt(
         'invalid-environment',
         tree.place,
-        'expected a map of environments by name, such as `staging: { weights: 50 }`',
+        'Expected a map of environments by name, such as `staging: { weights: 50 }`',
       ),
     ];
   if (tree.entries.length > MOST)
     return [
-      findingAt('invalid-environment', tree.place, `${tree.entries.length} environments are too many; at most ${MOST}`),
+      findingAt(
+        'invalid-environment',
+        tree.place,
+        `Too many environments (${tree.entries.length}). The maximum is ${MOST}`,
+      ),
     ];
   return tree.entries.flatMap(({ key, place, value }, index) => {
     if (tree.entries.slice(0, index).some((other) => isSameName(other.key, key)))
-      return [findingAt('invalid-environment', place, `${quote(key)} is there twice, with other capitals; keep one`)];
-    const message = `the environment ${quote(key)} must be a map of the keys that differ there, or \`{}\`; indent them below its name`;
+      return [
+        findingAt(
+          'invalid-environment',
+          place,
+          `Environment ${quote(key)} is defined twice, with different capitalisation. Remove one`,
+        ),
+      ];
+    const message = `Environment ${quote(key)} must be a map of overrides, or \`{}\`. Indent the keys under its name`;
     return value.kind === 'map' || isEmpty(value) ? [] : [findingAt('invalid-environment', place, message)];
   });
 };

@@ -50,9 +50,7 @@ export const otherEnvironments = (
   const issues: ConfigFinding[] = [];
   for (const one of all.filter(({ name }) => !isSameName(name, chosen))) {
     const news = issuesOf(one, written, read).filter((issue) => !isAmong(issue, [...known, ...issues]));
-    issues.push(
-      ...news.map((issue) => ({ ...issue, message: `in the environment ${quote(one.name)}: ${issue.message}` })),
-    );
+    issues.push(...news.map((issue) => ({ ...issue, message: `In environment ${quote(one.name)}: ${issue.message}` })));
   }
   const names = listed(all.map(({ name }) => name));
   const isUnchosen = chosen === '' && all.length > 0 && ['run', 'plan', 'rollback'].includes(command ?? '');
@@ -61,7 +59,7 @@ export const otherEnvironments = (
         finding(
           'environment-not-chosen',
           'environment',
-          `no \`environment\` is given: nothing that the config file says for ${names} applies`,
+          `\`environment\` is not set, so the config file's overrides for ${names} do not apply`,
         ),
       ]
     : [];

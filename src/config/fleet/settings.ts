@@ -31,7 +31,7 @@ export const readFleet = (reading: Reading, cluster: string | null): FleetSettin
   const page = readPage(reading);
   const isRecorded =
     choiceOf(reading, 'deployment-record', ['true', 'false'], 'false') === 'true' &&
-    has(reading, 'environment', '`deployment-record` says where a version runs, such as `production`') &&
+    has(reading, 'environment', '`deployment-record` needs an environment name, such as `production`') &&
     textOf(reading, 'command') !== 'plan';
   return {
     ...(environment === null ? {} : { environment }),
@@ -43,7 +43,7 @@ export const readFleet = (reading: Reading, cluster: string | null): FleetSettin
 
 const has = (reading: Reading, name: string, why: string): boolean => {
   if (reading.given(name) === null)
-    reading.report(atInput(name), `\`${name}\` is missing: ${why}; give it as an input`, 'missing-input');
+    reading.report(atInput(name), `\`${name}\` is missing. ${why}. Set it in the workflow`, 'missing-input');
   return reading.given(name) !== null;
 };
 
@@ -54,11 +54,11 @@ const readEnvironment = (reading: Reading): string | null => {
   const name = textOf(reading, 'environment');
   if (name === null) return null;
   const fits = name.length <= LONGEST_ENVIRONMENT && !/\p{C}/u.test(name);
-  const expected = `one name of at most ${LONGEST_ENVIRONMENT} characters is expected`;
-  if (!fits) reading.report(atInput('environment'), `${quote(name)} is no environment: ${expected}`);
+  const expected = `Expected one name of at most ${LONGEST_ENVIRONMENT} characters`;
+  if (!fits) reading.report(atInput('environment'), `Invalid environment ${quote(name)}. ${expected}`);
   const variable = fits ? unfilled(name) : null;
   if (variable !== null)
-    reading.warn('environment-name-unexpanded', `the \`environment\` ${quote(name)} is used as written: ${variable}`);
+    reading.warn('environment-name-unexpanded', `\`environment\` is used literally, as ${quote(name)}. ${variable}`);
   return fits ? name : null;
 };
 
@@ -76,18 +76,20 @@ const wavesIn = (tree: ScalarTree): readonly (readonly string[])[] => {
 };
 
 const listProblems = (names: readonly string[], cluster: string | null): readonly string[] => {
-  if (names.length === 0) return ['no cluster is named; write names such as `eu-west, us-east`, a line for each wave'];
-  if (names.length > MOST_CLUSTERS) return [`${names.length} clusters are too many; at most ${MOST_CLUSTERS}`];
+  if (names.length === 0) return ['`clusters` is empty. List names such as `eu-west, us-east`, with one line per wave'];
+  if (names.length > MOST_CLUSTERS) return [`Too many clusters (${names.length}). The maximum is ${MOST_CLUSTERS}`];
   // GitHub does not tell the names of commit statuses apart by their capitals.
   const lower = names.map((name) => name.toLowerCase());
   const wrong = names.flatMap((name, index) => {
     if (!isClusterName(name))
-      return [`${quote(name)} cannot be the name of a cluster: ${unfilled(name) ?? CLUSTER_NAME_RULE}`];
-    return lower.indexOf(name.toLowerCase()) < index ? [`${quote(name)} is named twice; a cluster is in one wave`] : [];
+      return [`Invalid cluster name ${quote(name)}. ${unfilled(name) ?? `Use ${CLUSTER_NAME_RULE}`}`];
+    return lower.indexOf(name.toLowerCase()) < index
+      ? [`Cluster ${quote(name)} is listed twice. Each cluster belongs to one wave`]
+      : [];
   });
   return wrong.length > 0 || cluster === null || names.includes(cluster)
     ? wrong
-    : [`this job's \`cluster-name\`, ${quote(cluster)}, is not among them${suggestion(cluster, names)}`];
+    : [`This job's \`cluster-name\`, ${quote(cluster)}, is not in \`clusters\`${suggestion(cluster, names)}`];
 };
 
 const readClusters = (reading: Reading, cluster: string | null): NonNullable<Run['clusters']> | null => {
@@ -96,29 +98,27 @@ const readClusters = (reading: Reading, cluster: string | null): NonNullable<Run
   const waves = wavesIn(tree).filter((wave) => wave.length > 0);
   const problems = [...listProblems(waves.flat(), cluster)];
   if (textOf(reading, 'commit-status') === 'false' && reading.given('page') === null)
-    problems.push('jobs learn of each other by their commit statuses; leave `commit-status: false` out');
+    problems.push('`clusters` coordinates jobs through commit statuses. Remove `commit-status: false`');
   for (const problem of problems) reading.report(tree.place, problem);
-  has(reading, 'cluster-name', 'it says which of `clusters` this job works in');
-  const isPlaced = has(reading, 'namespace', 'all `clusters` report under it, also one that cannot be reached');
+  has(reading, 'cluster-name', "It identifies this job's entry in `clusters`");
+  const isPlaced = has(reading, 'namespace', 'All `clusters` report under this name, even unreachable ones');
   return problems.length === 0 && cluster !== null && isPlaced ? waves : null;
 };
 
 const readPage = (reading: Reading): PageSettings | null => {
   const folder = textOf(reading, 'page');
   const history = readHistory(reading);
-  if (history !== null) has(reading, 'page', '`page-history` is shown on the page in that folder');
+  if (history !== null) has(reading, 'page', '`page-history` only applies to the status page');
   if (folder === null) return null;
   const hint = /\.html?$|^(?:true|false)$/i.test(folder)
-    ? `${quote(folder)} does not look like one`
+    ? `${quote(folder)} does not look like a folder`
     : variableIn(folder);
   if (hint !== null)
-    reading.warn('page-folder-suspect', `\`page\` is used as the name of a folder, such as \`site\`; ${hint}`);
+    reading.warn('page-folder-suspect', `\`page\` is used as a folder name, such as \`site\`. ${hint}`);
   const problems = [
-    textOf(reading, 'command') === 'status'
-      ? null
-      : 'a page is written by `command: status`; give it a step of its own',
-    pathProblem(folder, 'the folder of the page'),
-    reading.given('cluster-name') === null ? 'the page needs a name for this cluster; add `cluster-name`' : null,
+    textOf(reading, 'command') === 'status' ? null : '`page` requires `command: status`. Move it to a separate step',
+    pathProblem(folder, 'the status page folder'),
+    reading.given('cluster-name') === null ? 'The status page needs a name for this cluster. Add `cluster-name`' : null,
   ].filter((problem) => problem !== null);
   for (const problem of problems) reading.report(atInput('page'), problem);
   return problems.length === 0 ? { folder, history } : null;
@@ -131,7 +131,7 @@ const readHistory = (reading: Reading): PageSettings['history'] => {
   return [...new Set(namesIn(tree))].flatMap((name) => {
     const [, owner, repo, branch = null] = /^([\w-]+)\/(\.?[\w-][\w.-]*)(?:@(\S+))?$/.exec(name) ?? [];
     if (owner !== undefined && repo !== undefined) return [{ owner, repo, branch }];
-    reading.report(tree.place, `${quote(name)} is no repository; write \`acme/cart\`, or \`acme/cart@BRANCH\``);
+    reading.report(tree.place, `Invalid repository ${quote(name)}. Use \`acme/cart\` or \`acme/cart@BRANCH\``);
     return [];
   });
 };

@@ -28,34 +28,34 @@ const TYPOS: readonly Typo[] = [
   saying(
     // https://github.com/kodermax/kubectl-aws-eks/issues/33
     /\*\*\*/,
-    '`***` is what a log shows in place of a secret: write what the build step has there, with its expression',
+    '`***` is a masked secret copied from a log. Use the same expression as the build step',
   ),
   saying(
     // Several images have a `/`, a `:` or a `=` in each.
     /^[^\s:]+(?::\d+\/[^\s:]+)?:[^\s:/=]+(?:\s+[^\s:/=]+)+$/,
-    'a tag has no spaces; the title of a release may have some: take its git tag, `github.ref_name` or `github.event.release.tag_name`; several images go one per line',
+    'Tags cannot contain spaces. For a GitHub release, use its git tag (`github.ref_name` or `github.event.release.tag_name`) instead of its title. Put multiple images on separate lines',
   ),
-  saying(/<[^<>]+>|#\{\w+\}#?/, 'nothing fills in this placeholder; write the value, or an expression of GitHub'),
-  saying(/\s/, 'an image has no spaces; several images go one per line'),
+  saying(/<[^<>]+>|#\{\w+\}#?/, 'The placeholder was not substituted. Use the value or a workflow expression'),
+  saying(/\s/, 'Image references cannot contain spaces. Put multiple images on separate lines'),
   {
     found: /:[-.][\w.-]*$/,
     why: (image) =>
-      `a tag does not begin with ${quote(image.replace(/^.*:(.).*$/, '$1'))}; the variable that stands before it is probably empty`,
+      `Tags cannot start with ${quote(image.replace(/^.*:(.).*$/, '$1'))}. A variable before it is probably empty`,
   },
   saying(
     /^[\w-]+(?:\.[\w-]+)+(?::\d+)?\/+[:@]/,
-    'the name behind the registry is empty; do the variables that belong there exist?',
+    'The repository name after the registry is empty. Check that its variables are set',
   ),
   {
     found: /[^/:]\/+[:@][^/]+$/,
     why: (image) =>
-      `there is a \`/\` too many before the tag; did you mean ${quote(image.replace(/\/+([:@][^/]+)$/, '$1'))}?`,
+      `There is an extra \`/\` before the tag. Did you mean ${quote(image.replace(/\/+([:@][^/]+)$/, '$1'))}?`,
   },
-  saying(/[^:/]\/\//, 'there is nothing between two `/`; does the variable that belongs there exist?'),
+  saying(/[^:/]\/\//, 'A path segment between two `/` is empty. Check that its variable is set'),
   {
     found: /:[\w.-]+\+[\w.+-]*$/,
     why: (image) =>
-      `a tag has no \`+\`; write the tag that was pushed, perhaps ${quote(image.slice(image.lastIndexOf(':') + 1).replaceAll('+', '-'))}`,
+      `Tags cannot contain \`+\`. Use the tag that was pushed, probably ${quote(image.slice(image.lastIndexOf(':') + 1).replaceAll('+', '-'))}`,
   },
 ];
 
@@ -64,32 +64,31 @@ const ALONE: readonly Typo[] = [
     // Builders print the ID so, and a digest with its `sha256:`: https://github.com/buildpacks/pack/issues/410
     found: /^[0-9a-f]{64}$/,
     why: () =>
-      'is a digest alone, or the ID of an image on the runner, by which no cluster can pull it; write the repository and the digest that the push prints: `ghcr.io/acme/checkout@sha256:…`',
+      'is a bare digest or a local image ID, which a cluster cannot pull. Use the repository and the digest printed by the push, such as `ghcr.io/acme/checkout@sha256:…`',
   },
   {
     found: DIGEST_ALONE,
-    why: () => 'is a digest alone; write its repository before it: `ghcr.io/acme/checkout@sha256:…`',
+    why: () => 'is a bare digest. Add the repository, such as `ghcr.io/acme/checkout@sha256:…`',
   },
   {
     found: LIST_AS_TEXT,
-    why: () =>
-      'is what GitHub makes of a list or an object; write `toJSON(…)` round it in the expression, or take one of its values',
+    why: () => 'is how GitHub renders an array or object. Wrap the expression in `toJSON(…)`, or select one value',
   },
 ];
 
 /** Why an image reference cannot be one; null when it can. */
 export const imageProblem = (image: string): string | null => {
-  if (image === '') return 'the image is empty';
+  if (image === '') return 'The image is empty';
   const variable = unfilled(image);
-  const small = image.includes(',,}') ? '; a repository is put in lower case here' : '';
-  if (variable !== null) return `${quote(image)}: ${variable}${small}`;
+  const small = image.includes(',,}') ? '. The action lowercases repository names itself' : '';
+  if (variable !== null) return `Invalid image ${quote(image)}. ${variable}${small}`;
   const typo = TYPOS.find(({ found }) => found.test(image));
-  if (typo !== undefined) return `${quote(image)}: ${typo.why(image)}`;
+  if (typo !== undefined) return `Invalid image ${quote(image)}. ${typo.why(image)}`;
   if (image.length > LONGEST) return `${quote(image)} is longer than ${LONGEST} characters`;
   const alone = ALONE.find(({ found }) => found.test(image));
   if (alone !== undefined) return `${quote(image)} ${alone.why(image)}`;
   if (image.startsWith('/'))
-    return `${quote(image)}: the registry before the first \`/\` is empty; does the variable that holds it exist? An output that holds a secret reaches no other job`;
+    return `Invalid image ${quote(image)}. The registry before the first \`/\` is empty. Check that its variable is set. GitHub does not pass outputs that contain a secret to other jobs`;
   if (isReference(image)) return null;
   const hint = unlikelyImage(image);
   return hint === null ? formProblem(image) : `${quote(image)} ${hint}`;
@@ -104,26 +103,27 @@ export const imageWarning = (image: string): string | null => {
 const formProblem = (image: string): string => {
   // https://github.com/docker/build-push-action/issues/1009
   if (/[^:@]@(?:sha256:)?$/.test(image))
-    return `${quote(image)}: the digest after \`@\` is empty; a build has one only where it pushes the image (\`push: true\`)`;
+    return `Invalid image ${quote(image)}. The digest after \`@\` is empty. A build only outputs a digest when it pushes the image (\`push: true\`)`;
   if (/[^:@][:@]$/.test(image))
-    return `${quote(image)}: the tag after \`:\` is empty; does the variable that holds it exist?`;
+    return `Invalid image ${quote(image)}. The tag after \`:\` is empty. Check that its variable is set`;
   const lower = withLowerCase(image);
-  if (lower !== image) return `${quote(image)}: repositories are lower case; did you mean ${quote(lower)}?`;
+  if (lower !== image)
+    return `Invalid image ${quote(image)}. Repository names must be lowercase. Did you mean ${quote(lower)}?`;
   // An output `tags` has whole images: https://github.com/nipreps/fmripost-aroma/issues/53
   const whole = /^[^:]+(?::\d+\/[^:]+)?:(?!\d+\/)([^:]+\/.+:.+)$/.exec(image)?.[1];
   if (whole !== undefined && isReference(whole))
-    return `${quote(image)}: what stands for the tag is a whole image; write it alone: ${quote(whole)}`;
+    return `Invalid image ${quote(image)}. The tag is itself a full image reference. Use ${quote(whole)}`;
   if (/\/[^/:@]+:[^/:@]+:[^/:@]+$/.test(image))
-    return `${quote(image)}: there are two tags; does the variable before the last \`:\` have one already?`;
+    return `Invalid image ${quote(image)}. It has two tags. Check whether the variable before the last \`:\` already includes one`;
   // The first `:` of `localhost:5000/checkout` begins a port.
   const tag = /:([^:]*\/[^:]*)$/.exec(image)?.[1];
   if (tag !== undefined && (!/^\d+\//.test(tag) || image.slice(0, -tag.length).includes('/'))) {
     const pushed = tag.replace(/^refs\/(?:heads|tags)\//, '').replaceAll('/', '-');
     // `github.ref_name` of a pull request.
     const known = /^\d+\/merge$/.test(tag) ? `pr-${tag.replace('/merge', '')}` : pushed;
-    return `${quote(image)}: a tag has no \`/\`; write the tag that was pushed, perhaps ${quote(known)}`;
+    return `Invalid image ${quote(image)}. Tags cannot contain \`/\`. Use the tag that was pushed, probably ${quote(known)}`;
   }
-  return `${quote(image)} is not an image; write it like \`ghcr.io/acme/checkout:1.4.2\``;
+  return `Invalid image ${quote(image)}. Use the form \`ghcr.io/acme/checkout:1.4.2\``;
 };
 
 /** `github.repository` has the owner's capitals, which no registry takes: only the small letters can be meant. */

@@ -11,13 +11,13 @@ import { INPUTS, inputHelp } from './inputs.ts';
 
 const DURATION = '^(?=.)([0-9]+h)?([0-9]+m)?([0-9]+s)?$';
 
-const NO_WEIGHTS = 'at least one weight is needed, such as `5, 10, 20, 50, 80`';
+const NO_WEIGHTS = 'At least one weight is required, such as `5, 10, 20, 50, 80`';
 
 const got = (value: unknown): string => {
   if (value === undefined || value === null) return 'nothing';
   if (Array.isArray(value)) return 'a list';
   if (typeof value === 'object') return 'a map';
-  return typeof value === 'string' ? `the text ${quote(value)}` : quote(String(value));
+  return typeof value === 'string' ? `the string ${quote(value)}` : quote(String(value));
 };
 
 export interface Raw {
@@ -27,45 +27,45 @@ export interface Raw {
 const expected =
   (what: string) =>
   ({ input }: Raw): string =>
-    `expected ${what}, got ${got(input)}`;
+    `Expected ${what}, got ${got(input)}`;
 
 const unitless = ({ input }: Raw): string =>
-  typeof input === 'number' ? withoutUnit(String(input)) : `expected a duration such as \`60s\`, got ${got(input)}`;
+  typeof input === 'number' ? withoutUnit(String(input)) : `Expected a duration such as \`60s\`, got ${got(input)}`;
 
 /** What is written as a number or a percentage, or as a percentage only. */
 const asNumber =
   (what: string, problemOf: (given: string) => string) =>
   ({ input }: Raw): string =>
-    typeof input === 'number' ? problemOf(String(input)) : `expected ${what}, got ${got(input)}`;
+    typeof input === 'number' ? problemOf(String(input)) : `Expected ${what}, got ${got(input)}`;
 
 const unquoted = ({ input }: Raw): string => {
-  const hint = typeof input === 'number' || typeof input === 'boolean' ? '; put it in quotes' : '';
-  return `expected text, got ${got(input)}${hint}`;
+  const hint = typeof input === 'number' || typeof input === 'boolean' ? '. Put it in quotes' : '';
+  return `Expected a string, got ${got(input)}${hint}`;
 };
 
 const text = () => z.string({ error: unquoted });
 const duration = () => z.string({ error: unitless }).meta({ pattern: DURATION, examples: ['60s', '5m', '1h30m'] });
-const number = () => z.number({ error: expected('a number, in the unit that the metric has') });
+const number = () => z.number({ error: expected("a number in the metric's unit") });
 const flag = () => z.boolean({ error: expected('`true` or `false`') });
 const closed = <const Values extends readonly [string, ...string[]]>(values: Values) =>
   z.enum(values, {
     error: ({ input }: Raw) =>
       typeof input === 'string'
-        ? `unknown value ${quote(input)}${suggestion(input, values)}`
-        : `expected ${values.map((value) => `\`${value}\``).join(', ')}, got ${got(input)}`,
+        ? `Unknown value ${quote(input)}${suggestion(input, values)}`
+        : `Expected one of ${values.map((value) => `\`${value}\``).join(', ')}, got ${got(input)}`,
   });
 
 /** One line of text per item, or all of them as one text. */
 const lines = () =>
-  z.union([z.string(), z.array(z.string()).min(1, { error: 'the list is empty' })], {
-    error: expected('text, or a list of texts'),
+  z.union([z.string(), z.array(z.string()).min(1, { error: 'The list is empty' })], {
+    error: expected('a string or a list of strings'),
   });
 const flagOrText = () => z.union([z.boolean(), z.enum(['true', 'false'])], { error: expected('`true` or `false`') });
 const weight = () => z.union([z.number(), z.string()], { error: expected('a weight such as `5`') });
 const until = () => z.union([z.number(), z.string()], { error: expected('a weight such as `20`, or `promotion`') });
 const promoteAt = () => z.union([z.number(), z.string()], { error: expected('`100` or `last-step`') });
 const whole = (least: number) => {
-  const error = expected(`a whole number, ${least} or more`);
+  const error = expected(`an integer of at least ${least}`);
   return z.int({ error }).min(least, { error });
 };
 const multiple = () =>
@@ -73,12 +73,12 @@ const multiple = () =>
     error: expected('a multiple such as `3x`'),
   });
 const count = () =>
-  z.union([whole(1), z.string().meta({ pattern: '^[1-9][0-9]*$' })], { error: expected('a whole number, 1 or more') });
+  z.union([whole(1), z.string().meta({ pattern: '^[1-9][0-9]*$' })], { error: expected('an integer of at least 1') });
 /** YAML takes a bare port for a number. */
 const scrape = () =>
   z.string({
     error: ({ input }: Raw) =>
-      `expected a port and a path such as \`:9102/metrics\`, got ${got(input)}${Number.isInteger(input) ? `; did you mean \`:${input}\`?` : ''}`,
+      `Expected a port and path such as \`:9102/metrics\`, got ${got(input)}${Number.isInteger(input) ? `. Did you mean \`:${input}\`?` : ''}`,
   });
 const weights = () =>
   z.union([z.number(), z.string(), z.array(z.union([z.number(), z.string()])).min(1, { error: NO_WEIGHTS })], {
@@ -95,7 +95,7 @@ const ratio = () => {
 };
 /** Read as a text: a number from 1 on is taken for a percentage before this is asked. */
 const objective = () => {
-  const error = asNumber('an objective such as `99.9%`', objectiveProblem);
+  const error = asNumber('an SLO such as `99.9%`', objectiveProblem);
   return z.union([z.string().meta({ pattern: PERCENT }), z.number({ error }).gte(1, { error }).lt(100, { error })], {
     error,
   });
@@ -105,72 +105,90 @@ const above0 = (what: string) => {
   return z.number({ error }).gt(0, { error });
 };
 
-const NO_METRICS = 'the list of metrics is empty; leave `metrics` out to judge by readiness alone';
+const NO_METRICS = '`metrics` is empty. Add a metric, or remove the key to rely on pod readiness alone';
 
 const METRIC = z
   .strictObject(
     {
-      name: text().describe('what reports call it; each once; may be left out with `preset`').optional(),
-      requests: text().describe('counted: selector of the counter of all requests').optional(),
-      failures: text().describe('counted: selector of the counter of failed requests').optional(),
-      histogram: text().describe('latency: selector of the `_bucket` series of a histogram').optional(),
-      bound: above0('a number above 0, in the unit of the histogram')
+      name: text().describe('A unique name for reports. Optional with `preset`.').optional(),
+      requests: text().describe('The selector for the counter of all requests.').optional(),
+      failures: text().describe('The selector for the counter of failed requests.').optional(),
+      histogram: text().describe('The selector for the `_bucket` series of a latency histogram.').optional(),
+      bound: above0("a positive number in the histogram's unit")
         .describe(
-          "latency, preset: the bound of the histogram above which a request is too slow; default: those that stable's history tells",
+          "For `histogram` and `preset`, the bucket boundary above which a request counts as slow. Default: chosen from stable's history.",
         )
         .optional(),
-      preset: text().describe('preset: `auto`, or the router or convention whose own metrics are judged').optional(),
+      preset: text()
+        .describe('`auto`, or the router or instrumentation whose standard metrics are analysed.')
+        .optional(),
       'client-errors': flag()
-        .describe('preset: roll back a canary that answers 3xx or 4xx where stable succeeds; default true')
+        .describe('For presets, roll back if the canary returns 3xx or 4xx where stable succeeds. Default: true.')
         .optional(),
       unanswered: flag()
-        .describe('preset: roll back a canary that leaves requests unanswered; default true')
+        .describe('For presets, roll back if the canary leaves requests unanswered. Default: true.')
         .optional(),
-      'per-route': flag().describe('preset: also compare the versions route by route; default true').optional(),
+      'per-route': flag().describe('For presets, also compare canary and stable per route. Default: true.').optional(),
       overload: flag()
         .describe(
-          'preset: hold, then roll back, while both versions are far worse than before the rollout; default true',
+          'For presets, hold and then roll back while both versions are far worse than before the rollout. Default: true.',
         )
         .optional(),
-      'exclude-probes': flag().describe('preset: do not count probes and scrapes as users; default true').optional(),
+      'exclude-probes': flag()
+        .describe('For presets, exclude probes and scrapes from user traffic. Default: true.')
+        .optional(),
       ceiling: ratio()
-        .describe('not with `query`: the failure ratio above which what looks worse than stable is rolled back')
-        .optional(),
-      floor: ratio().describe('not with `query`: the failure ratio below which nothing is rolled back').optional(),
-      slo: objective()
         .describe(
-          'not with `query`: instead of `ceiling`, which is then `burn-rate` times what this objective lets fail',
+          'The error rate above which a canary that looks worse than stable is rolled back. Not valid with `query`.',
         )
         .optional(),
-      'burn-rate': above0('a number above 0').describe('with `slo`; default 14.4').optional(),
-      query: text().describe('measured: PromQL that gives one number').optional(),
-      url: text().describe('a web endpoint: `requests` and `failures`, or `query`, are paths into its JSON').optional(),
-      external: text().describe('measured: instead of `query`, a name in the External Metrics API').optional(),
+      floor: ratio()
+        .describe('The error rate below which the canary is never rolled back. Not valid with `query`.')
+        .optional(),
+      slo: objective()
+        .describe('An SLO that sets `ceiling` to `burn-rate` times its error budget. Not valid with `query`.')
+        .optional(),
+      'burn-rate': above0('a positive number')
+        .describe('The error budget burn rate for `slo`. Default: 14.4.')
+        .optional(),
+      query: text().describe('A PromQL query that returns one value.').optional(),
+      url: text()
+        .describe('A JSON endpoint. `requests` and `failures`, or `query`, are then JSONPath expressions.')
+        .optional(),
+      external: text().describe('A metric name in the External Metrics API, instead of `query`.').optional(),
       labels: z
-        .string({ error: expected('`labels` as a selector, such as `queue=orders`') })
-        .describe('with `external`: a label selector')
+        .string({ error: expected('`labels` to be a selector such as `queue=orders`') })
+        .describe('A label selector for `external`.')
         .optional(),
-      min: number().describe('measured: the least that is healthy').optional(),
-      max: number().describe('measured: the most that is healthy').optional(),
+      min: number().describe('The lowest healthy value of the query.').optional(),
+      max: number().describe('The highest healthy value of the query.').optional(),
       'max-increase': percentage('an increase such as `20%`', increaseProblem)
-        .describe('measured: the most above stable, such as `20%`')
+        .describe("How far the canary's value may exceed stable's, such as `20%`.")
         .optional(),
-      unit: text().describe('measured, latency: unit of the number, for reports').optional(),
-      'failure-limit': whole(0).describe('measured: failed measurements tolerated in a step; default 0').optional(),
+      unit: text().describe('The unit of the query or histogram.').optional(),
+      'failure-limit': whole(0)
+        .describe('The number of failed measurements tolerated per step. Default: 0.')
+        .optional(),
       'failed-checks': whole(1)
         .describe(
-          'measured: failed measurements in the whole rollout at which it is rolled back; until then the weight stands while one fails; default off',
+          'The total number of failed measurements that triggers a rollback. The weight is held while measurements fail. Default: off.',
         )
         .optional(),
-      every: duration().describe('measured: time between two measurements; default 10s').optional(),
-      'on-no-data': closed(['wait', 'fail', 'ignore']).describe('default wait').optional(),
-      'dry-run': flag().describe('judged and reported, but never decides').optional(),
-      language: closed(['promql']).describe('beside `store`: this metric is for `prometheus` or `scrape`').optional(),
+      every: duration().describe('The time between measurements of the query. Default: 10s.').optional(),
+      'on-no-data': closed(['wait', 'fail', 'ignore'])
+        .describe('What to do when the metric has no data. Default: wait.')
+        .optional(),
+      'dry-run': flag().describe('Report this metric, but never roll back because of it.').optional(),
+      language: closed(['promql'])
+        .describe('When `store` is set, read this metric from `prometheus` or `scrape` instead.')
+        .optional(),
       'replica-labels': z
         .union([z.string(), z.array(z.string())], {
-          error: expected('names of labels such as `prometheus_replica, replica`'),
+          error: expected('label names such as `prometheus_replica, replica`'),
         })
-        .describe('labels by which the same series differs between stores; default prometheus_replica, replica')
+        .describe(
+          'The labels that distinguish Prometheus replicas, for deduplication. Default: prometheus_replica, replica.',
+        )
         .optional(),
     },
     { error: expected('a map with `name` and `requests` and `failures`, `histogram`, `query` or `preset`') },
@@ -191,7 +209,7 @@ const METRICS = z
     error: ({ input }: Raw) =>
       input === null || input === ''
         ? NO_METRICS
-        : `expected a list of metrics, got ${got(input)}${typeof input === 'string' && input.startsWith('- ') ? '; remove the `|` after `metrics:`' : '; one is written like `- preset: auto` or `- { name: errors, query: …, max: 0.01 }`'}`,
+        : `Expected a list of metrics, got ${got(input)}${typeof input === 'string' && input.startsWith('- ') ? '. Remove the `|` after `metrics:`' : '. Use entries such as `- preset: auto` or `- { name: errors, query: …, max: 0.01 }`'}`,
   })
   .min(1, { error: NO_METRICS });
 
@@ -200,43 +218,41 @@ const STEPS = z
     z.strictObject(
       {
         weight: weight(),
-        interval: duration().describe('default 60s').optional(),
-        approval: flag().describe('its weight is held, and judged, until somebody approves; default false').optional(),
+        interval: duration().describe('How long the step lasts. Default: 60s.').optional(),
+        approval: flag()
+          .describe('Hold this weight until it is approved. Analysis continues meanwhile. Default: false.')
+          .optional(),
       },
       { error: expected('a step such as `{weight: 5, interval: 60s}`') },
     ),
     { error: expected('a list of steps') },
   )
-  .min(1, { error: 'the list of steps is empty' });
+  .min(1, { error: '`steps` is empty' });
 
 const CHECK = z
   .strictObject(
     {
-      path: text().describe('what a pod is asked, such as `/healthz`').optional(),
+      path: text().describe('The HTTP path to request from a canary pod, such as `/healthz`.').optional(),
       workflow: text()
-        .describe('instead of `path`: a workflow of this repository that tests the canary, such as `smoke-test.yml`')
+        .describe('A workflow in this repository that tests the canary, such as `smoke-test.yml`.')
         .optional(),
-      job: text().describe('instead of `path`: a file with a Job of Kubernetes that tests the canary').optional(),
-      status: whole(100).describe('path: default: any from 200 to 399').optional(),
-      body: text().describe('path: a piece of text that the answer must have').optional(),
-      within: duration()
-        .describe(
-          'how long the answer may take; default 5s; of a workflow or Job, from its start to its end: default 10m',
-        )
-        .optional(),
+      job: text().describe('A file with a Kubernetes Job that tests the canary.').optional(),
+      status: whole(100).describe('The expected status code for `path`. Default: 200 to 399.').optional(),
+      body: text().describe('Text that the response to `path` must contain.').optional(),
+      within: duration().describe('The time limit. Default: 5s for `path`, 10m for `workflow` and `job`.').optional(),
       at: closed(['start'])
-        .describe('workflow, job: `start`: before the first user only, and not again at each weight')
+        .describe('With `start`, a workflow or Job runs only once, before the canary gets traffic.')
         .optional(),
       port: z
         .union([z.number(), z.string()], { error: expected('a port such as `8080`') })
-        .describe('path: a number, or the name of a container port; default: that of the Service')
+        .describe('The port number or container port name for `path`. Default: the port of the Service.')
         .optional(),
     },
     { error: expected('a path such as `/healthz`, or a map with `path`, `workflow` or `job`') },
   )
   .meta({ oneOf: [{ required: ['path'] }, { required: ['workflow'] }, { required: ['job'] }] });
 
-const NO_CHECKS = 'the list of checks is empty';
+const NO_CHECKS = '`checks` is empty';
 
 const shapeOf = ({ name, type, allowed }: InputDefinition): z.ZodType => {
   if (name === 'metrics') return METRICS;
@@ -311,7 +327,7 @@ const hasKey = (tree: MapTree, key: string): boolean => tree.entries.some((entry
 
 /** The JSON Schema of `environments`, whose keys are those at the top of the file. */
 const environmentsSchema = (keys: readonly string[]): object => ({
-  description: 'What differs in each environment; the input `environment` chooses one. `null` takes a key away.',
+  description: 'Overrides per environment, selected by the `environment` input. `null` unsets a key.',
   type: 'object',
   minProperties: 1,
   additionalProperties: {

@@ -38,8 +38,8 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     example: expression('secrets.SLACK_TOKEN'),
     description: 'A Slack bot token with `chat:write`, for one live message per rollout.',
     mistaken: [
-      [/^https?:/, 'this is an address; give an incoming webhook as `slack-webhook`'],
-      [/^xapp-/, 'an app-level token cannot post; give the Bot User OAuth Token, which begins with `xoxb-`'],
+      [/^https?:/, 'This is a URL. Pass an incoming webhook as `slack-webhook`'],
+      [/^xapp-/, 'App-level tokens cannot post messages. Use the Bot User OAuth Token, which starts with `xoxb-`'],
     ],
   }),
   row({
@@ -56,10 +56,10 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     example: expression('secrets.SLACK_WEBHOOK'),
     description: 'A Slack incoming webhook, notified at the start, at the end and when action is needed.',
     mistaken: [
-      [/^xox/, 'this is a token; give it as `slack-token`, with `slack-channel`'],
+      [/^xox/, 'This is a token. Pass it as `slack-token`, with `slack-channel`'],
       [
         /slack\.com\/(?:triggers|workflows)\//,
-        'this starts a workflow of Slack, which takes no message; give an incoming webhook, with `/services/` in its address',
+        'This URL triggers a Slack workflow, which does not accept messages. Use an incoming webhook, whose URL contains `/services/`',
       ],
     ],
   }),
@@ -109,7 +109,7 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     mistaken: [
       [
         /^(?!\w{32}$)/,
-        'an integration key has 32 characters; take it from the service, under Integrations, Events API v2',
+        'A PagerDuty integration key has 32 characters. Copy it from the service, under Integrations, Events API v2',
       ],
     ],
   }),

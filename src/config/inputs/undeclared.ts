@@ -38,13 +38,13 @@ const hintFor = (name: string): string => {
     name,
     INPUTS.map((one) => one.name),
   );
-  return inputInstead(name)?.replace(/^; /, '') ?? (near === null ? 'remove it' : `did you mean \`${near}\`?`);
+  return inputInstead(name)?.replace(/^\. /, '') ?? (near === null ? 'Remove it' : `Did you mean \`${near}\`?`);
 };
 
 /** For names that may be variables of the job. */
 export const ignoredWarning = (names: readonly string[]): string =>
   [
-    `Ignored, because this action has no such input: ${names.map((name) => quote(name)).join(', ')}.`,
-    'A variable `INPUT_*` of the job needs no change.',
+    `Ignoring unknown inputs: ${names.map((name) => quote(name)).join(', ')}.`,
+    'If they come from `INPUT_*` environment variables of the job, no change is needed.',
     ...names.map((name) => `If ${quote(name)} is under \`with:\`: ${hintFor(name).replace(/(?<!\?)$/, '.')}`),
   ].join(' ');

@@ -30,8 +30,8 @@ const multipleOf = (reading: Reading, name: string): number | null => {
   reading.report(
     tree.place,
     found === null
-      ? `${quote(text)} is not a multiple; write it like \`3x\`, ${range}: the canary must be shown not to fail 3 times as often as stable`
-      : `${quote(text)}: the multiple is ${range}`,
+      ? `Invalid multiple ${quote(text)}. Use a value ${range}. For example, \`3x\` requires evidence that the canary's error rate is below 3 times stable's`
+      : `${quote(text)} is out of range. Use a value ${range}`,
   );
   return null;
 };
@@ -41,6 +41,6 @@ const countOf = (reading: Reading, name: string, fallback: number): number => {
   if (tree === null) return fallback;
   const text = tree.text.trim();
   const count = /^\d{1,15}$/.test(text) ? Number(text) : 0;
-  if (count < 1) reading.report(tree.place, `${quote(text)} is not a whole number, 1 or more`);
+  if (count < 1) reading.report(tree.place, `Expected an integer of at least 1, got ${quote(text)}`);
   return count < 1 ? fallback : count;
 };

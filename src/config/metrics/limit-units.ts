@@ -32,7 +32,7 @@ export const reportAmbiguousUnit = (fields: MetricFields, keys: readonly string[
   if (limit === undefined) return;
   fields.report(
     { ...fields.placeOf(limit.key), path: below(fields.tree.place.path, 'unit') },
-    `${quote(limit.text)} cannot be converted, because the query does not show its unit; set ${choicesOf(limit)}, or write the limit as a plain number`,
+    `Cannot convert ${quote(limit.text)}, because the query's unit is unknown. Set ${choicesOf(limit)}, or use a plain number`,
   );
 };
 
@@ -45,7 +45,7 @@ export const unitWarnings = (fields: MetricFields): readonly Warning[] =>
       return [
         [
           'threshold-unit-conflict',
-          `${appliedIn(limit, found.unit)}. \`unit\` says ${declared.name}, but the query ${found.source === 'proved' ? 'returns' : 'appears to return'} ${inferred.words}. Correct \`unit\`, or write the limit as a plain number`,
+          `${appliedIn(limit, found.unit)}. \`unit\` is ${declared.name}, but the query ${found.source === 'proved' ? 'returns' : 'appears to return'} ${inferred.words}. Correct \`unit\`, or use a plain number`,
         ],
       ];
     }

@@ -84,27 +84,28 @@ export const kindOf = (tree: MapTree, report: Report): Kind | null => {
     if (!isMisspelt(tree, ALL_OWN, METRIC_KEYS))
       report(
         tree.place,
-        `nothing to judge is named: one of ${ONE_OF} is needed; \`- preset: auto\` alone judges failures and latency`,
+        `The metric has nothing to measure. Set one of ${ONE_OF}. \`- preset: auto\` covers error rate and latency`,
       );
     return null;
   }
   if (others.length > 0) {
-    report(tree.place, `${joined(found, 'and')} are given; a metric has one of ${ONE_OF}`);
+    report(tree.place, `${joined(found, 'and')} cannot be combined. Set one of ${ONE_OF}`);
     return null;
   }
   for (const key of OWN[kind]) {
     if (entryOf(tree, key) === null && !isMisspelt(tree, [key], METRIC_KEYS))
-      report(tree.place, `\`${key}\` is missing: a counted metric has \`requests\` and \`failures\``);
+      report(tree.place, `\`${key}\` is missing. An error rate metric needs both \`requests\` and \`failures\``);
   }
   reportForeign(tree, kind, report);
   return kind;
 };
 
 const limitInstead = (key: string, kind: Kind): string => {
-  if (kind === 'measured') return ['ceiling', 'slo', 'bound'].includes(key) ? ', whose limits are `min` and `max`' : '';
+  if (kind === 'measured')
+    return ['ceiling', 'slo', 'bound'].includes(key) ? '. Use `min` and `max` for its thresholds' : '';
   if (!['min', 'max', 'max-increase'].includes(key)) return '';
-  const times = kind === 'counted' ? '' : ', `bound` the longest time';
-  return `, and is compared with stable without a limit; \`ceiling: 1%\` is the most that may fail${times}`;
+  const times = kind === 'counted' ? '' : ', or `bound` for a latency threshold';
+  return `, so it is compared with stable and needs no threshold. Use \`ceiling: 1%\` for a maximum error rate${times}`;
 };
 
 const reportForeign = (tree: MapTree, kind: Kind, report: Report): void => {
@@ -113,7 +114,7 @@ const reportForeign = (tree: MapTree, kind: Kind, report: Report): void => {
     if (owners.length === 0 || owners.includes(kind)) continue;
     report(
       place,
-      `\`${key}\` belongs to a metric with ${joined(owners, 'or')}; this one has ${slashed(kind)}${limitInstead(key, kind)}`,
+      `\`${key}\` is only valid with ${joined(owners, 'or')}. This metric has ${slashed(kind)}${limitInstead(key, kind)}`,
     );
   }
 };

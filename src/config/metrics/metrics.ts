@@ -81,14 +81,15 @@ const readMeasuredLimits = (fields: MetricFields): Limits => {
   if (!LIMITS.some((key) => entryOf(tree, key) !== null))
     report(
       tree.place,
-      `a metric with \`query\` needs a limit: at least one of ${listed(LIMITS)}${limitWithin(fields.scalar('query')?.text ?? '')}`,
+      `A \`query\` metric needs a threshold. Set at least one of ${listed(LIMITS)}${limitWithin(fields.scalar('query')?.text ?? '')}`,
     );
   reportAmbiguousUnit(fields, ['min', 'max']);
-  if (min !== null && max !== null && min > max) report(tree.place, `\`min\` ${min} is above \`max\` ${max}`);
+  if (min !== null && max !== null && min > max)
+    report(tree.place, `\`min\` (${min}) is greater than \`max\` (${max})`);
   if (entryOf(tree, 'failure-limit') !== null && entryOf(tree, 'failed-checks') !== null)
     report(
       fields.placeOf('failed-checks'),
-      '`failure-limit` lets the weight go on while a measurement fails, and `failed-checks` holds it; give one of them',
+      '`failure-limit` and `failed-checks` cannot be combined. After a failed measurement, the first lets the rollout advance and the second holds it. Remove one',
     );
   return {
     min,
@@ -106,7 +107,7 @@ const limitWithin = (query: string): string => {
   const limit = isOperator(whole, '>', '>=', '<', '<=') ? constantOf(whole?.args[1]) : null;
   if (limit === null) return '';
   const [alert, condition] = isOperator(whole, '>', '>=') ? ['max', 'min'] : ['min', 'max'];
-  return `; take the comparison out of the query, and write \`${alert}: ${limit}\` if it says what is bad, as an alert does, else \`${condition}: ${limit}\``;
+  return `. Remove the comparison from the query. Set \`${alert}: ${limit}\` if it describes a failure, as in an alert, or \`${condition}: ${limit}\` if it describes success`;
 };
 
 const readEvery = ({ scalar, report }: MetricFields): number => {
@@ -137,9 +138,11 @@ const readEvidenceLimits = (fields: MetricFields): EvidenceLimits => {
   const floor = readRatio(fields, 'floor');
   const isGiven = (key: string): boolean => entryOf(fields.tree, key) !== null;
   if (isGiven('slo') && isGiven('ceiling'))
-    fields.report(fields.placeOf('ceiling'), '`slo` makes a ceiling of its own; give either `slo` or `ceiling`');
-  if (isGiven('burn-rate') && !isGiven('slo'))
-    fields.report(fields.placeOf('burn-rate'), 'there is no `slo` that `burn-rate` would multiply');
+    fields.report(
+      fields.placeOf('ceiling'),
+      '`slo` and `ceiling` cannot be combined, because `slo` sets the ceiling. Remove one',
+    );
+  if (isGiven('burn-rate') && !isGiven('slo')) fields.report(fields.placeOf('burn-rate'), '`burn-rate` requires `slo`');
   const ceiling = slo === null ? given : ceilingOf(slo.objective, slo.burnRate);
   reportBelow(fields, ceiling, floor, slo === null ? 'ceiling' : 'slo');
   return { ceiling, floor, slo };
@@ -148,8 +151,8 @@ const readEvidenceLimits = (fields: MetricFields): EvidenceLimits => {
 const reportBelow = (fields: MetricFields, ceiling: number | null, floor: number | null, name: string): void => {
   if (ceiling === null || floor === null || floor < ceiling) return;
   const [low, high] = [formatPercentage(floor), formatPercentage(ceiling)];
-  const of = name === 'slo' ? 'the ceiling that `slo` makes' : '`ceiling`';
-  fields.report(fields.placeOf('floor'), `\`floor\` ${low} is not below ${of}, ${high}`);
+  const of = name === 'slo' ? 'the ceiling derived from `slo`' : '`ceiling`';
+  fields.report(fields.placeOf('floor'), `\`floor\` (${low}) must be below ${of} (${high})`);
 };
 
 /** A number or a percentage, above 0 and below 1. */
@@ -161,7 +164,10 @@ const readRatio = ({ scalar, report }: MetricFields, key: string): number | null
   const value = isText ? parsePercentage(text) : Number(tree.value);
   if (value !== null && isRatio(value)) return value;
   const quoted = isText && text !== '' && isRatio(Number(text));
-  report(tree.place, quoted ? `expected a number, got the text ${quote(text)}; remove the quotes` : ratioProblem(text));
+  report(
+    tree.place,
+    quoted ? `Expected a number, got the string ${quote(text)}. Remove the quotes` : ratioProblem(text),
+  );
   return null;
 };
 
@@ -178,7 +184,7 @@ const readSlo = ({ scalar, number, placeOf, report }: MetricFields): EvidenceLim
   if (isRatio(ceiling)) return { objective, burnRate };
   report(
     placeOf('slo'),
-    `${quote(tree.text)} with a \`burn-rate\` of ${burnRate} makes a ceiling of ${formatPercentage(ceiling)}, which no failure ratio is above; the \`burn-rate\` must be below ${burnRateLimit(objective)}`,
+    `An SLO of ${quote(tree.text)} with a \`burn-rate\` of ${burnRate} gives a ceiling of ${formatPercentage(ceiling)}, which no error rate can exceed. Set \`burn-rate\` below ${burnRateLimit(objective)}`,
   );
   return null;
 };
@@ -194,7 +200,7 @@ export const warnOfRare = (metrics: readonly AskedMetric[], intervalMs: Ms, warn
     const [every, interval] = [formatDuration(metric.everyMs), formatDuration(intervalMs)];
     warn(
       'metric-interval-too-long',
-      `metric ${quote(metric.name)} is measured every \`${every}\`, but a weight is held for \`${interval}\` only`,
+      `Metric ${quote(metric.name)} is measured every \`${every}\`, but a step lasts only \`${interval}\``,
     );
   }
 };
@@ -227,7 +233,7 @@ const reportRule = (tree: MapTree, report: Report): boolean => {
   if (isRule)
     report(
       tree.place,
-      'this is an alerting rule; write `alert` as `name`, `expr` as `query` and its comparison as `min` or `max`, and leave out `for`, `labels` and `annotations`',
+      'This is an alerting rule. Rename `alert` to `name` and `expr` to `query`, move the threshold to `min` or `max`, and remove `for`, `labels` and `annotations`',
     );
   return isRule;
 };
@@ -238,7 +244,7 @@ export const reportKeys = (tree: MapTree, of: Listed, known: readonly string[], 
     if (!known.includes(key))
       report(
         place,
-        `unknown key ${quote(key)} in \`${tree.place.path}\`${keyInstead(key, of) ?? suggestion(key, known)}`,
+        `Unknown key ${quote(key)} in \`${tree.place.path}\`${keyInstead(key, of) ?? suggestion(key, known)}`,
       );
   }
 };
@@ -271,7 +277,7 @@ const readMetric = (tree: MapTree, known: Known, reports: Reports): AskedMetric 
   if (isOfPods(metric)) reportPodsKeys(fields);
   if (!sound || name === null || metric === null) return null;
   const isPromql = endpoint === null && known.store === null;
-  const warn: Warn = (rule, text) => reports.warn(rule, `metric ${quote(name)}: ${text}`);
+  const warn: Warn = (rule, text) => reports.warn(rule, `Metric ${quote(name)}: ${text}`);
   for (const text of isPromql ? corrections(fields) : []) warn('query-normalised', text);
   for (const warning of metric.kind === 'preset' ? [] : unitWarnings(fields)) warn(...warning);
   if (endpoint !== null) return atEndpoint(metric, endpoint, fields, reports);
@@ -347,13 +353,13 @@ const readName = ({ tree, scalar, report }: MetricFields, names: Map<string, Pla
   }
   const name = source.text.trim();
   const first = names.get(name);
-  if (given !== null && name === '') report(given.place, 'the name is empty');
+  if (given !== null && name === '') report(given.place, 'The name is empty');
   else if (name.length > LONGEST_NAME || /\p{Cc}/u.test(name))
-    report(source.place, `a name is one line of at most ${LONGEST_NAME} characters`);
+    report(source.place, `The name must be one line of at most ${LONGEST_NAME} characters`);
   else if (first !== undefined)
     report(
       source.place,
-      `two metrics are named ${quote(name)}; the first is ${quote(first.path)}${given === null ? '; give this one a `name`' : ''}`,
+      `Duplicate metric name ${quote(name)}, first used by ${quote(first.path)}${given === null ? '. Set a different `name` on this metric' : ''}`,
     );
   else {
     names.set(name, tree.place);
@@ -367,9 +373,9 @@ const reportPreset = ({ scalar, report }: MetricFields, presets: readonly string
   const name = given?.text.trim() ?? '';
   const known = [AUTO, ...presets, PODS];
   if (given === null || known.includes(presetNamed(name))) return;
-  const wrong = name === '' ? 'no preset is named' : `unknown preset ${quote(name)}`;
+  const wrong = name === '' ? '`preset` is empty' : `Unknown preset ${quote(name)}`;
   const near = suggestion(name, known);
-  report(given.place, `${wrong}${near}${near.endsWith('?') ? '' : '; `auto` finds the one that fits'}`);
+  report(given.place, `${wrong}${near}${near.endsWith('?') ? '' : '. Use `auto` to detect the preset'}`);
 };
 
 /** Without a bound there is no single share of slow requests that a limit could be about. */
@@ -378,14 +384,17 @@ const reportBoundless = ({ tree, report }: MetricFields): void => {
   for (const key of ['ceiling', 'floor', 'slo']) {
     const entry = entryOf(tree, key);
     if (entry !== null)
-      report(entry.place, `\`${key}\` needs \`bound\` here: it is about the requests that take longer than that`);
+      report(
+        entry.place,
+        `\`${key}\` requires \`bound\` here, because it applies to the share of requests slower than \`bound\``,
+      );
   }
 };
 
 const readUnit = ({ scalar, report }: MetricFields): string | null => {
   const unit = scalar('unit');
   if (unit !== null && (unit.text.length > LONGEST_UNIT || /\p{Cc}/u.test(unit.text)))
-    report(unit.place, `a unit is one line of at most ${LONGEST_UNIT} characters`);
+    report(unit.place, `The unit must be one line of at most ${LONGEST_UNIT} characters`);
   return unit === null || unit.text.trim() === '' ? null : unit.text.trim();
 };
 
@@ -410,7 +419,7 @@ export const warnOfTolerance = (metrics: readonly AskedMetric[], longestMs: Ms, 
     if (metric.failureLimit < most) continue;
     warn(
       'failure-limit-unreachable',
-      `metric ${quote(metric.name)} may let every version pass: \`failure-limit: ${metric.failureLimit}\` counts anew in each step, and one of \`${formatDuration(longestMs)}\` has time for ${most === 1 ? 'one measurement' : `${most} measurements`}; write \`failed-checks: ${metric.failureLimit + 1}\` in its place, with which no step ends while one is bad`,
+      `Metric ${quote(metric.name)} may never fail. \`failure-limit: ${metric.failureLimit}\` resets at each step, and a \`${formatDuration(longestMs)}\` step only has time for ${most === 1 ? 'one measurement' : `${most} measurements`}. Use \`failed-checks: ${metric.failureLimit + 1}\` instead, which holds the step while a measurement fails`,
     );
   }
 };
@@ -434,9 +443,9 @@ const readReplicaLabels = (tree: Tree, report: Report): readonly string[] => {
 };
 
 const labelProblem = (label: string): string | null => {
-  if (label === '') return 'a label is missing between two commas';
-  if (!LABEL.test(label)) return `${quote(label)} is not the name of a label`;
+  if (label === '') return 'A label is missing between two commas';
+  if (!LABEL.test(label)) return `Invalid label name ${quote(label)}`;
   return DISTINGUISHES_SERIES.includes(label)
-    ? `${quote(label)} tells series apart that must be counted each; name what differs between stores only`
+    ? `${quote(label)} identifies series that must be counted separately. List only labels that differ between Prometheus replicas`
     : null;
 };

@@ -99,6 +99,6 @@ export const corrections = ({ scalar }: MetricFields): readonly string[] =>
     const intended = normalisedQuery(written, use).trim();
     if (intended === written) return [];
     const line = intended.replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ');
-    const shown = line.length > LONGEST_SHOWN || line.includes('`') ? '`command: plan` shows' : `\`${line}\``;
-    return [`\`${key}\` cannot be used as written, and is read as ${shown}. Write it that way to remove this warning`];
+    const shown = line.length > LONGEST_SHOWN || line.includes('`') ? 'shown by `command: plan`' : `\`${line}\``;
+    return [`\`${key}\` is not valid as written, and was rewritten as ${shown}. Use that form to remove this warning`];
   });

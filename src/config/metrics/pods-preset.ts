@@ -9,7 +9,7 @@ export const reportPodsKeys = ({ tree, report }: MetricFields): void => {
   for (const { key, place } of tree.entries.filter((entry) => !['preset', 'dry-run'].includes(entry.key)))
     report(
       place,
-      `\`preset: ${PODS}\` compares restarts and failing probes, and takes \`dry-run\` only; leave ${quote(key)} out`,
+      `\`preset: ${PODS}\` compares restarts and probe failures, and only accepts \`dry-run\`. Remove ${quote(key)}`,
     );
 };
 

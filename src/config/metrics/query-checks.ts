@@ -58,27 +58,27 @@ const ofItself = ({ min }: Limited, { isConstant, keptLabel }: Share): Unreachab
   if (!isConstant && keptLabel === null) return null;
   const instead =
     keptLabel === null
-      ? 'select the successes or the failures before the `/` alone, such as `code!~"5.."`'
-      : `take ${quote(keptLabel)} out of both \`by (…)\`${keptLabel === 'le' ? ', and divide by the `_count` of the histogram' : ''}`;
-  const message = `the query divides a number by itself, and always gives the same; ${instead}`;
+      ? 'Filter only the numerator by status, such as `code!~"5.."`'
+      : `Remove ${quote(keptLabel)} from both \`by (…)\` clauses${keptLabel === 'le' ? ", and divide by the histogram's `_count`" : ''}`;
+  const message = `The query divides a value by itself, so its result is constant. ${instead}`;
   return { key: min === null ? 'max' : 'min', message, isSure: true };
 };
 
 const onWrongSide = ({ min, max }: Limited, share: Share, whole: number): UnreachableThreshold | null => {
   const of = risesWith(share);
   if (of === 'successes' && min === null && max !== null && max < whole) {
-    const message = `the query appears to return the success rate: with \`max: ${max}\` a good version fails; write \`min: ${max}\``;
+    const message = `The query appears to return a success rate, so a healthy version would fail \`max: ${max}\`. Use \`min: ${max}\``;
     return { key: 'max', message, isSure: false, confirmedBy: { above: Math.max(max, whole / 2), upTo: null } };
   }
   if (of !== 'failures' || max !== null || min === null || min <= 0 || min > whole) return null;
-  const message = `the query appears to return the error rate: with \`min: ${min}\` a good version fails; write \`max: ${rounded(Math.min(min, whole - min))}\``;
+  const message = `The query appears to return an error rate, so a healthy version would fail \`min: ${min}\`. Use \`max: ${rounded(Math.min(min, whole - min))}\``;
   return { key: 'min', message, isSure: false, confirmedBy: { above: -1, upTo: Math.min(min, whole) / 2 } };
 };
 
 const notInPercent = ({ min, unit, written }: Limited, share: Share): UnreachableThreshold | null => {
   const isExplicit = written?.min !== undefined || unitNamed(unit)?.name === 'percent';
   if (risesWith(share) !== 'successes' || min === null || min <= 0 || min >= 1 || isExplicit) return null;
-  const message = `the query gives a percentage: with \`min: ${min}\` a version passes that fails 99 % of its requests; write \`min: ${rounded(min * 100)}\`, or set \`unit: percent\` to keep the limit`;
+  const message = `The query returns a percentage, so \`min: ${min}\` would accept a 99% error rate. Use \`min: ${rounded(min * 100)}\`, or set \`unit: percent\` to keep the threshold`;
   return { key: 'min', message, isSure: false, confirmedBy: { above: min * 100, upTo: null } };
 };
 
@@ -89,8 +89,8 @@ const inPercent = ({ min, max, maxIncrease }: Limited): UnreachableThreshold | n
   if (limit === null) return null;
   const key = limit === min ? 'min' : 'max';
   const effect = key === 'min' ? 'no version can pass' : 'no version can fail';
-  const intended = limit < 100 ? `write \`${key}: ${rounded(limit / 100)}\`, or ` : '';
-  const message = `the query gives a share, between 0 and 1: with \`${key}: ${limit}\` ${effect}; ${intended}multiply the query by 100`;
+  const intended = limit < 100 ? `use \`${key}: ${rounded(limit / 100)}\` or ` : '';
+  const message = `The query returns a ratio from 0 to 1, so with \`${key}: ${limit}\` ${effect}. To fix it, ${intended}multiply the query by 100`;
   return { key, message, isSure: true };
 };
 
@@ -103,7 +103,7 @@ const ofEnds = ({ min, max, maxIncrease }: Limited, share: Share): UnreachableTh
   const passesAlways = maxIncrease === null && lower <= least && most <= upper;
   if (!passesAlways && most >= lower && least <= upper) return null;
   const key = max === null || most < lower ? 'min' : 'max';
-  const message = `the query gives between ${least} and ${most}: with \`${key}: ${key === 'min' ? min : max}\` no version can ${passesAlways ? 'fail' : 'pass'}; see to the limit and the parentheses: the percentage that fails is \`(1 - successes / all) * 100\``;
+  const message = `The query returns values from ${least} to ${most}, so with \`${key}: ${key === 'min' ? min : max}\` no version can ${passesAlways ? 'fail' : 'pass'}. Check the threshold and the parentheses. An error percentage is \`(1 - successes / all) * 100\``;
   // `max: 100` on a percentage is a way to report a value without gating on it.
   return { key, message, isSure: wholeOf(share) === null };
 };
@@ -129,7 +129,7 @@ const ofFilter = ({ min, max, onNoData }: Limited, whole: Expression): Unreachab
   const letsLimitThrough = than === limit && operator?.endsWith('=') === true;
   // `errors >= 0` with `max: 0` lets the good value through.
   if (letsLimitThrough && than === 0) return null;
-  const message = `the comparison with ${than} lets only bad values through, so a good version has no data; leave it out of the query: \`${key}\` says it`;
+  const message = `The comparison with ${than} filters out healthy values, so a healthy version has no data. Remove it from the query and rely on \`${key}\``;
   return { key, message, isSure: !letsLimitThrough };
 };
 
@@ -141,12 +141,12 @@ const ofSeconds = ({ query, min, max, unit, written }: Limited, whole: Expressio
   if (limit === null || limit < 1 || scaleOf(query, 'time')?.factor !== 1) return null;
   const seconds = rounded(limit / 1000);
   if (unitNamed(unit)?.name === 'milliseconds' && (written?.[key] === undefined || unit === 'milliseconds')) {
-    const message = `the query appears to return seconds, and \`unit\` is ${quote(unit ?? '')}; write \`${key}: ${seconds}\` and \`unit: s\`, or multiply the query by 1000`;
+    const message = `The query appears to return seconds, but \`unit\` is ${quote(unit ?? '')}. Use \`${key}: ${seconds}\` with \`unit: s\`, or multiply the query by 1000`;
     return { key, message, isSure: false, confirmedBy: { above: 0, upTo: seconds } };
   }
   const isBare = unit === null && written === undefined && key === 'max';
   if (!isBare || !isCall(whole, 'histogram_quantile') || limit < FAR_TOO_SLOW) return null;
-  const message = `the query gives seconds; if ${limit} ms are meant, write \`max: ${seconds}\`, else \`unit: s\``;
+  const message = `The query returns seconds. For ${limit} ms, use \`max: ${seconds}\`. Otherwise set \`unit: s\``;
   return { key, message, isSure: false };
 };
 
@@ -188,9 +188,9 @@ const variableIn = (matcher: Matcher, selector: Selector): MeaningProblem | null
   const name = impossible ?? VARIABLE.exec(value)?.slice(1).join('');
   if (name === undefined) return null;
   const instead = value.startsWith('/')
-    ? 'in a regular expression, write `[$]` for a dollar sign'
-    : 'write `{{pods}}` for the pods of each version, and `{{namespace}}`, `{{deployment}}` or `{{service}}` for their names';
-  const message = `nothing fills in ${quote(`$${name}`)} here; ${instead}`;
+    ? 'To match a dollar sign in a regular expression, use `[$]`'
+    : "Use `{{pods}}` for each version's pods, or `{{namespace}}`, `{{deployment}}` or `{{service}}`";
+  const message = `The variable ${quote(`$${name}`)} is not expanded. ${instead}`;
   return {
     rule: 'query-unexpanded-variable',
     message,
@@ -207,7 +207,7 @@ const ofOneVersion = (matcher: Matcher, selector: Selector): MeaningProblem | nu
     return suffix === null ? [] : [value.slice(from, to) + suffix[0]];
   });
   if (name === undefined || operator.startsWith('!') || value.includes('|')) return null;
-  const message = `${quote(name)} is not the name of a version: the query is asked once for each, and the placeholder is its whole name; write it for one version, and compare with stable by \`max-increase\`, or by \`requests\` and \`failures\``;
+  const message = `${quote(name)} matches neither version. The query runs once per version, and the placeholder expands to the full name. Remove the suffix, and compare with stable using \`max-increase\`, or \`requests\` and \`failures\``;
   return { rule: 'query-version-suffix', message, isSure: false, ...probeOf(matcher, selector) };
 };
 
@@ -217,7 +217,7 @@ const patternAsText = (matcher: Matcher): MeaningProblem | null => {
   if (instead === null) return null;
   return {
     rule: 'query-regex-as-literal',
-    message: `${quote(matcher.text)} compares with the literal text; for a regular expression write ${quote(instead)}`,
+    message: `${quote(matcher.text)} matches the literal string. For a regular expression, use ${quote(instead)}`,
     isSure: false,
   };
 };
@@ -234,7 +234,7 @@ const quantileWithoutBounds = (expression: Expression): MeaningProblem | null =>
   if (grouping !== null && grouping.labels.some((label) => BOUNDS.includes(label)) !== grouping.isExcluding)
     return null;
   const message =
-    'the aggregation drops the label `le`, without which `histogram_quantile` gives nothing; write `sum by (le) (…)`';
+    'The aggregation drops the `le` label, so `histogram_quantile` returns no data. Use `sum by (le) (…)`';
   return { rule: 'quantile-without-le', message, isSure: true };
 };
 
@@ -320,7 +320,7 @@ const problemsOf = (metric: AskedMetric): readonly Problem[] => [
 
 /** Reports valid PromQL that could not detect a bad version, and returns the metric with what preflight has to check. */
 export const withQueryChecks = (metric: AskedMetric, { placeOf }: MetricFields, reports: Reports): AskedMetric => {
-  const warn: Warn = (rule, message) => reports.warn(rule, `metric ${quote(metric.name)}${message}`);
+  const warn: Warn = (rule, message) => reports.warn(rule, `Metric ${quote(metric.name)}${message}`);
   const problems = problemsOf(metric);
   const isError = ({ isSure }: Problem): boolean => isSure && !metric.dryRun;
   for (const { rule, key, message } of problems.filter(isError)) reports.reportBlind(rule, placeOf(key), message);
@@ -330,19 +330,19 @@ export const withQueryChecks = (metric: AskedMetric, { placeOf }: MetricFields, 
   if (!Object.values(queriesOf(metric)).every(selectsByVersion))
     warn(
       'query-same-for-both-versions',
-      ' reads the same for canary and stable: select by `{{pods}}`, `{{deployment}}`, `{{service}}` or `{{arm}}`',
+      ' reads the same data for canary and stable. Select by `{{pods}}`, `{{deployment}}`, `{{service}}` or `{{arm}}`',
     );
   const series = metric.kind === 'latency' ? metricNameOf(metric.histogram) : null;
   if (series !== null && !series.endsWith('_bucket'))
     warn(
       'histogram-not-buckets',
-      `: \`histogram\` reads ${quote(series)}, which does not end in \`_bucket\` as the series of a classic histogram do`,
+      ` sets \`histogram\` to ${quote(series)}, but the series of a classic histogram end in \`_bucket\``,
     );
   const [counted] = metric.kind === 'counted' ? selectorsOf(parseQuery(metric.requests)) : [];
   if (counted?.metric?.endsWith('_bucket') === true && !counted.matchers.some(({ label }) => label === 'le'))
     warn(
       'requests-counts-buckets',
-      `: \`requests\` reads ${quote(counted.metric)}, which counts a request once in each bucket. Use the histogram's \`_count\``,
+      ` sets \`requests\` to ${quote(counted.metric)}, which counts each request once per bucket. Use the histogram's \`_count\``,
     );
   const checks = problems.flatMap(({ message, isSure, confirmedBy: when }): readonly StableCheck[] =>
     isSure || when === undefined ? [] : [{ when, severity: 'error', message: sentence(message), advice: null }],
@@ -372,13 +372,14 @@ export const withNameChecks = (
     const [alone, both] = [ofStableAlone(metric.query, deployment), ofBothAsOne(metric.query, deployment)];
     const offset = metric.onNoData === 'ignore' ? null : beforeThePods(metric.query);
     const blind =
-      (alone && `probably would never see the canary: ${quote(alone)} names stable; select by \`{{pods}}\``) ??
-      (both && `probably cannot tell the versions apart: ${quote(both)} names both; select by \`{{pods}}\``);
+      (alone && `probably never matches the canary, because ${quote(alone)} selects stable. Select by \`{{pods}}\``) ??
+      (both &&
+        `probably cannot distinguish canary from stable, because ${quote(both)} matches both. Select by \`{{pods}}\``);
     const late =
       offset &&
-      `has no data until the canary's pods are older than ${quote(offset)}; compare with stable instead, by \`max-increase\`, or by \`requests\` and \`failures\``;
-    if (blind !== null) warn('query-selects-by-app-name', `metric ${quote(metric.name)} ${blind}`);
-    if (late !== null) warn('query-offset-before-pods', `metric ${quote(metric.name)} ${late}`);
+      `has no data until the canary pods are older than ${quote(offset)}. Compare with stable instead, using \`max-increase\`, or \`requests\` and \`failures\``;
+    if (blind !== null) warn('query-selects-by-app-name', `Metric ${quote(metric.name)} ${blind}`);
+    if (late !== null) warn('query-offset-before-pods', `Metric ${quote(metric.name)} ${late}`);
     if (blind === null || seesCanary) return metric;
     const message = `No metric selects by version, and this one ${blind}.`;
     const check: StableCheck = { when: HAS_VALUE, severity: 'error', message, advice: null };

@@ -35,26 +35,26 @@ const HINTS: readonly (readonly [found: RegExp, hint: (parts: readonly string[])
     // https://github.com/kubernetes-sigs/prometheus-adapter/issues/300
     /<<\s*\.\w+\s*>>|%(?:\(\w+\))?s\b|\[\[\w+\]\]/d,
     ([whole = '']) =>
-      `nothing fills in ${quote(whole)} here; write what it stands for, and \`pod=~"{{pods}}"\` for the pods of each version`,
+      `The template variable ${quote(whole)} is not expanded. Use its value, or \`pod=~"{{pods}}"\` for each version's pods`,
   ],
-  [/\[\s*\$\{?\w+\}?\s*\]/d, () => 'nothing fills in a variable here; for the time to look at write `[{{window}}]`'],
-  [/\$\{?\w+/d, ([whole = '']) => `nothing fills in ${quote(whole.replace('{', ''))} here; write what it stands for`],
+  [/\[\s*\$\{?\w+\}?\s*\]/d, () => 'Variables are not expanded. Use `[{{window}}]` for the range'],
+  [/\$\{?\w+/d, ([whole = '']) => `The variable ${quote(whole.replace('{', ''))} is not expanded. Use its value`],
   [
     matcher(String.raw`([<>]=?)\s*("_*"|\d+)`),
     ([, label, operator, value = '']) =>
-      `a label is a text, and is not compared as a number; write a pattern, such as ${quote(`${label}${CLASSES[`${operator}${value.replace(/\D/g, '')}`] ?? '=~"5.."'}`)}`,
+      `Label values are strings and cannot be compared as numbers. Use a regular expression, such as ${quote(`${label}${CLASSES[`${operator}${value.replace(/\D/g, '')}`] ?? '=~"5.."'}`)}`,
   ],
-  [matcher('(?:==|:|~=?|<>|!==|!=~)\\s*"'), () => 'a label is compared by `=`, `!=`, `=~` or `!~`'],
+  [matcher('(?:==|:|~=?|<>|!==|!=~)\\s*"'), () => 'Label matchers use `=`, `!=`, `=~` or `!~`'],
   [
     matcher(String.raw`(=~?|![=~])\s*([\w.*|-]+)\s*[,}]`),
-    ([, label, operator, value]) => `a value needs its quotes: ${quote(`${label}${operator}"${value}"`)}`,
+    ([, label, operator, value]) => `Label values need quotes, as in ${quote(`${label}${operator}"${value}"`)}`,
   ],
-  [/"\s+(?:and\s+)?\w+\s*(?:=~?|![=~])\s*"/di, () => 'a comma stands between two matchers'],
-  [/\[\s*\d+\s*(?:secs?|seconds?|mins?|minutes?|hours?)\s*\]/d, () => 'a time is written as `[30s]`, `[5m]` or `[1h]`'],
-  [/\]\s*\{/d, () => 'the matchers stand before the time: `name{…}[5m]`'],
+  [/"\s+(?:and\s+)?\w+\s*(?:=~?|![=~])\s*"/di, () => 'Separate matchers with commas'],
+  [/\[\s*\d+\s*(?:secs?|seconds?|mins?|minutes?|hours?)\s*\]/d, () => 'Write a range as `[30s]`, `[5m]` or `[1h]`'],
+  [/\]\s*\{/d, () => 'Put matchers before the range, as in `name{…}[5m]`'],
   [
     /\b(?:i?rate|increase)\s*\([^()]*\)\s*(?:by|without)\b/d,
-    () => 'only an aggregation has labels: `sum by (…) (rate(…))`',
+    () => 'Only aggregations can group by label, as in `sum by (…) (rate(…))`',
   ],
 ];
 
@@ -66,7 +66,7 @@ const syntaxHint = (query: string, bound: string): string => {
   const syntax = syntaxOf(bound);
   for (const [pattern, hint] of HINTS) {
     const places = pattern.exec(syntax)?.indices;
-    if (places !== undefined) return `; ${hint([...places].map((place) => query.slice(...(place ?? [0, 0]))))}`;
+    if (places !== undefined) return `. ${hint([...places].map((place) => query.slice(...(place ?? [0, 0]))))}`;
   }
   return '';
 };
@@ -88,9 +88,9 @@ export type PromqlUse = 'counter' | 'histogram' | 'expression';
 
 /** All that can be said against a query without a metrics store: placeholders, syntax, the kind of its value. */
 export const promqlProblems = (query: string, use: PromqlUse): readonly PromqlProblem[] => {
-  if (query.trim() === '') return [{ offset: 0, message: 'the query is empty' }];
+  if (query.trim() === '') return [{ offset: 0, message: 'The query is empty' }];
   if (query.length > LONGEST_QUERY)
-    return [{ offset: 0, message: `the query is longer than ${LONGEST_QUERY} characters` }];
+    return [{ offset: 0, message: `The query is longer than ${LONGEST_QUERY} characters` }];
   const { top, text: bound } = readable(query);
   const isInQuery = ({ offset }: PromqlProblem): boolean => !isInComment(top, offset);
   const wrong = placeholderProblems(query).filter(isInQuery);
@@ -118,8 +118,8 @@ const KEPT_FROM_HELM = /^\{\{-?\s*(?:printf\s+)?["`](\{\{[^{}]*\}\})/;
 const unclosed = (rest: string): string => {
   const kept = KEPT_FROM_HELM.exec(rest)?.[1];
   return kept === undefined
-    ? 'the placeholder that starts here is not closed: `}}` is missing'
-    : `no chart is rendered here, so a placeholder needs no escape; write ${quote(kept)} alone`;
+    ? 'The placeholder has no closing `}}`'
+    : `Placeholders do not need Helm escaping here. Use ${quote(kept)}`;
 };
 
 /** Of `.Release.Namespace` in a chart and `.Interval` in another template of Go, the last word. */
@@ -134,11 +134,12 @@ const placeholderProblems = (query: string): readonly PromqlProblem[] => [
       if (/hash$/i.test(name))
         return {
           offset: use.from,
-          message: `unknown placeholder ${quote(`{{${use.name}}}`)}; the pods of each version are \`pod=~"{{pods}}"\` here`,
+          message: `Unknown placeholder ${quote(`{{${use.name}}}`)}. Use \`pod=~"{{pods}}"\` to select each version's pods`,
         };
       const best = (Object.hasOwn(ELSEWHERE, name) ? ELSEWHERE[name] : null) ?? nearest(name, PLACEHOLDERS);
-      const known = best === null ? `; known: ${KNOWN}` : `; did you mean \`{{${best}}}\`? Known: ${KNOWN}`;
-      return { offset: use.from, message: `unknown placeholder ${quote(`{{${use.name}}}`)}${known}` };
+      const known =
+        best === null ? `. Valid values: ${KNOWN}` : `. Did you mean \`{{${best}}}\`? Valid values: ${KNOWN}`;
+      return { offset: use.from, message: `Unknown placeholder ${quote(`{{${use.name}}}`)}${known}` };
     }),
 ];
 
@@ -155,24 +156,24 @@ const isLeftToProvider = ({ offset, isUnknownFunction }: PromqlProblem, query: s
 /** https://prometheus.io/docs/guides/utf8/#querying */
 const dotted = (name: string, isLabel: boolean): string => {
   const form = isLabel ? `"${name}"` : `{"${name}", …}`;
-  return `write the name as the store has it, mostly with \`_\` for each \`.\`; where Prometheus 3 keeps the dots, as ${quote(form)}; or set \`store\` for a query in another language`;
+  return `Use the metric name as Prometheus stores it, usually with \`_\` for each \`.\`. If Prometheus 3 keeps the dots, use ${quote(form)}. For another query language, set \`store\``;
 };
 
 /** As an offset it moves the points of a panel, and the window in its place would read another time than the step's. */
 const ofGrafana = (before: string): string =>
-  `a variable of Grafana has no value here; ${/\boffset\s*-?\s*$/i.test(before) ? 'leave this `offset` out' : 'for the time to look at write `{{window}}`'}`;
+  `Grafana variables are not expanded. ${/\boffset\s*-?\s*$/i.test(before) ? 'Remove this `offset`' : 'Use `{{window}}` for the range'}`;
 
 const syntaxProblem = (top: SyntaxNode, query: string, bound: string): PromqlProblem | null => {
   const broken = nodesOf(top).find((node) => node.type.isError);
   if (broken === undefined) return null;
   const offset = broken.from;
   const rest = bound.slice(offset);
-  if (rest.trim() === '') return { offset, message: 'invalid PromQL: the expression ends too early' };
+  if (rest.trim() === '') return { offset, message: 'Invalid PromQL: unexpected end of input' };
   const call = /([A-Za-z_][A-Za-z0-9_]*)\s*$/.exec(bound.slice(0, offset));
   if (call !== null && rest.trimStart().startsWith('(')) {
     return {
       offset: call.index,
-      message: `invalid PromQL: unknown function ${quote(call[1] ?? '')}`,
+      message: `Invalid PromQL: unknown function ${quote(call[1] ?? '')}`,
       isUnknownFunction: true,
     };
   }
@@ -183,11 +184,11 @@ const syntaxProblem = (top: SyntaxNode, query: string, bound: string): PromqlPro
   if (/^\.[A-Za-z_]/.test(rest) && start >= 0) {
     const isLabel = /(?:\{[^}]*|\b(?:by|without|on|ignoring)\s*\([^)]*)$/.test(bound.slice(0, start));
     const advice = dotted(bound.slice(start, offset) + found, isLabel);
-    return { offset, message: `invalid PromQL: unexpected ${quote(found)}; ${advice}` };
+    return { offset, message: `Invalid PromQL: unexpected ${quote(found)}. ${advice}` };
   }
   const hint =
-    inserted === undefined || inserted.name === 'window' ? syntaxHint(query, bound) : '; put the placeholder in quotes';
-  return { offset, message: `invalid PromQL: unexpected ${quote(found)}${hint}` };
+    inserted === undefined || inserted.name === 'window' ? syntaxHint(query, bound) : '. Put the placeholder in quotes';
+  return { offset, message: `Invalid PromQL: unexpected ${quote(found)}${hint}` };
 };
 
 /** A name outside of quotes would be syntax, and the pods' expression matches nothing when compared by `=`. */
@@ -197,15 +198,13 @@ const placementProblems = (top: SyntaxNode, query: string): readonly PromqlProbl
     const quoted = node.name === 'StringLiteral';
     const shown = `\`{{${use.name}}}\``;
     if (use.name === 'window') {
-      return quoted
-        ? [{ offset: use.from, message: `${shown} is a duration; it belongs in \`[…]\`, not in quotes` }]
-        : [];
+      return quoted ? [{ offset: use.from, message: `${shown} is a duration. Put it in \`[…]\`, without quotes` }] : [];
     }
-    if (!quoted) return [{ offset: use.from, message: `${shown} must stand inside the quotes of a label's value` }];
+    if (!quoted) return [{ offset: use.from, message: `${shown} must be inside a quoted label value` }];
     const operator = node.parent?.getChild('MatchOp')?.firstChild?.name;
     const exact = operator === 'EqlSingle' || operator === 'Neq';
     if (use.name !== 'pods' || !exact) return [];
-    return [{ offset: use.from, message: `${shown} is a regular expression; compare it with \`=~\` (or \`!~\`)` }];
+    return [{ offset: use.from, message: `${shown} is a regular expression. Match it with \`=~\` or \`!~\`` }];
   });
 
 /** A comment may come first. */
@@ -234,8 +233,8 @@ const kindProblems = (top: SyntaxNode, use: PromqlUse, query: string): readonly 
     if (whole.name === 'VectorSelector') return [];
     const example = use === 'counter' ? 'http_requests_total' : 'http_request_duration_seconds_bucket';
     const intended = onlySelector(whole, query);
-    const instead = intended === null ? '' : `; write \`${intended}\``;
-    const message = `must be a plain selector such as \`${example}{…}\`: the raw counters are read and their increase is taken here, so no function, operator, range or offset${instead}`;
+    const instead = intended === null ? '' : `. Use \`${intended}\``;
+    const message = `Expected a plain selector such as \`${example}{…}\`, without functions, operators, ranges or offsets. The action computes increases from the raw counters${instead}`;
     return [{ offset: whole.from, message }];
   }
   const kind = innermost(whole)?.name;
@@ -243,11 +242,13 @@ const kindProblems = (top: SyntaxNode, use: PromqlUse, query: string): readonly 
     return [
       {
         offset: whole.from,
-        message: 'must give one number; this is a range of samples: wrap it in a function such as `rate(…)`',
+        message: 'The query must return one value, but returns a range vector. Wrap it in a function such as `rate(…)`',
       },
     ];
   }
-  return kind === 'StringLiteral' ? [{ offset: whole.from, message: 'must give one number; this is a text' }] : [];
+  return kind === 'StringLiteral'
+    ? [{ offset: whole.from, message: 'The query must return a number, but returns a string' }]
+    : [];
 };
 
 const LABEL_NAMES = ['LabelName', 'QuotedLabelName'];
@@ -266,7 +267,7 @@ const bucketProblems = (top: SyntaxNode, text: string): readonly PromqlProblem[]
     .filter(({ label }) => label === 'le')
     .map(({ node }) => ({
       offset: node.from,
-      message: 'no matcher on `le`: all buckets are read, and `bound` names the one that is judged',
+      message: 'Remove the `le` matcher. All buckets are read, and `bound` selects the latency threshold',
     }));
 
 /** The name of the metric that a sound selector reads; null where an expression or nothing names it. */

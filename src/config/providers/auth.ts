@@ -66,7 +66,7 @@ const isPrivateWay = ({ protocol, hostname }: URL): boolean =>
   protocol === 'https:' || (protocol === 'http:' && /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/.test(hostname));
 
 const OF_ALL: Readonly<Record<string, Form>> = {
-  audience: form(/^[!-~]+$/, 'the audience that the cloud trusts'),
+  audience: form(/^[!-~]+$/, 'the audience that the cloud provider trusts'),
   endpoint: {
     fits: (text) => /^\w+:\/\/[^/@?#]+\/?$/.test(text) && URL.canParse(text) && isPrivateWay(new URL(text)),
     expected: '`https://HOST`',
@@ -80,7 +80,7 @@ const FORMS: Readonly<Record<Cloud, Readonly<Record<string, Form>>>> = {
     service: form(/^[a-z][a-z0-9-]{1,30}$/, 'a name such as `aps`, `monitoring` or `es`'),
     expires: {
       fits: (text) => /^\d{4}-.*T.*(?:Z|[+-]\d\d:\d\d)$/.test(text) && !Number.isNaN(Date.parse(text)),
-      expected: 'a time such as `2027-01-31T12:00:00Z`',
+      expected: 'a timestamp such as `2027-01-31T12:00:00Z`',
     },
     ...OF_ALL,
   },
@@ -95,7 +95,7 @@ const FORMS: Readonly<Record<Cloud, Readonly<Record<string, Form>>>> = {
   azure: {
     'client-id': form(/^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i, 'the GUID of an application or managed identity'),
     'tenant-id': form(/^[a-z\d][a-z\d.-]+$/i, 'the GUID or domain of a tenant'),
-    resource: form(/^[\w.:/-]+$/, 'an address such as `https://prometheus.monitor.azure.com`'),
+    resource: form(/^[\w.:/-]+$/, 'a URL such as `https://prometheus.monitor.azure.com`'),
     ...OF_ALL,
   },
 };
@@ -131,13 +131,14 @@ const wordsIn = (tree: ScalarTree): readonly Part[] =>
 const problemOf = (cloud: Cloud, name: string, value: string): string | null => {
   const known = Object.keys(FORMS[cloud]);
   const wanted = known.includes(name) ? FORMS[cloud][name] : undefined;
-  if (wanted !== undefined && value === '') return `\`${name}\` is empty; is its secret or variable set for this job?`;
+  if (wanted !== undefined && value === '')
+    return `\`${name}\` is empty. Check that its secret or variable is available to this job`;
   if (wanted !== undefined) return wanted.fits(value) ? null : `\`${name}\` must be ${wanted.expected}`;
   if (isCredentialName(name))
-    return 'a login names an identity and holds no key; keys are taken from the environment of the step';
+    return 'This input names an identity and must not contain keys. Pass keys as environment variables of the step';
   return name === ''
-    ? `write \`NAME=VALUE\` behind \`${cloud}\`, with one of ${listed(known)}`
-    : `\`${cloud}\` has no such setting${suggestion(name, known)}`;
+    ? `Expected \`NAME=VALUE\` after \`${cloud}\`. Valid names: ${listed(known)}`
+    : `Unknown setting for \`${cloud}\`${suggestion(name, known)}`;
 };
 
 /** `implied`: the cloud, where its word is left out. null: there are mistakes, and all are reported. */
@@ -146,7 +147,7 @@ const readAuthWords = (tree: ScalarTree, implied: Cloud | null, report: Report):
   const first = words[0]?.text.toLowerCase() ?? '';
   const cloud = CLOUDS.get(first) ?? (first.includes('=') ? implied : null);
   if (cloud === null) {
-    report(tree.place, `a login begins with its cloud${suggestion(first, Object.keys(FORMS))}`);
+    report(tree.place, `The value must start with a cloud provider${suggestion(first, Object.keys(FORMS))}`);
     return null;
   }
   const settings = words.slice(CLOUDS.has(first) ? 1 : 0);
@@ -155,7 +156,7 @@ const readAuthWords = (tree: ScalarTree, implied: Cloud | null, report: Report):
     const [, written = '', value = ''] = /^([\w-]+)=(.*)$/.exec(text) ?? [];
     const plain = written.toLowerCase().replaceAll('_', '-');
     const name = OTHER_NAMES.get(plain) ?? plain;
-    const wrong = values.has(name) ? `\`${name}\` is given twice` : problemOf(cloud, name, unquoted(value));
+    const wrong = values.has(name) ? `\`${name}\` is set twice` : problemOf(cloud, name, unquoted(value));
     if (wrong === null) values.set(name, unquoted(value));
     else report(place, wrong);
   }
@@ -197,7 +198,7 @@ const unwritten = (reading: Reading, name: string, target: AuthTarget, host: Clo
   if (host !== null && host.service !== 'es')
     reading.warn(
       'provider-auth-missing',
-      `the store in \`${target.input}\` asks for a login: add \`${name}: ${host.cloud}\``,
+      `The provider in \`${target.input}\` requires authentication. Add \`${name}: ${host.cloud}\``,
     );
   return null;
 };
@@ -214,26 +215,29 @@ const addressProblems = (
   if (host === null && target.cloud !== undefined && target.cloud !== cloud)
     reading.warn(
       'provider-auth-other-cloud',
-      `the provider in ${input} usually needs a login to \`${target.cloud}\`, and this one is to \`${cloud}\``,
+      `The provider in ${input} usually requires \`${target.cloud}\` authentication, but \`${cloud}\` is configured`,
     );
   const isChosenByFile = host === null && reading.given(target.input)?.source !== 'input';
   return [
-    other !== cloud && `${input} is a store of \`${other}\`, and this logs in to \`${cloud}\`; write \`${other}\``,
+    other !== cloud &&
+      `${input} is hosted by \`${other}\`, but \`${cloud}\` authentication is configured. Use \`${other}\``,
     isChosenByFile &&
-      `${input} stands in the config file, which a pull request can change, and is no store of \`${cloud}\` itself; to send the credentials there, give ${input} as an input of the step`,
+      `${input} is set in the config file, which a pull request can change, and is not a known \`${cloud}\` endpoint. To send credentials there, set ${input} in the workflow`,
     !isPrivateWay(new URL(target.url)) &&
-      `the credentials of a cloud are not sent over plain \`http://\`; write \`https://…\` in ${input}`,
+      `Cloud credentials are never sent over \`http://\`. Use \`https://…\` in ${input}`,
     hasAuthorization(target) &&
-      `${input} has credentials already, in its URL or in \`Authorization\`; give one of the two`,
+      `${input} already has credentials in its URL or \`Authorization\` header. Use only one authentication method`,
   ].filter((message) => message !== false);
 };
 
 const settingProblems = ({ values }: AuthWords): readonly string[] =>
   [
-    values.has('role') && values.has('expires') && '`expires` is for keys of the job; leave it out: `role` is renewed',
+    values.has('role') &&
+      values.has('expires') &&
+      '`expires` only applies to static keys, and `role` credentials are refreshed automatically. Remove `expires`',
     values.has('service-account') &&
       !values.has('provider') &&
-      '`service-account` needs `provider`; or leave both to google-github-actions/auth in a step before',
+      '`service-account` requires `provider`. Set it, or remove both and run google-github-actions/auth in an earlier step',
   ].filter((message) => message !== false);
 
 const specOf = (input: string, { cloud, values }: AuthWords, target: AuthTarget): AuthSpec => {

@@ -67,14 +67,14 @@ const OF_GRAFANA = /\/(?:(?:connections\/)?datasources\/edit\/[\w-]+|d\/[\w-]+(?
 
 /** The way that is named: https://grafana.com/docs/grafana/latest/developers/http_api/data_source/ */
 const GRAFANA_ADVICE =
-  'this looks like a page of Grafana; write the address that its data source has, or `https://GRAFANA/api/datasources/proxy/uid/UID`, with the token of a service account in the headers';
+  "This looks like a Grafana page. Use the data source's URL, or `https://GRAFANA/api/datasources/proxy/uid/UID` with a service account token in the headers";
 
 const schemeWarning = (written: string): string | null => {
   const [, name, port] = NAME_IN_CLUSTER.exec(written) ?? [];
   if (name !== undefined && port === undefined)
-    return 'no port is given, so port 80 is used; write `service://NAMESPACE/NAME:PORT`';
+    return 'The URL has no port, so port 80 is used. Use `service://NAMESPACE/NAME:PORT`';
   const isPlain = name === undefined && withScheme(written).startsWith('http://') && withScheme(written) !== written;
-  return isPlain ? 'no scheme is given, so `http://` is used; write `http://` or `https://`' : null;
+  return isPlain ? 'The URL has no scheme, so `http://` is used. Add `http://` or `https://`' : null;
 };
 
 /** `/api/v1/…` is the API itself, and needs no warning. Any other ending may be the path prefix of a server. */
@@ -84,11 +84,11 @@ const pathWarning = ({ pathname, search }: URL): string | null => {
   if (PAGE_OF_A_QUERY.test(`${path}${search}`)) return null;
   const [sent, asked] = SENT_TO.find(([pattern]) => pattern.test(path)) ?? [];
   if (sent !== undefined)
-    return `the address is one for pushing metrics, so \`${asked}\` is queried instead; write that`;
+    return `The URL is a remote write endpoint, so \`${asked}\` is queried instead. Use that path`;
   const page = API.test(path) ? undefined : PAGE.exec(path)?.[0];
   return page === undefined
     ? null
-    : `\`${page}\` is taken for a page of the server and removed from the address; leave it out, or append \`/api/v1\` if it is a path prefix`;
+    : `\`${page}\` looks like a UI page and was removed from the URL. Remove it, or append \`/api/v1\` if it is a path prefix`;
 };
 
 /** What was guessed of an address. Only our own words are quoted: it may hold a password. */
@@ -108,7 +108,7 @@ type Address = PrometheusSpec['address'];
 
 /** `https:NAME:PORT` as in the API server's own paths. */
 const SERVICE = /^service:\/\/([^/?#]+)\/(https?:)?([^/:?#]+):([^/:?#]+)([/?][^#]*)?$/i;
-const FORMS = 'write `https://…`, `http://…` or `service://NAMESPACE/NAME:PORT`';
+const FORMS = 'Use `https://…`, `http://…` or `service://NAMESPACE/NAME:PORT`';
 
 /** Nothing else of an address is ever shown: it may hold a password or a token, and not where one expects it. */
 const HARMLESS = /^[\w.:/-]+$/;
@@ -136,10 +136,10 @@ const readService = (text: string, tree: ScalarTree, report: Report): Address | 
     const secure = scheme.toLowerCase() === 'https:' ? ({ scheme: 'https' } as const) : {};
     return { kind: 'service', namespace, name, port, ...secure, ...(path === '' ? {} : { path }) };
   }
-  const missing = /^service:\/\/[^/]+\/[^/:]+\/?$/i.test(text) ? 'the port is missing; ' : '';
+  const missing = /^service:\/\/[^/]+\/[^/:]+\/?$/i.test(text) ? 'The port is missing. ' : '';
   report(
     tree.place,
-    `${shown(text, 'this address')}: ${missing}write \`service://NAMESPACE/NAME:PORT\`, such as \`service://monitoring/prometheus:9090\``,
+    `${shown(text, 'The URL')} is invalid. ${missing}Use \`service://NAMESPACE/NAME:PORT\`, such as \`service://monitoring/prometheus:9090\``,
   );
   return null;
 };
@@ -166,8 +166,8 @@ const notAnAddress = (text: string, title: string): string => {
   const scheme = /^([a-z]+):\/\//i.exec(text)?.[1];
   const best = scheme === undefined ? null : nearest(scheme, ['http', 'https', 'service']);
   const whole = scheme === undefined ? normalisedAddress(text) : best === null || best === scheme ? null : `${best}://`;
-  const intended = whole === null ? '' : `; did you mean ${quote(whole)}?`;
-  return `${shown(text, 'this')} is not an address of ${title}; ${FORMS}${intended}`;
+  const intended = whole === null ? '' : `. Did you mean ${quote(whole)}?`;
+  return `${shown(text, 'The value')} is not a valid ${title} URL. ${FORMS}${intended}`;
 };
 
 /**
@@ -199,9 +199,9 @@ export const readAddress = (tree: ScalarTree, report: Report, title = 'Prometheu
     url === null
       ? notAnAddress(text, title)
       : isCutByPassword(url)
-        ? 'there is an `@` behind the host; in a user or password write `/`, `?` and `#` as `%2F`, `%3F` and `%23`, and an `@` that belongs behind the host as `%40`'
+        ? 'The URL has an `@` after the host. In a username or password, encode `/`, `?` and `#` as `%2F`, `%3F` and `%23`. In the path, encode `@` as `%40`'
         : url.hash !== '' && !isOfPage(url)
-          ? `the address of ${title} has no \`#\``
+          ? `The ${title} URL must not contain \`#\``
           : null;
   if (problem !== null) report(tree.place, problem);
   if (url === null || problem !== null) return null;

@@ -160,7 +160,7 @@ export const readHeaders = (tree: Tree, report: Report): readonly Header[] | nul
     const header = readHeader(one, (message) => report(place, message));
     if (header === null) continue;
     const first = headers.findIndex(([name]) => name.toLowerCase() === header[0].toLowerCase());
-    if (first >= 0) report(place, `line ${one.line} gives a header again that an earlier line has`);
+    if (first >= 0) report(place, `Line ${one.line} repeats an earlier header`);
     else headers.push(header);
   }
   return headers.length === lines.length ? headers : null;
@@ -181,12 +181,12 @@ const NO_SECRET = /^(?:\w+ +)?(?:\$?\{*\s*secrets\.\w+\s*\}*|\{\{.*\}\}|\*\*\*)$
 /** A placeholder is a valid value and is sent, but the 401 that follows would not say why. */
 const notTheValue = (name: string, value: string): string | null => {
   const secret = `\`\${{ secrets.NAME }}\``;
-  if (VARIABLE.test(value)) return `: no shell fills in the variable here; write ${secret}`;
-  if (NO_SECRET.test(value)) return `: this stands for a secret, and nothing fills it in; write ${secret}`;
+  if (VARIABLE.test(value)) return ` has a shell variable, which is not expanded. Use ${secret}`;
+  if (NO_SECRET.test(value)) return ` looks like a secret placeholder, which is not substituted. Use ${secret}`;
   if (isCredentialName(name) && /^(?:\w+ +)?<[^<>]+>$/.test(value))
-    return `: the angle brackets of a manual only mark the place of the value; write ${secret} without them`;
+    return ` has a placeholder in angle brackets. Use ${secret} without the brackets`;
   return OF_A_FILE.test(name)
-    ? `: no file is read here; give what is in it, as \`Authorization: Bearer \${{ secrets.NAME }}\``
+    ? ` refers to a file, which is not read. Pass its content, as in \`Authorization: Bearer \${{ secrets.NAME }}\``
     : null;
 };
 
@@ -197,15 +197,15 @@ const readHeader = ({ text, line }: HeaderLine, report: (message: string) => voi
   const own = OWN_HEADERS.find((known) => known === name.toLowerCase());
   const problem =
     colon < 0 || !HEADER_NAME.test(name) || COPIED.test(name)
-      ? ' is not a header; write `Name: value`'
+      ? ' is not a header. Use `Name: value`'
       : value === '' || (/^authorization$/i.test(name) && SCHEME_ALONE.test(value))
-        ? ': the header has no value; does the secret exist?'
+        ? ' has an empty header value. Check that the secret exists'
         : !/^[\t\x20-\x7e\x80-\xff]*$/.test(value)
-          ? ': the value has a character that headers cannot have'
+          ? ' has a character that is not allowed in a header value'
           : own !== undefined
-            ? `: \`${own}\` is set by the client`
+            ? ` sets \`${own}\`, which is reserved for the HTTP client`
             : null;
-  if (problem !== null) report(`line ${line}${problem}`);
+  if (problem !== null) report(`Line ${line}${problem}`);
   return problem === null ? [name, value] : null;
 };
 
@@ -226,7 +226,7 @@ export const headerWarnings = (text: string): readonly string[] => {
     const readAs = /^authorization$/i.test(header[0])
       ? 'credentials for `Authorization`'
       : 'the name of another header';
-    const renamed = isRenamed ? ` is read as ${readAs}, not as a header itself; write \`Name: value\`` : null;
-    return [renamed, notTheValue(...header)].flatMap((why) => (why === null ? [] : `line ${one.line}${why}`));
+    const renamed = isRenamed ? ` is read as ${readAs}, not as a header. Use \`Name: value\`` : null;
+    return [renamed, notTheValue(...header)].flatMap((why) => (why === null ? [] : `Line ${one.line}${why}`));
   });
 };

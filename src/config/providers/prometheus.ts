@@ -22,12 +22,15 @@ const decoded = (text: string): string => {
 export const readCertificates = (tree: ScalarTree, report: Report): string | null => {
   const text = decoded(tree.text.trim());
   if (text.includes('PRIVATE KEY')) {
-    report(tree.place, 'there is a private key in it; only certificates belong here');
+    report(tree.place, 'The value contains a private key. Pass only certificates');
     return null;
   }
   const rest = text.replace(CERTIFICATE, '').replace(/^\s*#.*$/gm, '');
   if (text !== '' && text !== rest.trim() && !rest.includes('-----')) return `${text}\n`;
-  report(tree.place, 'not PEM; `-----BEGIN CERTIFICATE-----`, base64 and `-----END CERTIFICATE-----` are expected');
+  report(
+    tree.place,
+    'Invalid PEM. Expected `-----BEGIN CERTIFICATE-----`, base64 data and `-----END CERTIFICATE-----`',
+  );
   return null;
 };
 
@@ -43,7 +46,7 @@ const withLogin = (reading: Reading, spec: PrometheusSpec): PrometheusSpec => {
   if (tree !== null)
     reading.report(
       tree.place,
-      'not with `service://`: a login ends at the API server. Give the address of the store itself, as `https://…`',
+      "Cloud authentication does not work with `service://`, because the API server does not forward credentials. Use the provider's `https://…` URL",
     );
   return spec;
 };
@@ -61,31 +64,31 @@ export const prometheusOf = (reading: Reading): PrometheusSpec | null => {
   if (read === null) {
     const lonely = [headersTree, caTree, scalarOf(reading, LOGIN)].filter((tree) => tree !== null);
     if (given === null && !reading.unread('prometheus'))
-      for (const tree of lonely) report(tree.place, 'there is no `prometheus` that this would be for');
+      for (const tree of lonely) report(tree.place, 'This input requires `prometheus`');
     return null;
   }
   const { address, authorization } = read;
   if (address.kind === 'service') {
     if (caTree !== null)
-      report(caTree.place, 'not with `service://`: the API server makes that request, with its own trust');
+      report(caTree.place, 'A custom CA does not work with `service://`, because the API server makes the connection');
     if (headersTree !== null && headers.some(([name]) => KEPT.test(name)))
       report(
         headersTree.place,
-        '`Authorization` and headers that name a user end at the API server, which makes the request of `service://`; other headers, such as `X-Scope-OrgID`, are passed on. Give the address of the store itself, as `https://…`',
+        "The API server proxies `service://` requests and drops `Authorization` and user identity headers. Others, such as `X-Scope-OrgID`, are forwarded. Use the provider's `https://…` URL",
       );
   }
   const twice = authorization !== null && headers.some(([name]) => name.toLowerCase() === 'authorization');
   if (twice && headersTree !== null)
-    report(headersTree.place, 'the URL of `prometheus` and the headers both hold credentials; give one');
+    report(headersTree.place, 'Both the `prometheus` URL and its headers contain credentials. Remove one set');
   const sent = authorization === null ? headers : [...headers, authorization];
   if (address.kind === 'url' && goesInClear(address.url, sent)) {
-    reading.warn('credentials-over-http', 'credentials go to `prometheus` over plain `http://`, readable on the way');
+    reading.warn('credentials-over-http', 'Credentials are sent to `prometheus` unencrypted, over `http://`');
   }
   // No mistake, as it is for other stores: workflows of the first release do so.
   if (address.kind === 'url' && given?.source === 'file' && headers.length > 0)
     reading.warn(
       'credentials-to-file-address',
-      '`prometheus-headers` go to the address in the config file, which a pull request can change; give `prometheus` in the workflow',
+      '`prometheus-headers` are sent to a URL from the config file, which a pull request can change. Set `prometheus` in the workflow',
     );
   return withLogin(reading, { address, headers: sent, ca });
 };

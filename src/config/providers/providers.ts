@@ -75,16 +75,16 @@ export const reportWithoutSource = (reading: Reading, metrics: Parts['metrics'])
     for (const { place } of inPromql(reading))
       reading.report(
         place,
-        '`preset`, `histogram` and `language: promql` need `prometheus` or `scrape`; a `store` answers `requests` and `failures`, or `query`, in its own language',
+        '`preset`, `histogram` and `language: promql` require `prometheus` or `scrape`. `store` only supports `requests` and `failures`, or `query`, in its own query language',
       );
     return;
   }
   if (itemsOf(reading).some(isOfEndpoint) && inPromql(reading).every(isOfPods)) return;
   const counts = metrics === null || metrics.length === 0 || metrics.some(({ kind }) => kind !== 'measured');
-  const other = counts ? '; or `scrape`, which reads the pods themselves' : '';
+  const other = counts ? ', or set `scrape` to read the pods directly' : '';
   reading.report(
     atInput('prometheus'),
-    `\`prometheus\` is missing: \`metrics\` are given, so an address such as \`service://monitoring/prometheus:9090\` is needed${other}`,
+    `\`prometheus\` is missing, and \`metrics\` needs a provider. Set a URL such as \`service://monitoring/prometheus:9090\`${other}`,
   );
 };
 
@@ -113,7 +113,7 @@ const reportQueries = (reading: Reading): void => {
     if (query !== null)
       reading.report(
         query.place,
-        '`query` needs `prometheus`, which is missing: pods have counters and histograms, but answer no PromQL',
+        '`query` requires `prometheus`. Direct scraping reads counters and histograms, but cannot evaluate PromQL',
       );
   }
 };
@@ -126,7 +126,7 @@ const warnOfUnread = (reading: Reading, metrics: Parts['metrics']): void => {
   if (useless.length === 0) return;
   reading.warn(
     'scrape-unused',
-    `${listed(useless)} ${useless.length === 1 ? 'is' : 'are'} not used: counters and histograms are read from pods, and no metric has \`requests\`, \`histogram\` or \`preset\`${reading.given('store') === null ? '' : ' that is not for the `store`'}`,
+    `${listed(useless)} ${useless.length === 1 ? 'is' : 'are'} unused, because no metric has \`requests\`, \`histogram\` or \`preset\`${reading.given('store') === null ? '' : ' outside `store`'}`,
   );
 };
 

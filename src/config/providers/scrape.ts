@@ -22,20 +22,23 @@ export const parseScrape = (given: string): Result<ScrapeSpec | null, string> =>
   const [, port, path = PATH_DEFAULT] = /^:([^/?#]*)([/?#].*)?$/s.exec(text) ?? [];
   if (port === undefined) return problem(portlessProblem(text));
   const wrong = portProblem(port) ?? pathProblem(path);
-  return wrong === null ? ok({ kind: 'port', port, path }) : problem(`${quote(text)}: ${wrong}; write ${FORM}`);
+  return wrong === null
+    ? ok({ kind: 'port', port, path })
+    : problem(`Invalid metrics endpoint ${quote(text)}. ${wrong}. Use ${FORM}`);
 };
 
 const portlessProblem = (text: string): string => {
-  const intended = (form: string): string => `did you mean ${quote(form)}?`;
-  if (/^\d+(?:\/.*)?$/s.test(text)) return `${quote(text)} has no \`:\` before the port; ${intended(`:${text}`)}`;
+  const intended = (form: string): string => `Did you mean ${quote(form)}?`;
+  if (/^\d+(?:\/.*)?$/s.test(text)) return `${quote(text)} needs a \`:\` before the port. ${intended(`:${text}`)}`;
   const [, address] = /^(?:[a-z]+:\/\/)?[^/:]*(:\d+(?:\/.*)?)$/is.exec(text) ?? [];
-  if (address !== undefined) return `${quote(text)}: each pod is read at its own address; ${intended(address)}`;
+  if (address !== undefined)
+    return `${quote(text)} includes a host, but each pod is scraped at its own IP. ${intended(address)}`;
   if (/^[a-z][a-z-]{0,14}$/.test(text) && isPort(text) && nearest(text, [AUTO, OFF]) === null)
-    return `${quote(text)} is not where pods have their metrics; if it is the name of a port, write ${quote(`:${text}`)}`;
+    return `${quote(text)} is not a metrics endpoint. For a named port, use ${quote(`:${text}`)}`;
   const best = nearest(text, [AUTO, OFF]);
-  if (best !== null) return `unknown value ${quote(text)}; ${intended(best)}`;
-  const why = text.startsWith('/') ? ': the port is missing' : ' is not where pods have their metrics';
-  return `${quote(text)}${why}; write ${FORM}, \`${AUTO}\` or \`${OFF}\``;
+  if (best !== null) return `Unknown value ${quote(text)}. ${intended(best)}`;
+  const why = text.startsWith('/') ? ' has no port' : ' is not a metrics endpoint';
+  return `${quote(text)}${why}. Use ${FORM}, \`${AUTO}\` or \`${OFF}\``;
 };
 
 /** `http://traefik.traefik.svc:9100/metrics`, as its pods' Service is called in the cluster. */
@@ -51,35 +54,36 @@ export const parseRouterScrape = (given: string): Result<RouterScrapeSpec | null
   if (namespace === undefined || service === undefined) {
     return problem(
       nearest(text, [OFF]) === null
-        ? `${quote(text)} is not where a router has its metrics; write ${ROUTER_FORM}, or \`${OFF}\``
-        : `unknown value ${quote(text)}; did you mean \`${OFF}\`?`,
+        ? `${quote(text)} is not a router metrics endpoint. Use ${ROUTER_FORM}, or \`${OFF}\``
+        : `Unknown value ${quote(text)}. Did you mean \`${OFF}\`?`,
     );
   }
   const wrong = nameProblem(namespace, service) ?? portProblem(port ?? '') ?? pathProblem(path);
   return wrong === null
     ? ok({ namespace, service, port: port ?? '', path })
-    : problem(`${quote(text)}: ${wrong}; write ${ROUTER_FORM}`);
+    : problem(`Invalid metrics endpoint ${quote(text)}. ${wrong}. Use ${ROUTER_FORM}`);
 };
 
 const nameProblem = (namespace: string, service: string): string | null => {
-  if (!isDnsLabel(namespace)) return `${quote(namespace)} is not the name of a namespace`;
-  return isDnsLabel(service) ? null : `${quote(service)} is not the name of a Service`;
+  if (!isDnsLabel(namespace)) return `${quote(namespace)} is not a valid namespace name`;
+  return isDnsLabel(service) ? null : `${quote(service)} is not a valid Service name`;
 };
 
 const portProblem = (port: string): string | null => {
-  if (port === '') return 'the port is missing';
-  return isPort(port) ? null : `${quote(port)} is neither a port from 1 to 65535 nor the name of one`;
+  if (port === '') return 'The port is missing';
+  return isPort(port) ? null : `${quote(port)} is not a port number (1 to 65535) or a port name`;
 };
 
 /** It is appended to the path of the API server's proxy: nothing in it may lead out of the pod. */
 const pathProblem = (path: string): string | null => {
-  if (/[?#]/.test(path)) return 'the path has no `?` or `#`';
-  if (path.length > LONGEST_PATH) return `the path is longer than ${LONGEST_PATH} characters`;
+  if (/[?#]/.test(path)) return 'The path must not contain `?` or `#`';
+  if (path.length > LONGEST_PATH) return `The path is longer than ${LONGEST_PATH} characters`;
   if (!/^[A-Za-z0-9._~!$&'()*+,;=:@/-]+$/.test(path))
-    return "the path may have letters, digits, `/` and `-._~!$&'()*+,;=:@` only";
+    return "The path may only contain letters, digits, `/` and `-._~!$&'()*+,;=:@`";
   const segments = path.slice(1).split('/');
-  if (segments.some((segment) => segment === '.' || segment === '..')) return 'the path has no `.` or `..` between `/`';
-  return segments.slice(0, -1).includes('') ? 'the path has no `//`' : null;
+  if (segments.some((segment) => segment === '.' || segment === '..'))
+    return 'The path must not contain `.` or `..` segments';
+  return segments.slice(0, -1).includes('') ? 'The path must not contain `//`' : null;
 };
 
 /** What `withColon` drops from an address, where that may change what is read. */
@@ -88,5 +92,5 @@ export const scrapeWarnings = (text: string): readonly string[] => {
   const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|)$/i.test(host);
   return isLocal && scheme.toLowerCase() !== 'https'
     ? []
-    : [`only the port and the path are used, and each pod is read at its own address; write ${FORM}`];
+    : [`Only the port and path of \`scrape\` are used, because each pod is scraped at its own IP. Use ${FORM}`];
 };

@@ -39,7 +39,8 @@ const readTests = (trees: readonly MapTree[], reading: Reading, kind: TestKind):
     };
     const given = scalar(kind.key);
     const file = given === null ? '' : kind.fileOf(given.text.trim(), given.place, reading);
-    if (given !== null && known.has(file)) reading.report(given.place, `${quote(file)} is there twice; once is enough`);
+    if (given !== null && known.has(file))
+      reading.report(given.place, `Workflow ${quote(file)} is listed twice. Remove one entry`);
     known.add(file);
     return {
       file,
@@ -52,13 +53,13 @@ const readTests = (trees: readonly MapTree[], reading: Reading, kind: TestKind):
 /** `smoke-test.yml`, also with its folder. */
 const fileOf = (text: string, place: Place, { report }: Reading): string => {
   const file = text.replace(/^(?:\.?\/)?\.github\/workflows\//, '');
-  if (!/^[^/\\\p{C}]{1,200}\.ya?ml$/u.test(file)) report(place, `${quote(text)} is no workflow${intended(text)}`);
+  if (!/^[^/\\\p{C}]{1,200}\.ya?ml$/u.test(file)) report(place, `${quote(text)} is not a workflow${intended(text)}`);
   return file;
 };
 
 const intended = (text: string): string => {
-  if (/\/\.github\/workflows\/|@/.test(text)) return ' of this repository; write the name of its file alone';
-  return '; write the name of its file in `.github/workflows`, such as `smoke-test.yml`';
+  if (/\/\.github\/workflows\/|@/.test(text)) return ' in this repository. Use only its file name';
+  return '. Use the name of a file in `.github/workflows`, such as `smoke-test.yml`';
 };
 
 const SECOND: Ms = 1_000;
@@ -81,7 +82,8 @@ const OWN: Readonly<Record<Kind, readonly string[]>> = {
 export const readChecks = (reading: Reading): Pick<Spec, 'smoke' | 'workflows' | 'jobs'> => {
   const tree = soundOf(reading, 'checks');
   if (tree?.kind !== 'list') return { smoke: [] };
-  if (tree.items.length > MOST) reading.report(tree.place, `${tree.items.length} checks are too many; at most ${MOST}`);
+  if (tree.items.length > MOST)
+    reading.report(tree.place, `Too many checks (${tree.items.length}). The maximum is ${MOST}`);
   const checks = tree.items.filter((item) => item.kind === 'map');
   for (const check of checks) reportMixed(check, reading);
   const ofKind = (kind: Kind): readonly MapTree[] =>
@@ -99,12 +101,12 @@ const reportMixed = (tree: MapTree, { report }: Reading): void => {
   const given = kindsOf(tree);
   const own = given.at(-1) ?? 'path';
   if (given.length === 0 && !isMisspelt(tree, KINDS, CHECK_KEYS))
-    report(tree.place, '`path`, `workflow` or `job` is missing');
-  if (given.length > 1) report(tree.place, `${given.map(quote).join(' and ')} are given; a check has one of them`);
+    report(tree.place, 'A check needs `path`, `workflow` or `job`');
+  if (given.length > 1) report(tree.place, `${given.map(quote).join(' and ')} cannot be combined. Use one per check`);
   for (const { key, place } of tree.entries) {
     const owners = KINDS.filter((kind) => OWN[kind].includes(key));
     if (owners.length > 0 && !owners.includes(own))
-      report(place, `\`${key}\` belongs to a check with ${owners.map(quote).join(' or ')}; this one has \`${own}\``);
+      report(place, `\`${key}\` is only valid with ${owners.map(quote).join(' or ')}. This check has \`${own}\``);
   }
 };
 
@@ -117,7 +119,7 @@ const readCheck = (tree: MapTree, reading: Reading): SmokeCheck => {
   const path = scalar('path');
   const body = scalar('body');
   if (body !== null && (body.text === '' || body.text.length > LONGEST_BODY))
-    reading.report(body.place, `a piece of the answer has 1 to ${LONGEST_BODY} characters`);
+    reading.report(body.place, `\`body\` must be 1 to ${LONGEST_BODY} characters long`);
   return {
     path: path === null ? '/' : pathOf(path.text.trim(), path.place, reading),
     ...portOf(scalar('port'), reading),
@@ -128,17 +130,16 @@ const readCheck = (tree: MapTree, reading: Reading): SmokeCheck => {
 };
 
 const pathOf = (path: string, place: Place, { report }: Reading): string => {
-  if (!isPodPath(path)) report(place, `${quote(path)} is no path${suggestedPath(path)}`);
+  if (!isPodPath(path)) report(place, `${quote(path)} is not an HTTP path${suggestedPath(path)}`);
   return path;
 };
 
 const suggestedPath = (path: string): string => {
-  if (/^[^/]+\.ya?ml$/.test(path)) return `; a workflow is written as \`workflow: ${path.slice(0, 80)}\``;
-  if (/^[\w./-]{1,80}\.ya?ml$/.test(path) && !path.includes('workflows/'))
-    return `; a Job is written as \`job: ${path}\``;
+  if (/^[^/]+\.ya?ml$/.test(path)) return `. For a workflow, use \`workflow: ${path.slice(0, 80)}\``;
+  if (/^[\w./-]{1,80}\.ya?ml$/.test(path) && !path.includes('workflows/')) return `. For a Job, use \`job: ${path}\``;
   const [, own = '/'] = /^https?:\/\/[^/]+(\/.*)?$/i.exec(path) ?? [];
-  if (/^https?:/i.test(path)) return `; the pods of the canary are asked themselves: write ${quote(own)}`;
-  return isPodPath(`/${path}`) ? `; did you mean ${quote(`/${path}`)}?` : ', such as `/healthz`';
+  if (/^https?:/i.test(path)) return `. Checks go directly to the canary pods, so use ${quote(own)}`;
+  return isPodPath(`/${path}`) ? `. Did you mean ${quote(`/${path}`)}?` : ', such as `/healthz`';
 };
 
 /** `8080`, `http` or, as kubectl writes a scheme, `https:8443`. */
@@ -148,14 +149,14 @@ const portOf = (given: ScalarTree | null, { report }: Reading): Pick<SmokeCheck,
   if (!isPort(port))
     report(
       given.place,
-      `${quote(given.text)} is neither a port from 1 to 65535 nor the name of one; \`https:8443\` for TLS`,
+      `${quote(given.text)} is not a port number (1 to 65535) or a port name. For TLS, use the form \`https:8443\``,
     );
   return { port, scheme: scheme === 'https' ? 'https' : scheme === 'http' ? 'http' : null };
 };
 
 const statusOf = (given: ScalarTree | null, { report }: Reading): number | null => {
   if (typeof given?.value !== 'number') return null;
-  if (given.value > 599) report(given.place, `${quote(given.text)} is no status of HTTP, from 100 to 599`);
+  if (given.value > 599) report(given.place, `${quote(given.text)} is not an HTTP status code (100 to 599)`);
   return given.value;
 };
 
@@ -187,11 +188,11 @@ const readJobs = (trees: readonly MapTree[], reading: Reading): readonly JobChec
 const textAt = (path: string, place: Place, { workspaceFile, report }: Reading): string | null => {
   const why =
     path.length > LONGEST_PATH || /\p{C}/u.test(path)
-      ? `\`job\` is the path of a file, such as \`k8s/smoke-test.yaml\`: one line of at most ${LONGEST_PATH} characters`
-      : pathProblem(path, 'the Job');
+      ? `\`job\` must be a file path of at most ${LONGEST_PATH} characters, such as \`k8s/smoke-test.yaml\``
+      : pathProblem(path, 'the Job manifest');
   const read = why === null ? workspaceFile(path) : ({ kind: 'refused', why } as const);
   if (read.kind === 'read') return read.text;
-  const missing = `${quote(path)} does not exist in the workspace; \`job\` names a file with a Job of Kubernetes. Is there a checkout step before this one?`;
+  const missing = `The Job manifest ${quote(path)} does not exist in the workspace. Check that the repository is checked out before this step`;
   report(place, read.kind === 'missing' ? (variableIn(path) ?? missing) : read.why);
   return null;
 };
@@ -205,12 +206,12 @@ const disguised = (path: string, text: string, { warn }: Reading): string =>
     if (near !== null)
       warn(
         'job-placeholder-unknown',
-        `${path}:${line ?? 1}: nothing fills in ${quote(all)}; did you mean \`{{${near}}}\`?`,
+        `${path}:${line ?? 1}: Unknown placeholder ${quote(all)}. Did you mean \`{{${near}}}\`?`,
       );
     else if (name.startsWith('args.'))
       warn(
         'job-placeholder-unknown',
-        `${path}:${line ?? 1}: nothing fills in ${quote(all)} of Argo Rollouts; write its value, or one of ${KNOWN.map((one) => `\`{{${one}}}\``).join(', ')}`,
+        `${path}:${line ?? 1}: The Argo Rollouts placeholder ${quote(all)} is not substituted. Use its value, or one of ${KNOWN.map((one) => `\`{{${one}}}\``).join(', ')}`,
       );
     return all;
   });
@@ -225,18 +226,19 @@ const jobIn = (path: string, text: string, reading: Reading): Json => {
     const found = objects[0] === undefined ? 'nothing' : `a ${quote(objects[0].kind)}`;
     report(
       { file: path, line: 1, column: 1, path: '' },
-      `expected a \`Job\` of \`batch/v1\`, got ${found}; \`kubectl create job NAME --image=IMAGE --dry-run=client -o yaml\` prints one`,
+      `Expected a \`batch/v1\` Job, got ${found}. Generate one with \`kubectl create job NAME --image=IMAGE --dry-run=client -o yaml\``,
     );
     return null;
   }
   for (const other of objects.filter((one) => one !== job))
     report(
       other.at([]),
-      `a check is one Job, and this ${quote(other.kind)} would not be created; move it to a file of its own`,
+      `A check creates exactly one Job, so this ${quote(other.kind)} would be ignored. Move it to a separate file`,
     );
   const { template, completions } = fieldsOf(job.content['spec']);
   if (listOf(fieldsOf(fieldsOf(template)['spec'])['containers']).length === 0)
-    report(job.at(['spec', 'template', 'spec']), 'the Job runs nothing: `spec.template.spec.containers` is missing');
-  if (completions === 0) report(job.at(['spec', 'completions']), 'with 0 the Job passes without a test; leave it out');
+    report(job.at(['spec', 'template', 'spec']), 'The Job has no `spec.template.spec.containers`');
+  if (completions === 0)
+    report(job.at(['spec', 'completions']), 'With 0, the Job would succeed without running a test. Remove this field');
   return JSON.parse(JSON.stringify(job.content).replace(/⟦⟦ *([\w-]+) *⟧⟧/g, '{{$1}}'));
 };

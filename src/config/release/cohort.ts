@@ -11,7 +11,7 @@ import { quote } from '../text/words.ts';
 const FORM = /^(?:(header|cookie)\b\s*:?\s*)?([^\s:=]+)\s*(?:[:=]\s*(.+))?$/i;
 /** As ingress-nginx has it where no value is given; then all routers agree. */
 const USUAL_VALUE = 'always';
-const EXAMPLE = 'write `header x-canary=always` or `cookie canary=always`';
+const EXAMPLE = 'Use `header x-canary=always` or `cookie canary=always`';
 /** Proxies remove or rewrite these, and the value of `authorization` would be printed in reports. */
 const TAKEN = ['authorization', 'connection', 'content-length', 'host', 'te', 'upgrade'];
 /** Clients send these unasked. */
@@ -27,21 +27,19 @@ const readCohort = (reading: Reading, input: 'preview' | 'match'): Cohort | null
     return null;
   };
   const [, word, name = '', value = USUAL_VALUE] = FORM.exec(text) ?? [];
-  if (word === undefined) return refuse(`${quote(text)} is neither a header nor a cookie; ${EXAMPLE}`);
+  if (word === undefined) return refuse(`${quote(text)} is not a header or cookie match. ${EXAMPLE}`);
   const kind = word.toLowerCase() === 'cookie' ? 'cookie' : 'header';
-  if (!COHORT_NAME.test(name)) return refuse(`${quote(name)} is no name of a ${kind}; ${EXAMPLE}`);
+  if (!COHORT_NAME.test(name)) return refuse(`${quote(name)} is not a valid ${kind} name. ${EXAMPLE}`);
   if (kind === 'header' && name.toLowerCase() === 'cookie')
-    return refuse(`for a cookie, write \`cookie ${value === USUAL_VALUE ? 'canary' : value}=always\``);
+    return refuse(`To match a cookie, use \`cookie ${value === USUAL_VALUE ? 'canary' : value}=always\``);
   if (kind === 'header' && TAKEN.includes(name.toLowerCase()))
-    return refuse(
-      `the header ${quote(name)} has a meaning of its own; use one that nobody else sends, such as \`x-canary\``,
-    );
+    return refuse(`The header ${quote(name)} is reserved. Use a dedicated one, such as \`x-canary\``);
   if (!COHORT_VALUE.test(value))
-    return refuse(`the value ${quote(value)} may have letters, digits, \`-\` and \`_\`; ${EXAMPLE}`);
+    return refuse(`The value ${quote(value)} may only contain letters, digits, \`-\` and \`_\`. ${EXAMPLE}`);
   if (kind === 'header' && COMMON.includes(name.toLowerCase()))
     reading.warn(
       'header-sent-by-clients',
-      `clients send the header ${quote(name)} by themselves, so \`${input}\` may select more requests than intended; prefer one such as \`x-canary\``,
+      `Clients send the header ${quote(name)} automatically, so \`${input}\` may select more requests than intended. Use a dedicated one, such as \`x-canary\``,
     );
   return { kind, name, value };
 };
@@ -52,7 +50,7 @@ export const readCohorts = (reading: Reading): Pick<Spec, 'preview' | 'match'> =
   if (preview !== null && match !== null)
     reading.report(
       reading.given('match')?.tree.place ?? atInput('match'),
-      '`match` and `preview` are both given, and a release leads one group past the weights; leave `preview` out, and let testers send what `match` asks for',
+      '`match` and `preview` cannot be combined. Remove `preview`, and have testers send the header or cookie in `match`',
     );
   return match !== null ? { match } : preview !== null ? { preview } : {};
 };
@@ -66,7 +64,7 @@ export const withCohortStep = (steps: readonly Step[], reading: Reading): readon
     if (time !== null)
       reading.report(
         time.tree.place,
-        '`match-for` is the time of `match`; add `match: header x-plan=beta`, or leave it out',
+        '`match-for` requires `match`. Add one, such as `match: header x-plan=beta`, or remove `match-for`',
       );
     return steps;
   }
@@ -86,7 +84,7 @@ export const readMirror = (reading: Reading): BasisPoints | null => {
   if (percent >= 1 && percent <= 100) return percent * 100;
   reading.report(
     tree.place,
-    `${quote(text)} is no share of the requests; write a whole percentage from 1 to 100, such as \`20%\``,
+    `Invalid mirror percentage ${quote(text)}. Use a whole percentage from 1 to 100, such as \`20%\``,
   );
   return null;
 };

@@ -7,14 +7,20 @@ import { choiceOf, isRolloutNamed, type Reading } from '../text/fields.ts';
 
 /** Inputs that would be ignored where an engine releases, with what to do. */
 const FOREIGN: readonly (readonly [advice: string, names: readonly string[]])[] = [
-  ['set the steps there', ['weights', 'interval', 'steps', 'strategy', 'keep-stable', 'promote-at', 'drain']],
-  ['set the routing there', ['route', 'service', 'preview', 'mirror', 'match', 'match-for']],
-  ['it makes the canary itself', ['canary-deployment', 'copy']],
-  ['set its tests there', ['checks']],
-  ['it does not wait for evidence', ['require-evidence', 'min-requests']],
-  ['its pauses have no end and no list of people', ['hold', 'approvers', 'self-approval', 'approval-timeout']],
   [
-    'it needs no lock and no runner',
+    "Configure the steps in the controller's resource",
+    ['weights', 'interval', 'steps', 'strategy', 'keep-stable', 'promote-at', 'drain'],
+  ],
+  ["Configure routing in the controller's resource", ['route', 'service', 'preview', 'mirror', 'match', 'match-for']],
+  ['The controller creates the canary', ['canary-deployment', 'copy']],
+  ["Configure tests in the controller's resource", ['checks']],
+  ['The controller does not wait for evidence', ['require-evidence', 'min-requests']],
+  [
+    "The controller's pauses have no timeout or approver list",
+    ['hold', 'approvers', 'self-approval', 'approval-timeout'],
+  ],
+  [
+    'The controller does not depend on a lock or a runner',
     ['lock-wait', 'on-expired', 'watchdog-image', 'watchdog-service-account', 'watchdog-after'],
   ],
 ];
@@ -30,7 +36,7 @@ export const readFollowed = (reading: Reading, manifest: Spec['manifest']): Pick
       const place = reading.given(name)?.tree.place;
       return place === undefined
         ? []
-        : [findingAt('input-owned-by-controller', place, `leave \`${name}\` out; ${advice}`)];
+        : [findingAt('input-owned-by-controller', place, `Remove \`${name}\`. ${advice}`)];
     }),
   );
   const isKindNamed = isRolloutNamed(reading) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');
@@ -41,7 +47,7 @@ export const readFollowed = (reading: Reading, manifest: Spec['manifest']): Pick
 export const NO_METRICS_WARNING = finding(
   'metrics-not-configured',
   'metrics',
-  'no `metrics` are given: the canary is judged by the readiness of its pods alone',
+  'No `metrics` are configured, so canary analysis only checks pod readiness',
 );
 export const NO_METRICS = renderFinding(NO_METRICS_WARNING);
 

@@ -19,7 +19,7 @@ const withDigest = (image: string): string =>
 /** Builders print what they have built so: https://github.com/GoogleContainerTools/skaffold/issues/1153 */
 const JSON_OBJECT = /^\s*\{\s*"[^"\n]*"\s*:\s*[[{]/;
 const FROM_JSON =
-  'this is an object in JSON, and no image; take the image out of it, by `fromJSON(…)` in the expression or by `jq -r` in the step before';
+  'This is a JSON object, not an image. Extract the image with `fromJSON(…)` in the expression, or with `jq -r` in an earlier step';
 
 type Report = Reports['report'];
 
@@ -27,11 +27,11 @@ type Report = Reports['report'];
 const containerProblem = (container: string, image: string): string => {
   // https://kubectl.docs.kubernetes.io/references/kustomize/kustomization/images/
   if (/^[\w.:-]+(?:\/[\w.:-]+)+$/.test(container) && !/^deploy(?:ments?)?(?:\.apps)?\//i.test(container))
-    return `${quote(container)} is no container: before \`=\` stands its name, and not the old image as for Kustomize; write ${quote(image)} alone`;
+    return `${quote(container)} is not a container name. Unlike in Kustomize, the part before \`=\` names a container, not the old image. Use just ${quote(image)}`;
   const last = container.split(/\s+/).at(-1) ?? '';
   return /\b(?:deploy(?:ments?)?|image)\b.*\s/i.test(container) && isDnsLabel(last)
-    ? `${quote(`${container}=${image}`)}: write ${quote(`${last}=${image}`)}, without what \`kubectl\` has before it`
-    : `container ${nameProblem(container, 'label')}`;
+    ? `${quote(`${container}=${image}`)} includes \`kubectl\` arguments. Use ${quote(`${last}=${image}`)}`
+    : `Invalid container name. ${nameProblem(container, 'label')}`;
 };
 
 const readLine = (part: Part, report: Report): ImageChange | null => {
@@ -73,7 +73,7 @@ export const readImages = (
   }
   const parts = piecesOf(tree).map(asAssigned).flatMap(apart);
   if (parts.length === 0) {
-    report(tree.place, 'the image is empty');
+    report(tree.place, 'The image is empty');
     return null;
   }
   const read = parts.map((part) => ({ part, image: readLine(part, report) }));
@@ -92,10 +92,10 @@ export const readImages = (
 
 /** `sha-` without its commit may have been pushed by the same expression. */
 const cutTag = (image: string): string =>
-  `the tag of ${quote(image)} ends with ${quote(image.slice(-1))}: is the variable behind it empty?`;
+  `The tag of ${quote(image)} ends with ${quote(image.slice(-1))}. Check whether a variable after it is empty`;
 
 const twoDigests = (tree: Tree, report: Report): null => {
-  report(tree.place, 'there are two digests of one image; give the one to release');
+  report(tree.place, '`image` lists two digests for one image. Keep only the one to release');
   return null;
 };
 
@@ -108,7 +108,7 @@ const oneOfEach = (images: readonly string[], warn: Reports['warn']): readonly I
     if (tags.length > 1)
       warn(
         'image-several-tags',
-        `\`image\` has ${tags.length} tags of one image: ${quote(image)} is released, and stable will run it by that name; to choose another, give it alone`,
+        `\`image\` lists ${tags.length} tags of one image. Releasing ${quote(image)}, which stable will also use. To choose another tag, list only that one`,
       );
     return image;
   });
@@ -123,7 +123,7 @@ const warnOfSameName = (images: readonly string[], warn: Reports['warn']): void 
     if (new Set(same.map(versionOf)).size > 1)
       warn(
         'image-same-name',
-        `${same.map(quote).join(' and ')} have the same name and different versions; only those whose repository a container already runs are released. To choose, write \`container=image\``,
+        `${same.map(quote).join(' and ')} have the same name but different versions. Only images from a repository that a container already uses are released. Use \`container=image\` to choose`,
       );
 };
 
@@ -141,10 +141,10 @@ const reportTwice = (read: readonly ReadLine[], report: Report): boolean => {
     if (container === null && read.length > 1)
       report(
         part.place,
-        `${quote(part.text)}: with several images each line needs its container: \`container=image\`; of one image in several repositories, give the one that the cluster pulls`,
+        `${quote(part.text)} needs a container name, because there are multiple images. Use \`container=image\`. If one image was pushed to several registries, list only the one that the cluster pulls from`,
       );
     const isTwice = container !== null && seen.has(container);
-    if (isTwice) report(part.place, `container ${quote(container)} has two images`);
+    if (isTwice) report(part.place, `Container ${quote(container)} has two images`);
     if (container !== null) seen.add(container);
     return isTwice || (container === null && read.length > 1);
   });

@@ -55,9 +55,9 @@ export const readDocuments = (file: string, text: string, warn?: Warn): Manifest
     objects: null,
     issues: [findingAt('invalid-yaml', place, message)],
   });
-  if (text.length > LONGEST_TEXT) return refuse('the text is longer than 1 MiB');
+  if (text.length > LONGEST_TEXT) return refuse('The file is larger than 1 MiB');
   if (/^STATUS: /m.test(text) && /^MANIFEST:/m.test(text))
-    return refuse('this is what Helm reports of a release; give what `helm template` or `helm get manifest` prints');
+    return refuse("This is Helm's status output. Use the output of `helm template` or `helm get manifest`");
   const lines = new LineCounter();
   const placeAt = (offset: number, path = ''): Place => {
     const { line, col } = lines.linePos(offset);
@@ -76,10 +76,10 @@ export const readDocuments = (file: string, text: string, warn?: Warn): Manifest
     const [first] = documents.flatMap(({ errors }) => errors);
     if (first !== undefined) return refuse(`${syntaxMessage(first, text)}${templateHint(text)}`, placeAt(first.pos[0]));
     const [typo] = documents.flatMap((document) => looseAlias(document) ?? contradiction(document) ?? []);
-    if (typo !== undefined) return refuse(`invalid YAML: ${typo.message}`, placeAt(typo.offset));
+    if (typo !== undefined) return refuse(`Invalid YAML: ${typo.message}`, placeAt(typo.offset));
     return gather(documents, placeAt);
   } catch (error) {
-    return refuse(`it cannot be read as YAML: ${error instanceof Error ? error.message.split('\n')[0] : 'unknown'}`);
+    return refuse(`Cannot parse the YAML: ${error instanceof Error ? error.message.split('\n')[0] : 'unknown'}`);
   }
 };
 
@@ -110,7 +110,7 @@ const looseAlias = (document: Document): Typo | null => {
   });
   const [offset] = offsets;
   const message =
-    'what begins with `*` repeats an anchor, and this object has none of that name before it; write the value, in quotes if it begins with `*`';
+    'a value that starts with `*` is an alias, but this object has no such anchor. Use the value itself, in quotes if it starts with `*`';
   return offset === undefined ? null : { offset, message };
 };
 
@@ -123,10 +123,8 @@ const contradiction = (document: Document): Typo | null => {
   const typos: Typo[] = [];
   visit(document, {
     Map: (_, { items }, path) => {
-      const way = isSeq(path.at(-1))
-        ? 'put `- ` before it if a new entry begins here'
-        : 'put `---` between two objects';
-      const message = `this key stands twice, with different values; leave one of them, or ${way}`;
+      const way = isSeq(path.at(-1)) ? 'add `- ` if a new list entry starts here' : 'separate the objects with `---`';
+      const message = `duplicate key with different values. Remove one, or ${way}`;
       const known = new Map<unknown, unknown>();
       for (const { key, value } of items) {
         if (!isScalar(key)) continue;
@@ -148,7 +146,7 @@ const isOfThePull = (content: unknown): boolean => Object.keys(fieldsOf(content)
 
 const templateHint = (text: string): string =>
   text.includes('{{') && text.includes('}}')
-    ? '; it has `{{ }}` in it: a template has to be rendered first, with `helm template` for one'
+    ? '. The file contains `{{ }}`. Render the template first, for example with `helm template`'
     : '';
 
 type PlaceAt = (offset: number, path?: string) => Place;
@@ -160,7 +158,7 @@ const gather = (documents: readonly Document[], placeAt: PlaceAt): ManifestText 
     if (content === null || content === undefined || isOfThePull(content)) return [];
     const at = (path: readonly (string | number)[]): Place => placeAt(offsetOf(document, path), pathText(path));
     if (isDeep(content)) {
-      issues.push(findingAt('invalid-yaml', at([]), 'nested too deeply'));
+      issues.push(findingAt('invalid-yaml', at([]), 'The YAML is nested too deeply'));
       return [];
     }
     return unfold(content, [], at, (place, message) => issues.push(findingAt('invalid-yaml', place, message)), 0);
@@ -194,29 +192,28 @@ const OTHER_FILES: readonly { readonly keys: readonly string[]; readonly advice:
   {
     // https://github.com/kubernetes-sigs/kustomize/blob/master/api/types/kustomization.go
     keys: ['resources', 'bases', 'patches', 'patchesStrategicMerge', 'images', 'configMapGenerator', 'namePrefix'],
-    advice: 'this is a kustomization: give what `kustomize build` prints of its folder',
+    advice: 'This is a kustomization. Use the output of `kustomize build`',
   },
   // https://docs.docker.com/reference/compose-file/services/
   {
     keys: ['services'],
-    advice:
-      'this is a file of Docker Compose: make manifests of it with `kompose convert`, and give the one of the app',
+    advice: "This is a Docker Compose file. Convert it with `kompose convert`, and use the app's manifest",
   },
   // https://helm.sh/docs/topics/charts/#the-chartyaml-file
   {
     keys: ['appVersion', 'kubeVersion', 'dependencies'],
-    advice: 'this describes a chart: give what `helm template` prints of its folder',
+    advice: 'This is a Helm chart definition. Use the output of `helm template`',
   },
   // https://github.com/helm/helm/blob/main/pkg/chartutil/create.go, `defaultValues`
   {
     keys: ['replicaCount', 'image', 'ingress', 'autoscaling', 'nameOverride'],
-    advice: 'these are the values of a chart: give what `helm template` prints with them',
+    advice: 'This is a Helm values file. Use the output of `helm template`',
   },
 ];
 
 const otherFile = (fields: Fields): string => {
   const advice = OTHER_FILES.find(({ keys }) => keys.some((key) => key in fields))?.advice;
-  return advice === undefined ? '' : `; ${advice}`;
+  return advice === undefined ? '' : `. ${advice}`;
 };
 
 const unfold = (
@@ -230,9 +227,9 @@ const unfold = (
   const kind = textOf(fields['kind']);
   if (!isFields(content) || kind === null || textOf(fields['apiVersion']) === null) {
     const lacks =
-      kind === null ? '; remove what else stands in the file' : `; this ${quote(kind)} has no \`apiVersion\``;
+      kind === null ? '. Remove any other content from the file' : `. This ${quote(kind)} has no \`apiVersion\``;
     const hint = (path.length === 0 ? otherFile(fields) : '') || lacks;
-    report(at(path), `no object of Kubernetes: one has \`apiVersion\`, \`kind\` and \`metadata\`${hint}`);
+    report(at(path), `Expected a Kubernetes object with \`apiVersion\`, \`kind\` and \`metadata\`${hint}`);
     return [];
   }
   if (kind.endsWith('List') && Array.isArray(fields['items']) && depth < DEEPEST_LIST)
@@ -243,12 +240,12 @@ const unfold = (
   const name = textOf(metadata['name']) ?? textOf(metadata['generateName']);
   if (name === null) {
     const hint = kind === 'Kustomization' ? otherFile({ resources: [] }) : '';
-    report(at([...path, 'metadata']), `the ${quote(kind)} has no name: \`metadata.name\` is missing${hint}`);
+    report(at([...path, 'metadata']), `The ${quote(kind)} has no \`metadata.name\`${hint}`);
     return [];
   }
   // YAML reads `{{ .Values.namespace }}` as a map. Taken for none, it would send the release to the usual namespace.
   if (kind === 'Deployment' && isFields(metadata['namespace']))
-    report(at([...path, 'metadata', 'namespace']), `the namespace is no text${templateHint('{{ }}')}`);
+    report(at([...path, 'metadata', 'namespace']), `The namespace is not a string${templateHint('{{ }}')}`);
   const namespace = textOf(metadata['namespace']);
   return [{ content: fields, kind, name, namespace, at: (inside) => at([...path, ...inside]) }];
 };

@@ -39,7 +39,7 @@ export const templateIssues = (
   const issues: ConfigFinding[] = [];
   const report: Report = (path, message) => void issues.push(findingAt('invalid-manifest', at(path), message));
   if (content['kind'] === 'Deployment' && content['apiVersion'] !== 'apps/v1')
-    report(['apiVersion'], `${quote(String(content['apiVersion']))} is not served any more; write \`apps/v1\``);
+    report(['apiVersion'], `Kubernetes no longer serves ${quote(String(content['apiVersion']))}. Use \`apps/v1\``);
   const spec = fieldsOf(content['spec']);
   const template = fieldsOf(spec['template']);
   const podSpec = fieldsOf(template['spec']);
@@ -48,7 +48,7 @@ export const templateIssues = (
   checkFields(template, report);
   const names = containerNames(podSpec);
   if (names.main.length === 0 && Object.keys(fieldsOf(podSpec['containers'])).length === 0)
-    report(['spec', 'template', 'spec', 'containers'], 'the pod template has no containers');
+    report(['spec', 'template', 'spec', 'containers'], 'The pod template has no containers');
   const chosen = chooseImages(
     placed(images, podSpec),
     names,
@@ -100,17 +100,17 @@ const chooseImages = (
 ): ReadonlyMap<string, string> => {
   const chosen = new Map<string, string>();
   if (images.length > 1 && images.some(({ container }) => container === null)) {
-    report('with a manifest each of several images needs its container: `container=image`');
+    report('With `manifest`, multiple images each need a container name. Use `container=image`');
     return chosen;
   }
   for (const { container, image } of images) {
     const name = container ?? (main.length === 1 ? (main[0] ?? null) : null);
     if (name === null && main.length > 0)
       report(
-        `the manifest has ${main.length} containers, so an image must say which one it is for: \`${main[0]}=${image}\``,
+        `The manifest has ${main.length} containers, so the image needs a container name, such as \`${main[0]}=${image}\``,
       );
     else if (name !== null && !all.includes(name))
-      report(`the manifest has no container ${quote(name)}${suggestion(name, all)}`);
+      report(`The manifest has no container ${quote(name)}${suggestion(name, all)}`);
     else if (name !== null) chosen.set(name, image);
   }
   return chosen;
@@ -134,25 +134,25 @@ const readContainer = (
   const [other] = chosen.keys();
   const advice =
     other === undefined
-      ? 'give `image`, or put it in before this step'
-      : `\`image\` is for ${quote(other)}: add a line ${quote(`${name}=IMAGE`)} to it`;
+      ? 'Set `image`, or substitute it in an earlier step'
+      : `\`image\` only covers ${quote(other)}. Add the line ${quote(`${name}=IMAGE`)}`;
   // Containers are merged by their names: https://github.com/kubernetes-sigs/kustomize/issues/5118
-  const patched = other === undefined ? '' : `. If a patch has added this container, name it ${quote(other)} there`;
+  const patched =
+    other === undefined
+      ? ''
+      : `. If a patch added this container by mistake, rename it to ${quote(other)} in the patch`;
   if (image === undefined || image === null)
-    report(where, `the container ${quote(name)} has no image; ${advice}${patched}`);
+    report(where, `Container ${quote(name)} has no image. ${advice}${patched}`);
   else if (typeof image !== 'string')
     report(
       where,
-      `the image of ${quote(name)} is no text; is this a template that was not rendered? Else put it in quotes`,
+      `The image of container ${quote(name)} is not a string. Render the template first, or put the value in quotes`,
     );
   else if (PLACEHOLDER.test(image))
-    report(
-      where,
-      `${quote(image)}, the image of ${quote(name)}, is a placeholder that nothing has replaced; ${advice}`,
-    );
+    report(where, `The image ${quote(image)} of container ${quote(name)} is an unsubstituted placeholder. ${advice}`);
   else {
     const wrong = imageProblem(image);
-    if (wrong !== null) report(where, `the image of ${quote(name)}: ${wrong}`);
+    if (wrong !== null) report(where, `Container ${quote(name)}: ${wrong}`);
   }
   return container;
 };
@@ -162,7 +162,7 @@ const checkEnv = (env: unknown, path: readonly (string | number)[], report: Repo
   listOf(env).forEach((entry, index) => {
     const { name, value } = fieldsOf(entry);
     if (value != null && typeof value !== 'string')
-      report([...path, index, 'value'], `the value of ${quote(String(name))} must be a text; put it in quotes`);
+      report([...path, index, 'value'], `The value of ${quote(String(name))} must be a string. Put it in quotes`);
   });
 };
 
@@ -172,20 +172,20 @@ const checkTexts = (template: Fields, report: Report): void => {
   for (const member of ['labels', 'annotations'])
     for (const [key, value] of Object.entries(fieldsOf(metadata[member])))
       if (value !== null && typeof value !== 'string')
-        report(['spec', 'template', 'metadata', member, key], `${quote(key)} must be a text; put it in quotes`);
+        report(['spec', 'template', 'metadata', member, key], `${quote(key)} must be a string. Put it in quotes`);
 };
 
 /** The API server would refuse it too, but after all the rest was looked at. Expressions are left to it. */
 const checkSelector = (spec: Fields, template: Fields, report: Report): void => {
   const wanted = fieldsOf(fieldsOf(spec['selector'])['matchLabels']);
   const labels = fieldsOf(fieldsOf(template['metadata'])['labels']);
-  if (!isFields(spec['selector'])) report(['spec', 'selector'], 'the Deployment has no `spec.selector`');
+  if (!isFields(spec['selector'])) report(['spec', 'selector'], 'The Deployment has no `spec.selector`');
   for (const [key, value] of Object.entries(wanted)) {
     if (labels[key] === value) continue;
-    const has = labels[key] === undefined ? 'has no such label' : `has ${quote(String(labels[key]))}`;
+    const has = labels[key] === undefined ? 'does not have that label' : `has ${quote(String(labels[key]))}`;
     report(
       ['spec', 'selector', 'matchLabels', key],
-      `the selector asks for ${quote(`${key}: ${String(value)}`)}, and the pod template ${has}; they must match`,
+      `The selector requires ${quote(`${key}: ${String(value)}`)}, but the pod template ${has}. Make them match`,
     );
   }
 };
@@ -217,14 +217,14 @@ const LIST_FIELDS = [
 const checkLevel = (fields: Fields, path: Path, own: readonly string[], report: Report): void => {
   for (const [home, keys] of HOMES)
     for (const key of keys === own ? [] : keys.filter((one) => fields[one] != null))
-      report([...path, key], `${quote(key)} is no field here; indent it so that it stands in \`${home}\``);
+      report([...path, key], `${quote(key)} is not a valid field here. Indent it under \`${home}\``);
   // An empty one is what the values of charts have for none, and is left to the API server.
   for (const key of LIST_FIELDS.filter((one) => isFields(fields[one]) && Object.keys(fields[one]).length > 0))
-    report([...path, key], `${quote(key)} is a map, and a list is expected; begin each of its entries with \`- \``);
+    report([...path, key], `${quote(key)} must be a list, but is a map. Start each entry with \`- \``);
   for (const key of STRUCTURED.filter((one) => typeof fields[one] === 'string'))
     report(
       [...path, key],
-      `${quote(key)} is a text, and a map or a list is expected; write it as YAML, without \`|\` or quotes, in a chart by \`toYaml\``,
+      `${quote(key)} must be a map or list, but is a string. Remove the \`|\` or quotes, or use \`toYaml\` in a Helm chart`,
     );
 };
 
@@ -243,9 +243,12 @@ const checkFields = (template: Fields, report: Report): void => {
       const at = [...path, 'spec', list, index];
       checkLevel(container, at, OF_CONTAINER, report);
       for (const [place, { containerPort }] of listOf(container['ports']).map(fieldsOf).entries()) {
-        const text = typeof containerPort === 'string' ? `, but the text ${quote(containerPort)}` : '';
+        const text = typeof containerPort === 'string' ? ` (got the string ${quote(containerPort)})` : '';
         if (containerPort == null || text !== '')
-          report([...at, 'ports', place], `the port has no number${text}; write it as \`containerPort: 8080\``);
+          report(
+            [...at, 'ports', place],
+            `The port needs a numeric \`containerPort\`${text}. Use the form \`containerPort: 8080\``,
+          );
       }
     }
 };

@@ -36,16 +36,16 @@ const folderProblem = (
   { workspaceFile }: Pick<Reading, 'workspaceFile'>,
 ): string => {
   if (inside.some((file) => CHART.test(file)))
-    return `${quote(path)} is a folder with a chart; let a step before this one write a file with \`helm template\`, by the release's name and values, and name that`;
+    return `${quote(path)} is a Helm chart. Render it in an earlier step with \`helm template\`, using the release's name and values, and pass the output file`;
   const files = inside.slice(0, MOST_FILES).map((file) => {
     const read = workspaceFile(file);
     return { file, text: read.kind === 'read' ? read.text : null };
   });
   const found = files.filter(({ text }) => /^kind: *["']?Deployment\b/m.test(text ?? ''));
-  if (found.length > 0) return `${usual}. A Deployment is in ${someOf(found.map(({ file }) => quote(file)))}`;
+  if (found.length > 0) return `${usual}. Found a Deployment in ${someOf(found.map(({ file }) => quote(file)))}`;
   const lacking = files.filter(({ file, text }) => text?.includes('Deployment') === false && !KUSTOMIZATION.test(file));
   return inside.length > 0 && lacking.length === inside.length
-    ? `${quote(path)} is a folder, and no YAML file right in it has a Deployment; name the file that has one, and apply other kinds with \`kubectl apply\``
+    ? `${quote(path)} is a folder, and none of its top-level YAML files contains a Deployment. Pass the file that does, and apply other kinds with \`kubectl apply\``
     : usual;
 };
 
@@ -80,7 +80,7 @@ const unfilledVariables = (containers: readonly Fields[]): readonly string[] => 
     .map(({ name }) => quote(String(name)));
   if (names.length === 0) return [];
   return [
-    `nothing fills in the placeholder in ${names.slice(0, MOST_SHOWN).join(', ')}, and the pods get it as it stands; replace it in a step before this one, or take the value from a Secret`,
+    `The placeholder in ${names.slice(0, MOST_SHOWN).join(', ')} is not substituted, so the pods would get it literally. Substitute it in an earlier step, or read the value from a Secret`,
   ];
 };
 
@@ -92,7 +92,7 @@ const unfilledArguments = (container: Fields): readonly string[] => {
   const name = /\$\{([A-Z][A-Z0-9_]{0,62})\}/.exec(words.join(' '))?.[1];
   if (name === undefined || words.some((word) => /^-[a-z]*c[a-z]*$/.test(word))) return [];
   return [
-    `nothing fills in ${quote(`\${${name}}`)} in the arguments of ${quote(String(container['name']))}; for a variable of the container write ${quote(`$(${name})`)}, else replace it in a step before this one`,
+    `Kubernetes does not expand ${quote(`\${${name}}`)} in the arguments of container ${quote(String(container['name']))}. Use ${quote(`$(${name})`)} for a container environment variable, or substitute it in an earlier step`,
   ];
 };
 
@@ -108,8 +108,8 @@ const openReferences = (container: Fields): readonly string[] => {
     const open = used.find((one) => (first.get(one) ?? Number.POSITIVE_INFINITY) > index && !OF_SERVICES.test(one));
     if (open === undefined) return [];
     return first.has(open)
-      ? `${quote(String(name))} uses ${quote(open)}, which stands below it, so Kubernetes does not fill it in; move that one up`
-      : `${quote(String(name))} uses a variable that the container does not have, so Kubernetes leaves its \`$(…)\` as it stands; add that one above it, or replace it in a step before this one`;
+      ? `${quote(String(name))} refers to ${quote(open)}, which is defined later, so Kubernetes does not expand it. Define that variable first`
+      : `${quote(String(name))} refers to an undefined variable, so Kubernetes does not expand its \`$(…)\`. Define the variable first, or substitute it in an earlier step`;
   });
 };
 
@@ -176,17 +176,17 @@ export const deploymentsHint = (reading: Reading, images: readonly ImageChange[]
   const why =
     other === null
       ? heldIn(file.objects, deployments)
-      : `\`image\` is that of ${quote(other.name)}, not of its Deployment ${quote(deployments[0]?.name ?? '')}, and ${notReleased(other)}`;
-  return `. ${quote(file.path)} does not tell: ${why}`;
+      : `\`image\` belongs to ${quote(other.name)}, not to the Deployment ${quote(deployments[0]?.name ?? '')}. ${notReleased(other)}`;
+  return `. It cannot be inferred from ${quote(file.path)}. ${why}`;
 };
 
 const heldIn = (objects: readonly Found[], deployments: readonly Found[]): string => {
   const some = (names: readonly string[]): string =>
     `${names.slice(0, MOST_NAMES).map(quote).join(', ')}${names.length > MOST_NAMES ? ', …' : ''}`;
-  if (deployments.length > 0) return `its Deployments: ${some(deployments.map(({ name }) => name))}`;
+  if (deployments.length > 0) return `Deployments in the manifest: ${some(deployments.map(({ name }) => name))}`;
   const kinds = [...new Set(objects.map(({ kind }) => kind))];
-  const others = kinds.length === 0 ? '' : `, only ${some(kinds)}; apply other kinds with \`kubectl apply\``;
-  return `it has no Deployment at all${others}`;
+  const others = kinds.length === 0 ? '' : `, only ${some(kinds)}. Apply other kinds with \`kubectl apply\``;
+  return `It contains no Deployments${others}`;
 };
 
 const readObjects = (reading: Reading): { readonly path: string; readonly objects: readonly Found[] } | null => {
@@ -195,9 +195,9 @@ const readObjects = (reading: Reading): { readonly path: string; readonly object
   const path = tree.text.trim();
   const wrong = path.includes('\n')
     ? (textForPath(path, 'the manifest') ??
-      'several paths are given, and `manifest` is one file; put them together first, as `kustomize build` does, or `cat` where each begins with `---`')
+      '`manifest` takes one file, but several paths are listed. Combine them first with `kustomize build`, or with `cat` if each starts with `---`')
     : /[*?]/.test(path)
-      ? `${quote(path)} is a pattern, and \`manifest\` is one file; put them together first, as \`kustomize build\` does, or \`cat\` where each begins with \`---\``
+      ? `\`manifest\` takes one file, but ${quote(path)} is a glob. Combine the files first with \`kustomize build\`, or with \`cat\` if each starts with \`---\``
       : // Whoever changes the config file in a pull request must not have it read what other steps have left.
         reading.given('manifest')?.source === 'input' && reading.isOfJob(path)
         ? null
@@ -206,11 +206,7 @@ const readObjects = (reading: Reading): { readonly path: string; readonly object
   if (wrong !== null) return null;
   const read = reading.workspaceFile(path);
   if (read.kind !== 'read') {
-    const missing = missingFile(
-      path,
-      'is there a checkout step, or the step that writes it, before this one?',
-      reading.workspaceFile,
-    );
+    const missing = missingFile(path, 'Check that an earlier step checks out or generates it', reading.workspaceFile);
     reading.report(
       tree.place,
       read.kind === 'missing' ? missing : folderProblem(path, read.inside ?? [], read.why, reading),
@@ -277,18 +273,15 @@ const pick = (
   if (elsewhere !== undefined)
     return noDeployment(
       elsewhere.at(['metadata', 'namespace']),
-      `the Deployment ${quote(deployment)} is for the namespace ${quote(elsewhere.namespace ?? '')}, and the release is in ${quote(namespace ?? '')}; change one of them`,
+      `Deployment ${quote(deployment)} is in namespace ${quote(elsewhere.namespace ?? '')}, but the release targets ${quote(namespace ?? '')}. Change one of them`,
     );
   return missing(objects, deployments, deployment, start);
 };
 
 const twice = (first: Found, second: Found): string => {
   const { line } = first.at([]);
-  const why =
-    first.namespace === second.namespace
-      ? 'leave one of them'
-      : 'give `namespace`, which says which of them is released';
-  return `a second Deployment ${quote(second.name)}, after the one on line ${line}; ${why}`;
+  const why = first.namespace === second.namespace ? 'Remove one of them' : 'Set `namespace` to choose between them';
+  return `Deployment ${quote(second.name)} is already defined on line ${line}. ${why}`;
 };
 
 const missing = (
@@ -308,19 +301,21 @@ const missing = (
   if (other !== undefined)
     return noDeployment(
       other.at(['metadata', 'name']),
-      `no Deployment ${quote(deployment)}; did you mean this one, ${quote(other.name)}?`,
+      `The manifest has no Deployment ${quote(deployment)}. Did you mean ${quote(other.name)}?`,
     );
   const known = heldIn(objects, deployments);
   const isTemplate = names.some((name) => unfilled(name) !== null);
-  const unreplaced = isTemplate ? ': a placeholder that nothing has replaced; run `envsubst` on the file first' : '';
-  return noDeployment(start, `no Deployment ${quote(deployment)} in it; ${known}${unreplaced}`);
+  const unreplaced = isTemplate
+    ? '. A name contains an unsubstituted placeholder. Run `envsubst` on the file first'
+    : '';
+  return noDeployment(start, `The manifest has no Deployment ${quote(deployment)}. ${known}${unreplaced}`);
 };
 
 const notReleased = ({ name, kind, content }: Found): string => {
   const group = groupOf({ apiVersion: textOf(content['apiVersion']) ?? '' });
   const other = otherWorkload(`${kind}.${group}`);
   return other === null
-    ? `${quote(name)} is a ${kind} here; only a Deployment can be released step by step`
+    ? `${quote(name)} is a ${kind}. Only Deployments support canary releases from a manifest`
     : `${onlyDeployments(quote(name), other)}. ${other.advice}`;
 };
 

@@ -41,7 +41,7 @@ export const warnOfLateApproval = (
   if (!steps.some(({ approval }) => approval) || approvalMs < timeoutMs) return;
   warn(
     'approval-exceeds-timeout',
-    `an approval may take \`${formatDuration(approvalMs)}\` (\`approval-timeout\`), but the \`timeout\` of \`${formatDuration(timeoutMs)}\` ends the rollout before`,
+    `\`approval-timeout\` is \`${formatDuration(approvalMs)}\`, but \`timeout\` ends the rollout earlier, after \`${formatDuration(timeoutMs)}\``,
   );
 };
 
@@ -51,12 +51,13 @@ const LOGIN = /^[a-z0-9][a-z0-9_-]{0,38}$/;
 
 const loginProblem = (written: string, login: string): string | null => {
   if (LOGIN.test(login)) return null;
-  if (login === '') return written === '' ? 'a login is missing between two commas' : 'a login is missing after `@`';
-  if (login.includes('/')) return `${quote(written)} is a team; write the logins of its members`;
-  if (login.endsWith('[bot]')) return `${quote(written)} is an app; only people approve`;
+  if (login === '')
+    return written === '' ? 'A username is missing between two commas' : 'A username is missing after `@`';
+  if (login.includes('/')) return `${quote(written)} is a team. List its members' usernames instead`;
+  if (login.endsWith('[bot]')) return `${quote(written)} is a GitHub App. Only users can approve`;
   if (/^[a-z0-9_-]+(?:\s+@?[a-z0-9_-]+)+$/.test(login))
-    return `${quote(written)}: logins are separated by commas or newlines`;
-  return `${quote(written)} is not a login of GitHub; write it like \`octocat\``;
+    return `${quote(written)} contains spaces. Separate usernames with commas or newlines`;
+  return `${quote(written)} is not a GitHub username. Use the form \`octocat\``;
 };
 
 const readLogin = (part: Part, report: Report): string | null => {
@@ -70,7 +71,7 @@ const readLogin = (part: Part, report: Report): string | null => {
 const readLogins = (tree: Tree, report: Report): readonly string[] => {
   const parts = piecesOf(tree);
   if (parts.length === 0)
-    report(tree.place, 'no login is named; leave `approvers` out where everybody who may send commands may approve');
+    report(tree.place, '`approvers` is empty. Remove it to let anyone who may send commands approve');
   const logins = parts.flatMap((part) => readLogin(part, report) ?? []);
   return [...new Set(logins)];
 };
@@ -90,9 +91,9 @@ const readUntil = (tree: Tree, report: Report): Until | null => {
 };
 
 const wordProblem = (text: string): string => {
-  const hint = nearest(text, [PROMOTION]) === null ? '' : '; did you mean `promotion`?';
+  const hint = nearest(text, [PROMOTION]) === null ? '' : '. Did you mean `promotion`?';
   return text === ''
-    ? 'it is empty; write one of the weights, or `promotion`'
+    ? '`until` is empty. Use one of the weights, or `promotion`'
     : `${quote(text)} is neither a weight nor \`promotion\`${hint}`;
 };
 
@@ -110,7 +111,7 @@ export const reportUnreachable = (
     if (isPod)
       at.report(
         at.place,
-        `\`promotion\` is never reached with \`route: replicas\`, where the canary never has all the traffic; write one of the weights ${named}`,
+        `\`until: promotion\` is never reached with \`route: replicas\`, because the canary never gets all traffic. Use one of the weights ${named}`,
       );
     return;
   }
@@ -118,7 +119,7 @@ export const reportUnreachable = (
   const also = isPod ? '' : ', or `promotion`';
   at.report(
     at.place,
-    `\`${formatPercent(until.weight)}\` is not the weight of a step; did you mean \`${formatPercent(closest(until.weight, weights))}\`? The steps: ${named}${also}`,
+    `No step has weight \`${formatPercent(until.weight)}\`. Did you mean \`${formatPercent(closest(until.weight, weights))}\`? Valid values: ${named}${also}`,
   );
 };
 

@@ -66,14 +66,14 @@ const isLikeKind = (word: string, { routeKinds, wordsInstead }: Catalogue): bool
 const unknownKind = (word: string, { routeKinds }: Catalogue): string => {
   const words = [...routeKinds.map(firstWord), 'replicas'];
   const best = nearest(word, [...routeKinds.flatMap(({ aliases }) => aliases), 'replicas']);
-  const known = best === null ? '; known:' : `; did you mean \`${best}\`? Known:`;
-  return `unknown kind of route ${quote(word)}${known} ${listed(words)}`;
+  const known = best === null ? '. Valid values:' : `. Did you mean \`${best}\`? Valid values:`;
+  return `Unknown route kind ${quote(word)}${known} ${listed(words)}`;
 };
 
 /** Each of them works on objects of that kind, and only the user knows whose this one is. */
 const sharedKind = (word: string, name: string | undefined, kinds: readonly RouteKind[]): string => {
   const words = kinds.map((kind) => (name === undefined ? firstWord(kind) : `${firstWord(kind)}/${name}`));
-  return `${quote(word)} does not say whose it is: write the word of the controller that serves it, one of ${words.map(quote).join(', ')}`;
+  return `${quote(word)} is ambiguous. Use the name of its controller, one of ${words.map(quote).join(', ')}`;
 };
 
 /** The kind, or what is wrong with the word. */
@@ -83,7 +83,7 @@ const kindOf = (word: string, name: string | undefined, catalogue: Catalogue): R
   const [kind, ...others] = kinds;
   // The kind of an object is no router's own word for it: `service` is Kubernetes' before it is Knative's.
   const isOwn = kind !== undefined && (kind.aliases.includes(word) || word.includes('.'));
-  if (instead !== undefined && !isOwn) return problem(`${quote(word)} is no route: ${instead.advice}`);
+  if (instead !== undefined && !isOwn) return problem(`${quote(word)} is not a supported route: ${instead.advice}`);
   if (kind === undefined) return problem(unknownKind(word, catalogue));
   if (others.length === 0) return ok(kind);
   // The object in the cluster says whose it is, by its class.
@@ -103,8 +103,9 @@ const withoutName = (word: string, { routeKinds }: Catalogue): string => {
   const forms = (ofRouter.length > 0 ? ofRouter : routeKinds.filter(({ aliases }) => aliases.includes(word))).map(
     (kind) => `${firstWord(kind)}/NAME`,
   );
-  const what = ofRouter.length > 0 ? 'is a router, and the object that splits the traffic is needed' : 'has no name';
-  return `${quote(word)} ${what}: write ${listed(forms)}, or leave \`route\` out: the one that leads to the Service is found`;
+  const what =
+    ofRouter.length > 0 ? 'names a router, but not the object that splits traffic' : "is missing the object's name";
+  return `${quote(word)} ${what}. Use ${listed(forms)}, or remove \`route\` to discover it from the Service`;
 };
 
 const readLine = (part: Part, catalogue: Catalogue, report: Report): Route | null => {
@@ -113,7 +114,7 @@ const readLine = (part: Part, catalogue: Catalogue, report: Report): Route | nul
     .map((piece) => piece.trim());
   const word = kindText.toLowerCase();
   if (word === 'replicas') {
-    report(part.place, '`replicas` stands alone, without other routes and without a name');
+    report(part.place, '`replicas` takes no name and cannot be combined with other routes');
     return null;
   }
   const kind = kindOf(word, name, catalogue);
@@ -125,13 +126,16 @@ const readLine = (part: Part, catalogue: Catalogue, report: Report): Route | nul
   if (name === undefined) {
     // A word that is like no kind is the route's name.
     const isName = !kind.ok && nameProblem(part.text, 'subdomain') === null && !isLikeKind(word, catalogue);
-    const plain = isName ? `${quote(part.text)}: the kind is missing before the name` : kind.ok ? '' : kind.problem;
+    const plain = isName ? `${quote(part.text)} is missing the kind before the name` : kind.ok ? '' : kind.problem;
     const example = quote(`httproute/${isName ? part.text : 'checkout'}`);
-    report(part.place, `${plain}; write \`KIND/NAME\`, such as ${example}, or \`replicas\``);
+    report(part.place, `${plain}. Use \`KIND/NAME\`, such as ${example}, or \`replicas\``);
     return null;
   }
   if (more.length > 0) {
-    report(part.place, `${quote(part.text)}: write \`KIND/NAME\`; routes are in the namespace of the Deployment`);
+    report(
+      part.place,
+      `Invalid route ${quote(part.text)}. Use \`KIND/NAME\`. Routes must be in the Deployment's namespace`,
+    );
     return null;
   }
   const wrongName = nameProblem(name, 'subdomain');
@@ -145,7 +149,7 @@ export const readRoute = (tree: Tree, catalogue: Catalogue, report: Report): Rou
   const parts = piecesOf(tree);
   if (parts.length === 1 && parts[0]?.text.toLowerCase() === 'replicas') return { kind: 'replicas' };
   if (parts.length === 0) {
-    report(tree.place, 'the route is empty; write `KIND/NAME` or `replicas`');
+    report(tree.place, 'The route is empty. Use `KIND/NAME` or `replicas`');
     return null;
   }
   const routes: Route[] = [];
@@ -155,11 +159,11 @@ export const readRoute = (tree: Tree, catalogue: Catalogue, report: Report): Rou
     const first = routes[0];
     const twice = routes.some((other) => other.kind === route.kind && other.name === route.name);
     const mixed = first !== undefined && first.router !== route.router;
-    if (twice) report(part.place, `${quote(part.text)} is named twice`);
+    if (twice) report(part.place, `Route ${quote(part.text)} is listed twice`);
     else if (mixed)
       report(
         part.place,
-        `${quote(part.text)} goes through \`${route.router}\`, the route before it through \`${first.router}\`; one rollout uses one`,
+        `${quote(part.text)} uses \`${route.router}\`, but an earlier route uses \`${first.router}\`. All routes in a rollout must use the same router`,
       );
     else routes.push(route);
   }

@@ -19,20 +19,20 @@ export const formatPercent = (weight: BasisPoints): string => String(weight / 10
  * users do. The problem is a sentence.
  */
 export const parseWeight = (text: string): Result<BasisPoints, string> => {
-  if (text === '') return problem('a weight is missing between two commas');
+  if (text === '') return problem('A weight is missing between two commas');
   const found = FORM.exec(text);
-  if (/^-\d/.test(text)) return problem(`${quote(text)}: a weight is above 0 and at most 100`);
-  if (found === null) return problem(`${quote(text)} is not a weight; write percentages such as \`5, 10, 20, 50, 80\``);
+  if (/^-\d/.test(text)) return problem(`Weight ${quote(text)} must be above 0 and at most 100`);
+  if (found === null) return problem(`Invalid weight ${quote(text)}. Use percentages such as \`5, 10, 20, 50, 80\``);
   const decimals = (found[2] ?? '').replace(/0+$/, '');
   const weight = Math.round(Number.parseFloat(text) * 100);
-  if (decimals.length > 1) return problem(`${quote(text)}: a weight has one decimal at most${asShare(weight)}`);
-  if (weight > ALL_TRAFFIC) return problem(`${quote(text)}: a weight is above 0 and at most 100`);
+  if (decimals.length > 1) return problem(`Weight ${quote(text)} has more than one decimal place${asShare(weight)}`);
+  if (weight > ALL_TRAFFIC) return problem(`Weight ${quote(text)} must be above 0 and at most 100`);
   return ok(weight);
 };
 
 /** `0.25` of the traffic is 25 %. */
 const asShare = (weight: BasisPoints): string =>
-  weight < 100 ? `; it is in percent: did you mean \`${weight}\`?` : '';
+  weight < 100 ? `. Weights are percentages. Did you mean \`${weight}\`?` : '';
 
 /** Weights must rise: a step that takes traffic away again, or stands still, is a mistake. The problem is a sentence. */
 const risingProblem = (weights: readonly BasisPoints[]): string | null => {
@@ -40,7 +40,7 @@ const risingProblem = (weights: readonly BasisPoints[]): string | null => {
   if (rises) return null;
   const given = weights.map(formatPercent).join(', ');
   const sorted = [...new Set(weights)].sort((one, other) => one - other);
-  return `${quote(given)}: weights must rise; did you mean ${quote(sorted.map(formatPercent).join(', '))}?`;
+  return `Weights must increase, but are ${quote(given)}. Did you mean ${quote(sorted.map(formatPercent).join(', '))}?`;
 };
 
 /** `5 20 50`: without a comma anywhere, spaces and arrows can only stand between weights. */
@@ -54,7 +54,7 @@ const unspaced = (parts: readonly Part[]): readonly Part[] => {
 const readWeights = (written: readonly Part[], place: Part['place'], report: Report): readonly BasisPoints[] | null => {
   const parts = unspaced(written);
   if (parts.length === 0) {
-    report(place, 'at least one weight is needed, such as `5, 10, 20, 50, 80`');
+    report(place, 'At least one weight is required, such as `5, 10, 20, 50, 80`');
     return null;
   }
   const weights: BasisPoints[] = [];
@@ -87,11 +87,12 @@ export const readSteps = (reading: Reading, splitBy: 'router' | 'replicas'): rea
   if (given === null) return null;
   const steps = withCohortStep(given, reading);
   const place = placeOfSteps(reading);
-  if (steps.length > MOST_STEPS) reading.report(place, `${steps.length} steps are too many; at most ${MOST_STEPS}`);
+  if (steps.length > MOST_STEPS)
+    reading.report(place, `Too many steps (${steps.length}). The maximum is ${MOST_STEPS}`);
   if (splitBy === 'replicas' && steps.some((step) => step.weight >= ALL_TRAFFIC)) {
     reading.report(
       place,
-      'weight `100` cannot be reached with `route: replicas`, where stable keeps its pods; end below 100',
+      'Weight `100` is unreachable with `route: replicas`, because stable keeps its pods. End below 100',
     );
   }
   reportZeroWeight(steps, reading);
@@ -105,11 +106,11 @@ const reportZeroWeight = ([first, ...others]: readonly Step[], reading: Reading)
   if (first?.weight !== 0) return;
   const place = placeOfSteps(reading);
   if (others.length === 0)
-    reading.report(place, 'with `0` alone no user ever gets the new version; add weights above 0');
+    reading.report(place, 'With only weight `0`, the canary never gets traffic. Add weights above 0');
   else if (reading.given('preview') === null && reading.given('match') === null)
     reading.report(
       place,
-      'at the weight `0` nobody gets the new version; begin above 0, or say who may see it before the others: `preview: header x-canary=always`; tests that it has to pass before the first user are `checks`',
+      'At weight `0`, the canary gets no traffic. Start above 0. To test it before users arrive, use `checks` or `preview: header x-canary=always`',
     );
 };
 
@@ -128,7 +129,7 @@ const reportBoth = (reading: Reading, list: Given): void => {
     if (other !== null)
       reading.report(
         other.tree.place,
-        `\`${name}\` and \`steps\` are both given (\`${list.tree.place.file}\`); \`steps\` takes the place of \`${name}\``,
+        `\`${name}\` cannot be combined with \`steps\` (set in \`${list.tree.place.file}\`). Remove \`${name}\` or \`steps\``,
       );
   }
 };
@@ -139,7 +140,7 @@ const warnOfShares = (steps: readonly Step[], reading: Reading): void => {
   if (highest === 0 || highest > 100 || steps.every(({ weight }) => weight === 100)) return;
   reading.warn(
     'weights-look-like-ratios',
-    `weights are in percent: the canary gets at most ${formatPercent(highest)} % of the traffic; if a share was meant, write \`${highest}\``,
+    `Weights are percentages, so the canary gets at most ${formatPercent(highest)}% of traffic. If you meant a ratio, use \`${highest}\``,
   );
 };
 
@@ -148,7 +149,7 @@ const warnOfShort = (steps: readonly Step[], reading: Reading): void => {
   if (shortest >= SHORT_INTERVAL_MS) return;
   reading.warn(
     'interval-short',
-    `an interval of \`${formatDuration(shortest)}\` is short: few requests and few samples are judged; \`10s\` or more is better`,
+    `An interval of \`${formatDuration(shortest)}\` collects few requests and samples for analysis. Use \`10s\` or more`,
   );
 };
 
@@ -174,14 +175,17 @@ const reportKept = (reading: Reading): void => {
   const kept = reading.given('keep-stable');
   const isBeaten = kept?.source === 'file' && reading.given('strategy')?.source === 'input';
   if (kept !== null && !isBeaten)
-    reading.report(kept.tree.place, '`keep-stable` is for `strategy: blue-green`; add that, or leave it out');
+    reading.report(
+      kept.tree.place,
+      '`keep-stable` requires `strategy: blue-green`. Set the strategy, or remove `keep-stable`',
+    );
 };
 
 const reportPods = (reading: Reading): null => {
   const place = reading.given('strategy')?.tree.place ?? placeOfSteps(reading);
   reading.report(
     place,
-    '`blue-green` needs a route that can send all requests to one version; with `route: replicas` stable keeps its pods and its share',
+    '`blue-green` needs a router that can send all traffic to one version. With `route: replicas`, stable keeps receiving traffic',
   );
   return null;
 };
@@ -208,7 +212,7 @@ const repeatProblem = (steps: readonly Step[]): string | null => {
     const approval = same.some((step) => step.approval) ? ', approval: true' : '';
     return quote(`{ weight: ${formatPercent(weight)}, interval: ${interval}${approval} }`);
   });
-  return `${quote(weights.map(formatPercent).join(', '))}: weights must rise; give a weight one step, with all its time: ${joined.join(', ')}`;
+  return `Weights must increase, but are ${quote(weights.map(formatPercent).join(', '))}. Merge repeated weights into one longer step: ${joined.join(', ')}`;
 };
 
 const readStep = (tree: MapTree, reading: Reading): Step | null => {
@@ -239,6 +243,6 @@ export const reportTooLong = (steps: readonly Step[], timeoutMs: Ms, reading: Re
   const weights = quote(steps.map((step) => formatPercent(step.weight)).join(', '));
   reading.report(
     place,
-    `holding the weights ${weights} takes \`${formatDuration(total)}\`, and the \`timeout\` is \`${formatDuration(timeoutMs)}\`; it is for the whole release: raise it or leave it out, and give the time for pods as \`ready-timeout\``,
+    `The steps at weights ${weights} take \`${formatDuration(total)}\`, but \`timeout\` is \`${formatDuration(timeoutMs)}\` for the whole rollout. Raise or remove \`timeout\`. Use \`ready-timeout\` to limit pod startup`,
   );
 };

@@ -18,7 +18,7 @@ const pinProblem = (image: string): string | null =>
   imageProblem(image) ??
   (DIGEST.test(image)
     ? null
-    : `${quote(image)} is not pinned by a digest; write it like \`${(image.split('@')[0] ?? '').slice(0, 60)}@sha256:…\`, with its 64 digits`);
+    : `${quote(image)} must be pinned by digest. Use \`${(image.split('@')[0] ?? '').slice(0, 60)}@sha256:…\` with all 64 hex digits`);
 
 /** null: none is asked for, or it is reported. */
 export const readWatchdog = (reading: Reading): WatchdogSpec | null => {
@@ -35,7 +35,7 @@ export const readWatchdog = (reading: Reading): WatchdogSpec | null => {
   if (reading.given('watchdog-service-account') === null)
     reading.report(
       atInput('watchdog-service-account'),
-      '`watchdog-service-account` is missing: the Job of `watchdog-image` needs a ServiceAccount of yours, with the Role that `command: plan` prints',
+      '`watchdog-service-account` is missing. The watchdog Job needs a ServiceAccount with the Role that `command: plan` prints',
     );
   return serviceAccount === null ? null : { image, serviceAccount, afterMs };
 };
@@ -43,6 +43,6 @@ export const readWatchdog = (reading: Reading): WatchdogSpec | null => {
 const reportLonely = (reading: Reading): void => {
   for (const name of ['watchdog-service-account', 'watchdog-after']) {
     const given = reading.given(name);
-    if (given !== null) reading.report(given.tree.place, 'there is no `watchdog-image` that this would be for');
+    if (given !== null) reading.report(given.tree.place, 'This input requires `watchdog-image`');
   }
 };

@@ -39,8 +39,8 @@ export const parseDuration = (text: string, shortest: Ms, longest: Ms = LONGEST_
   const duration = lengthOf(text.toLowerCase());
   if (duration === null || duration % SECOND !== 0) return problem(explain(text, shortest));
   if (duration < shortest)
-    return problem(`${quote(text)} is too short; the shortest is \`${formatDuration(shortest)}\``);
-  if (duration > longest) return problem(`${quote(text)} is too long; the longest is \`${formatDuration(longest)}\``);
+    return problem(`${quote(text)} is too short. The minimum is \`${formatDuration(shortest)}\``);
+  if (duration > longest) return problem(`${quote(text)} is too long. The maximum is \`${formatDuration(longest)}\``);
   return ok(duration);
 };
 
@@ -62,15 +62,16 @@ const lengthOf = (text: string): Ms | null => {
 /** Of other tools some count in seconds and some in minutes; whoever means an hour or more writes hours. */
 export const withoutUnit = (number: string): string => {
   const minutes = Number(number) < 60 ? ` or \`${number.slice(0, 6)}m\`` : '';
-  return `${quote(number)} has no unit; did you mean \`${number.slice(0, 6)}s\`${minutes}?`;
+  return `${quote(number)} has no unit. Did you mean \`${number.slice(0, 6)}s\`${minutes}?`;
 };
 
 const explain = (text: string, shortest: Ms): string => {
   if (/^\d+$/.test(text) && Number(text) * SECOND < shortest)
-    return `${quote(text)} has no unit, and the shortest is \`${formatDuration(shortest)}\``;
+    return `${quote(text)} has no unit. The minimum is \`${formatDuration(shortest)}\``;
   if (/^\d+$/.test(text)) return withoutUnit(text);
-  if (FINER.test(text)) return `${quote(text)} is finer than seconds; the shortest is \`${formatDuration(shortest)}\``;
+  if (FINER.test(text))
+    return `${quote(text)} must be in whole seconds. The minimum is \`${formatDuration(shortest)}\``;
   if (/\d\s*[a-z]+\s*,/i.test(text))
-    return `${quote(text)}: one duration is needed; with \`steps\` each weight has its own`;
-  return `${quote(text)} is not a duration; write it like \`60s\`, \`5m\` or \`1h30m\``;
+    return `Expected one duration, got ${quote(text)}. Use \`steps\` to give each weight its own interval`;
+  return `Invalid duration ${quote(text)}. Use a value such as \`60s\`, \`5m\` or \`1h30m\``;
 };

@@ -75,7 +75,7 @@ const OTHER_WORDS: Readonly<Record<string, string>> = {
 
 const intended = (text: string, choices: readonly string[]): string => {
   const word = OTHER_WORDS[text.toLowerCase()] ?? '';
-  return choices.includes(word) ? `; did you mean \`${word}\`?` : suggestion(text, choices);
+  return choices.includes(word) ? `. Did you mean \`${word}\`?` : suggestion(text, choices);
 };
 
 /** A value of a closed list, as text. */
@@ -90,7 +90,7 @@ export const choiceOf = <const Choice extends string, const Fallback extends str
   const text = tree.text.trim();
   const found = choices.find((choice) => choice === text);
   if (found === undefined)
-    reading.report(tree.place, `unknown value ${quote(text)}${intended(text, choices)}`, 'unknown-value');
+    reading.report(tree.place, `Unknown value ${quote(text)}${intended(text, choices)}`, 'unknown-value');
   return found ?? fallback;
 };
 
@@ -134,7 +134,7 @@ const serviceIn = (text: string, reading: Reading): string => {
   if (namespace === null && its !== null)
     reading.warn(
       'service-read-from-address',
-      `\`service\` is read as ${quote(name)} in the namespace of the Deployment; if that is ${quote(its)}, set \`namespace\` to it`,
+      `\`service\` is read as ${quote(name)} in the Deployment's namespace. If that should be ${quote(its)}, set \`namespace\``,
     );
   return its === namespace || namespace === null ? name : text;
 };
@@ -150,7 +150,7 @@ export const nameOf = (reading: Reading, name: string, form: NameForm): string |
   const bare = tree.text.trim().replace(isOther ? /^[^/]*\// : (KINDS[name] ?? ''), '');
   const text = name === 'service' ? serviceIn(bare, reading) : bare;
   if (name === 'deployment' && FILE.test(text)) {
-    const hint = `${quote(text)} looks like a file: give a file as \`manifest\`, and the name of its Deployment as \`deployment\``;
+    const hint = `${quote(text)} looks like a file name. Pass the file as \`manifest\`, and the Deployment's name as \`deployment\``;
     if (nameProblem(text, form) === null) reading.warn('deployment-looks-like-file', hint);
     else {
       reading.report(tree.place, hint, 'invalid-name');
@@ -166,7 +166,7 @@ export const nameOf = (reading: Reading, name: string, form: NameForm): string |
   if (name === 'deployment' && names.length > 1 && names.every((one) => nameProblem(one, form) === null)) {
     reading.report(
       tree.place,
-      `${quote(text)}: a step releases one Deployment; give each a job of its own, as a matrix does`,
+      `${quote(text)} lists several Deployments, but a step releases only one. Use one job per Deployment, for example with a matrix`,
       'invalid-name',
     );
     return null;
@@ -189,7 +189,7 @@ export const requireInput = (reading: Reading, name: string, hint = ''): void =>
   if (reading.given(name) === null && !reading.unread(name))
     reading.report(
       atInput(name),
-      `\`${name}\` is missing; give it as an input or in the config file${hint}`,
+      `\`${name}\` is missing. Set it in the workflow or the config file${hint}`,
       'missing-input',
     );
 };

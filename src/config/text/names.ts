@@ -20,17 +20,17 @@ export type NameForm = 'label' | 'subdomain';
 export const nameProblem = (name: string, form: NameForm): string | null => {
   const fits = form === 'label' ? isDnsLabel(name) : isDnsSubdomain(name);
   if (fits) return null;
-  if (name === '') return 'the name is empty';
+  if (name === '') return 'The name is empty';
   const variable = unfilled(name);
-  if (variable !== null) return `${quote(name)}: ${variable}`;
+  if (variable !== null) return `Invalid name ${quote(name)}. ${variable}`;
   const most = form === 'label' ? 63 : 253;
-  if (name.length > most) return `${quote(name)} is longer than the ${most} characters that a name may have`;
-  const allowed = form === 'label' ? 'lower-case letters, digits and `-`' : 'lower-case letters, digits, `-` and `.`';
+  if (name.length > most) return `${quote(name)} exceeds the ${most}-character limit for names`;
+  const allowed = form === 'label' ? 'lowercase letters, digits and `-`' : 'lowercase letters, digits, `-` and `.`';
   if (name.includes('/'))
-    return `${quote(name)} is not a name: ${allowed} only; write the name alone, without a kind or a namespace, and \`-\` for the \`/\` of a branch`;
+    return `${quote(name)} is not a valid name. Use only ${allowed}. Omit any kind or namespace, and replace the \`/\` in a branch name with \`-\``;
   const lower = name.toLowerCase();
   const intended = lower !== name && (form === 'label' ? isDnsLabel(lower) : isDnsSubdomain(lower));
-  return `${quote(name)} is not a name: ${allowed} only, with a letter or digit at both ends${intended ? `; did you mean \`${lower}\`?` : ''}`;
+  return `${quote(name)} is not a valid name. Use only ${allowed}, starting and ending with a letter or digit${intended ? `. Did you mean \`${lower}\`?` : ''}`;
 };
 
 /** The name that an input or key holds, or null after reporting. */

@@ -15,9 +15,9 @@ export type WorkspaceText =
 export const textForPath = (given: string, what: string): string | null => {
   const found = kubeconfigText(given);
   if (found.kind === 'content' && /\bclusters["']?\s*:/.test(found.text))
-    return `this is a kubeconfig, and the path of ${what} is expected; give it as the input \`kubeconfig\``;
+    return `Expected the path of ${what}, got a kubeconfig. Pass it as \`kubeconfig\``;
   return /^[\w-]+:\s|^\{\s*"/m.test(found.kind === 'content' ? found.text : given)
-    ? `this is the text of a file, and the path of ${what} is expected; commit it as a file, or write it to one in a step before this one`
+    ? `Expected the path of ${what}, got file content. Commit it as a file, or write it to one in an earlier step`
     : null;
 };
 
@@ -27,21 +27,22 @@ export const textForPath = (given: string, what: string): string | null => {
  */
 export const pathProblem = (path: string, what = 'the config file'): string | null => {
   const parts = path.split(/[/\\]/);
-  if (path.trim() === '') return `the path of ${what} is empty`;
+  if (path.trim() === '') return `The path of ${what} is empty`;
   const text = textForPath(path, what);
   if (text !== null) return text;
-  if (/\p{Cc}/u.test(path)) return `${quote(path)}: the path has a control character`;
+  if (/\p{Cc}/u.test(path)) return `The path ${quote(path)} contains a control character`;
   if (/^(?:[/\\]|[A-Za-z]:|~)/.test(path))
-    return `${quote(path)}: ${what} must be inside the workspace; write a relative path`;
-  if (/^[a-z][a-z0-9+.-]*:/i.test(path)) return `${quote(path)}: ${what} must be a file of the workspace, not a URL`;
-  if (parts.includes('..')) return `${quote(path)}: ${what} must be inside the workspace; \`..\` is not allowed`;
-  if (parts.some((part) => part.toLowerCase() === '.git')) return `${quote(path)}: ${what} cannot be inside \`.git\``;
+    return `Invalid path ${quote(path)}. Use a path to ${what} that is relative to the workspace`;
+  if (/^[a-z][a-z0-9+.-]*:/i.test(path)) return `${quote(path)} is a URL. Use the path of ${what} in the workspace`;
+  if (parts.includes('..')) return `Invalid path ${quote(path)}. Keep ${what} inside the workspace, without \`..\``;
+  if (parts.some((part) => part.toLowerCase() === '.git'))
+    return `Invalid path ${quote(path)}. Keep ${what} outside \`.git\``;
   return null;
 };
 
 /** A `$` is valid in a path, so this only explains a missing file, or warns; null: the path has no variable. */
 export const variableIn = (path: string): string | null =>
-  /\$[{(A-Z]/.test(path) ? `${quote(path)}: ${unfilled(path) ?? 'nothing fills in a variable here'}` : null;
+  /\$[{(A-Z]/.test(path) ? `Invalid path ${quote(path)}. ${unfilled(path) ?? 'Variables are not expanded here'}` : null;
 
 /** That a file is not there: with the one that has the other ending of YAML, else with `advice`. */
 export const missingFile = (
@@ -53,5 +54,5 @@ export const missingFile = (
   if (variable !== null) return variable;
   const other = path.replace(/\.ya?ml$/, (ending) => (ending === '.yml' ? '.yaml' : '.yml'));
   const isThere = other !== path && read(other).kind === 'read';
-  return `${quote(path)} does not exist in the workspace; ${isThere ? `did you mean ${quote(other)}?` : advice}`;
+  return `${quote(path)} does not exist in the workspace. ${isThere ? `Did you mean ${quote(other)}?` : advice}`;
 };

@@ -22,8 +22,8 @@ const asPercentage = (given: string): string => {
 
 /** Without the sign it could be a share or a factor. */
 export const increaseProblem = (given: string): string => {
-  const intended = given !== '' && Number(given) >= 0 ? `; did you mean \`${asPercentage(given)}\`?` : '';
-  return `${quote(given)} is not an increase; write it like \`20%\`${intended}`;
+  const intended = given !== '' && Number(given) >= 0 ? `. Did you mean \`${asPercentage(given)}\`?` : '';
+  return `Invalid increase ${quote(given)}. Use a percentage such as \`20%\`${intended}`;
 };
 
 /** A share of requests, of which neither none nor all can be a limit. */
@@ -31,16 +31,16 @@ export const isRatio = (value: number): boolean => value > 0 && value < 1;
 
 export const ratioProblem = (given: string): string => {
   const bare = Number(given);
-  const intended = given !== '' && bare >= 1 && bare < 100 ? `; did you mean \`${given}%\`?` : '';
-  return `${quote(given)} is not a ratio above 0 and below 1; write it like \`0.02\` or \`2%\`${intended}`;
+  const intended = given !== '' && bare >= 1 && bare < 100 ? `. Did you mean \`${given}%\`?` : '';
+  return `Invalid ratio ${quote(given)}. Use a value above 0 and below 1, such as \`0.02\` or \`2%\`${intended}`;
 };
 
 /** The share of requests that must succeed. */
 export const objectiveProblem = (given: string): string => {
-  if (PERCENTAGE.test(given)) return `${quote(given)}: an objective is above \`0%\` and below \`100%\``;
+  if (PERCENTAGE.test(given)) return `SLO ${quote(given)} must be above \`0%\` and below \`100%\``;
   const bare = Number(given);
-  const intended = given !== '' && bare > 0 && bare < 100 ? `; did you mean \`${asPercentage(given)}\`?` : '';
-  return `${quote(given)} is not an objective; write it like \`99.9%\`${intended}`;
+  const intended = given !== '' && bare > 0 && bare < 100 ? `. Did you mean \`${asPercentage(given)}\`?` : '';
+  return `Invalid SLO ${quote(given)}. Use a percentage such as \`99.9%\`${intended}`;
 };
 
 /** The failure ratio at which an error budget is used up `burnRate` times as fast as the objective allows. */

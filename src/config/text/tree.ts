@@ -206,7 +206,7 @@ export const parseYaml = (file: string, written: string, root: string): Parsed =
   const text = withSpaces(written);
   const start: Place = { file, line: 1, column: 1, path: root };
   const refuse = (message: string): Parsed => ({ tree: null, issues: [findingAt('invalid-yaml', start, message)] });
-  if (text.length > LONGEST_TEXT) return refuse('the text is longer than 512 KiB');
+  if (text.length > LONGEST_TEXT) return refuse('The YAML is larger than 512 KiB');
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
   const reading: Reading = { file, text, lines, document, issues: [], count: { nodes: 0 } };
@@ -223,16 +223,16 @@ export const parseYaml = (file: string, written: string, root: string): Parsed =
 const typoIn = (text: string, error: YAMLError, line: number): string => {
   const written = text.split('\n')[line - 1] ?? '';
   if (FOLDED.test(text))
-    return 'invalid YAML: the list stands on one line; `>` joins lines, so write `|` behind the name';
+    return 'Invalid YAML: the list is on one line, because `>` folds lines. Use `|` after the input name';
   if (QUOTES_WITHIN.test(written))
-    return 'invalid YAML: the value has its own quotes within it; write `|` behind the key, and the value without the outer ones on the next line';
+    return 'Invalid YAML: the value contains nested quotes. Put `|` after the key, and the value on the next line without its outer quotes';
   // Behind a text without quotes the parser takes the tab for a part of it, and stumbles later on the line.
   if (/(?:^|\n) *\t[^\n]*$/.test(text.slice(0, error.pos[0] + 1)))
     return syntaxMessage({ code: 'TAB_AS_INDENT', message: '' }, text);
   const key = QUERY_AS_YAML.exec(written)?.[1];
   return key === undefined
     ? syntaxMessage(error, text)
-    : `invalid YAML: the marks of the query are read as those of YAML; write \`${key}: |\`, and the query on the next line`;
+    : `Invalid YAML: the query contains YAML syntax characters. Use \`${key}: |\`, with the query on the next line`;
 };
 
 /** Not the text of a check, which is a path. */
@@ -258,21 +258,20 @@ export const syntaxMessage = (
   error: { readonly code: string; readonly message: string; readonly pos?: readonly number[] },
   text: string,
 ): string => {
-  if (/^\s*<(?:!doctype\s+)?html/i.test(text))
-    return 'this is a page in HTML, and no YAML; download the raw file, not the page that shows it';
+  if (/^\s*<(?:!doctype\s+)?html/i.test(text)) return 'This is an HTML page, not YAML. Download the raw file';
   if (/^<{7} /m.test(text) && /^>{7} /m.test(text))
-    return 'invalid YAML: it has the markers of a merge conflict, `<<<<<<<` to `>>>>>>>`; resolve that, and commit again';
-  if (error.code === 'MULTIPLE_DOCS') return 'invalid YAML: one document only, without a second `---`';
-  if (error.code === 'TAB_AS_INDENT') return 'invalid YAML: tabs cannot indent; use spaces';
+    return 'Invalid YAML: the file has merge conflict markers (`<<<<<<<` to `>>>>>>>`). Resolve the conflict and commit again';
+  if (error.code === 'MULTIPLE_DOCS') return 'Invalid YAML: expected one document. Remove the second `---`';
+  if (error.code === 'TAB_AS_INDENT') return 'Invalid YAML: tabs cannot be used for indentation. Use spaces';
   if (error.code === 'BLOCK_AS_IMPLICIT_KEY') {
     const [at = 0] = error.pos ?? [];
     const [line = ''] = text.slice(text.lastIndexOf('\n', at) + 1).split('\n', 1);
-    if (/:\s.*:(?:\s|$)/.test(line)) return 'invalid YAML: a second `: ` on the line; put the value in quotes';
+    if (/:\s.*:(?:\s|$)/.test(line)) return 'Invalid YAML: the line has a second `: `. Put the value in quotes';
     return /^\s*-\w/.test(line)
-      ? 'invalid YAML: the dash of a list needs a space behind it'
-      : 'invalid YAML: the next key is indented further than this one, which has a value; let both begin in one column';
+      ? 'Invalid YAML: a list item needs a space after the dash'
+      : 'Invalid YAML: this key has a value, but the next key is indented under it. Align both keys';
   }
-  return `invalid YAML: ${error.message.split('\n')[0] ?? ''}`;
+  return `Invalid YAML: ${error.message.split('\n')[0] ?? ''}`;
 };
 
 const placeOf = (reading: Reading, offset: number, path: string): Place => {
@@ -287,14 +286,14 @@ const build = (reading: Reading, node: Node, path: string, depth: number): Tree 
   reading.count.nodes += 1;
   if (depth > DEEPEST || reading.count.nodes > MOST_NODES) {
     if (reading.count.nodes <= MOST_NODES + 1)
-      reading.issues.push(findingAt('invalid-yaml', place, 'nested too deeply, or too long'));
+      reading.issues.push(findingAt('invalid-yaml', place, 'The YAML is too large or nested too deeply'));
     reading.count.nodes = MOST_NODES + 1;
     return emptyAt(place);
   }
   if (isAlias(node)) {
     const target = node.resolve(reading.document);
     if (target !== undefined) return build(reading, target, path, depth + 1);
-    reading.issues.push(findingAt('invalid-yaml', place, `unknown alias ${quote(`*${node.source}`)}`));
+    reading.issues.push(findingAt('invalid-yaml', place, `Unknown YAML alias ${quote(`*${node.source}`)}`));
     return emptyAt(place);
   }
   if (isMap(node)) return { kind: 'map', place, entries: entriesOf(reading, node.items, path, depth) };
@@ -325,10 +324,10 @@ const entriesOf = (
     }
     const place = placeOf(reading, startOf(key), name === null ? path : below(path, name));
     const first = name === null ? undefined : lineOfKey.get(name);
-    if (name === null) reading.issues.push(findingAt('invalid-yaml', place, 'a key must be a plain name'));
+    if (name === null) reading.issues.push(findingAt('invalid-yaml', place, 'Keys must be plain strings'));
     else if (first !== undefined) {
       reading.issues.push(
-        findingAt('invalid-yaml', place, `duplicate key ${quote(name)}; the first is on line ${first}`),
+        findingAt('invalid-yaml', place, `Duplicate key ${quote(name)}, first defined on line ${first}`),
       );
     } else {
       lineOfKey.set(name, place.line);

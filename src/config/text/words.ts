@@ -29,27 +29,27 @@ const expressionOfOthers = (name: string): string => {
 /** What is left of a variable that nobody filled in, in words; null: there is none. */
 export const unfilled = (text: string): string | null => {
   if (text.includes('${{'))
-    return 'GitHub fills in expressions in workflows only, not in the config file; give this as an input of the step';
+    return 'GitHub does not evaluate expressions in the config file. Set this input in the workflow';
   if (/\{\{.*\}\}/.test(text))
-    return `nothing fills in \`{{ … }}\`; an expression of GitHub begins with \`$\`: \`\${{ … }}\``;
+    return `\`{{ … }}\` is not evaluated. Workflow expressions start with \`$\`, as in \`\${{ … }}\``;
   const [other, ...names] = OF_OTHERS.exec(text) ?? [];
   if (other !== undefined)
-    return `nothing fills in ${quote(other)} here; write \`\${{ ${expressionOfOthers(names.join(''))} }}\` in the workflow`;
+    return `${quote(other)} is not expanded here. Use \`\${{ ${expressionOfOthers(names.join(''))} }}\` in the workflow`;
   if (text.includes('$('))
-    return 'no shell runs the command in `$(…)` here; run it in a step before this one, and take its output';
+    return "Inputs do not go through a shell, so `$(…)` is not run. Run it in an earlier step and use that step's output";
   const name = /\$\{?([A-Za-z_]\w*)/.exec(text)?.[1];
   return name === undefined
     ? null
-    : `no shell fills in \`$${name}\` here; write \`\${{ ${expressionFor(name)} }}\` in the workflow`;
+    : `The shell variable \`$${name}\` is not expanded here. Use \`\${{ ${expressionFor(name)} }}\` in the workflow`;
 };
 
 /** `` `a`, `b` `` */
 export const listed = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
-/** `; did you mean `x`?`, or else the names that are known. */
+/** A sentence to append: the closest name, or else all valid names. */
 export const suggestion = (name: string, known: readonly string[]): string => {
   const best = nearest(name, known);
-  return best === null ? `; known: ${listed(known)}` : `; did you mean \`${best}\`?`;
+  return best === null ? `. Valid values: ${listed(known)}` : `. Did you mean \`${best}\`?`;
 };
 
 /** A path below another: `metrics[1]` and `max` give `metrics[1].max`. */

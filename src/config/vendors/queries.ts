@@ -29,12 +29,12 @@ const hasTargetGroup = (text: string): boolean => placeholdersIn(text).some(({ n
 type Problem = readonly [offset: number, message: string | null];
 
 const LOOKS_LIKE_PROMQL = /^\s*\w+\{\s*\w+\s*(?:=~?|!=)\s*"/;
-const AS_PROMQL = 'for `prometheus` or `scrape` to answer it, add `language: promql` to the metric';
+const AS_PROMQL = 'To use `prometheus` or `scrape`, add `language: promql` to the metric';
 
 const problemsOf = (kind: ProviderKind, query: ProviderQuery): readonly Problem[] => {
   const { text, use } = query;
-  if (text.trim() === '') return [[0, 'the query is empty']];
-  if (text.length > LONGEST_QUERY) return [[0, `the query is longer than ${LONGEST_QUERY} characters`]];
+  if (text.trim() === '') return [[0, 'The query is empty']];
+  if (text.length > LONGEST_QUERY) return [[0, `The query is longer than ${LONGEST_QUERY} characters`]];
   const known: readonly string[] = [...PLACEHOLDERS, ...(kind.language.hasTargetGroups ? [TARGET_GROUP] : [])];
   const uses = placeholdersOf(kind.language, text);
   const isBlind =
@@ -43,27 +43,25 @@ const problemsOf = (kind: ProviderKind, query: ProviderQuery): readonly Problem[
     !selectsByVersion(text) &&
     !hasTargetGroup(text);
   const problems: readonly Problem[] = [
-    ...unclosedOf(kind.language, text).map(
-      (offset): Problem => [offset, 'the placeholder that starts here is not closed: `}}` is missing'],
-    ),
+    ...unclosedOf(kind.language, text).map((offset): Problem => [offset, 'The placeholder has no closing `}}`']),
     ...uses.map(
       (one): Problem => [
         one.from,
         known.includes(one.name)
           ? misplaced(kind.language, text, one)
-          : `unknown placeholder ${quote(one.name)}${suggestion(one.name, known)}`,
+          : `Unknown placeholder ${quote(one.name)}${suggestion(one.name, known)}`,
       ],
     ),
     [0, kind.problemOf?.({ ...query, text: text.trim() }) ?? null],
     [
       0,
       isBlind
-        ? 'counts the same for canary and stable, so that no release could fail; select by a placeholder such as `{{deployment}}`'
+        ? 'The query reads the same data for canary and stable, so it can never fail. Select by a placeholder such as `{{deployment}}`'
         : null,
     ],
   ];
   return LOOKS_LIKE_PROMQL.test(text) && problems.some(([, message]) => message !== null)
-    ? [[0, `this is PromQL, and \`store\` is ${kind.title}; ${AS_PROMQL}`]]
+    ? [[0, `This is PromQL, but \`store\` is ${kind.title}. ${AS_PROMQL}`]]
     : problems;
 };
 
@@ -83,7 +81,7 @@ export const readVendorQuery = ({ scalar, report, tree }: MetricFields, key: str
   if (every !== null)
     report(
       every.place,
-      'a store is measured once for each bucket; leave `every` out, or set `bucket` in `store-settings`',
+      '`store` metrics are measured once per bucket. Remove `every`, or set `bucket` in `store-settings`',
     );
   return given.text.trim();
 };
@@ -98,7 +96,7 @@ const queriesOf = (metric: AskedMetric): readonly ProviderQuery[] => {
 export const queryWarnings = (metrics: readonly AskedMetric[], kind: ProviderKind): readonly Warning[] => {
   const all = metrics.flatMap(queriesOf);
   const warningsOf = (query: ProviderQuery): readonly (readonly [string | null, RuleId])[] => [
-    [LOOKS_LIKE_PROMQL.test(query.text) ? `this looks like PromQL; ${AS_PROMQL}` : null, 'vendor-query-is-promql'],
+    [LOOKS_LIKE_PROMQL.test(query.text) ? `This looks like PromQL. ${AS_PROMQL}` : null, 'vendor-query-is-promql'],
     ...placeholdersOf(kind.language, query.text).map(
       (use) => [placeholderWarning(kind.language, query.text, use), 'vendor-query-placeholder'] as const,
     ),
@@ -106,7 +104,7 @@ export const queryWarnings = (metrics: readonly AskedMetric[], kind: ProviderKin
   ];
   return metrics.flatMap((metric) =>
     [...new Map(queriesOf(metric).flatMap(warningsOf))].flatMap(([text, rule]): readonly Warning[] =>
-      text === null ? [] : [[rule, `metric ${quote(metric.name)}: ${text}`]],
+      text === null ? [] : [[rule, `Metric ${quote(metric.name)}: ${text}`]],
     ),
   );
 };
@@ -116,7 +114,7 @@ export const asVendorMetric = (metric: AskedMetric, { kind, spec }: ProviderRead
   if (metric.kind === 'measured' && !selectsByVersion(metric.query) && !hasTargetGroup(metric.query))
     warn(
       'query-same-for-both-versions',
-      `metric ${quote(metric.name)} reads the same for canary and stable: select by a placeholder such as \`{{deployment}}\``,
+      `Metric ${quote(metric.name)} reads the same data for canary and stable. Select by a placeholder such as \`{{deployment}}\``,
     );
   const { name, bucketMs, delayMs } = spec ?? kind;
   return { ...metric, store: { name, bucketMs, delayMs, requests: 0 } };

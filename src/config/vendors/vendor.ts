@@ -30,17 +30,13 @@ const kindOf = (reading: Reading, kinds: readonly ProviderKind[]): ProviderKind 
   if (kind !== undefined) return kind;
   const names = kinds.map(({ name }) => name);
   const best = nearest(word, names);
-  const hint = word.includes('/')
-    ? '; an address belongs into `store-url`'
-    : best === null
-      ? ''
-      : `; did you mean \`${best}\`?`;
+  const hint = word.includes('/') ? '. Put the URL in `store-url`' : best === null ? '' : `. Did you mean \`${best}\`?`;
   reportAt(
     reading,
     'store',
     OF_PROMQL.test(word)
-      ? 'this store speaks PromQL: leave `store` out, and give its address as `prometheus`'
-      : `unknown store; there are ${listed(names)}${hint}`,
+      ? 'This provider supports PromQL. Remove `store`, and set its URL in `prometheus`'
+      : `Unknown metrics provider. Valid values: ${listed(names)}${hint}`,
   );
   return null;
 };
@@ -50,26 +46,26 @@ const addressOf = (reading: Reading, kind: ProviderKind, settings: ProviderSetti
   if (tree !== null) return readAddress(tree, reading.report, kind.title);
   if (kind.url !== undefined) return { address: { kind: 'url', url: kind.url(settings) }, authorization: null };
   const other = kind.inCluster ? ' or `service://NAMESPACE/NAME:PORT`' : '';
-  reportAt(
-    reading,
-    'store-url',
-    `\`store-url\` is missing: give the address of ${kind.title}, as \`https://…\`${other}`,
-  );
+  reportAt(reading, 'store-url', `\`store-url\` is missing. Set the ${kind.title} URL, as \`https://…\`${other}`);
   return null;
 };
 
 const reportProxied = (reading: Reading, kind: ProviderKind, headers: readonly Header[]): void => {
-  const instead = 'give the address of the store itself, as `https://…`';
+  const instead = "Use the provider's `https://…` URL";
   if (!kind.inCluster)
-    reportAt(reading, 'store-url', `${kind.title} cannot be asked through the API server; ${instead}`);
+    reportAt(reading, 'store-url', `${kind.title} cannot be queried through the API server. ${instead}`);
   for (const name of ['store-ca', 'store-login'])
     if (reading.given(name) !== null)
-      reportAt(reading, name, `not with \`service://\`, where the API server makes the request; ${instead}`);
+      reportAt(
+        reading,
+        name,
+        `This input does not work with \`service://\`, because the API server makes the request. ${instead}`,
+      );
   if (headers.some(([name]) => KEPT.test(name)))
     reportAt(
       reading,
       'store-headers',
-      `\`Authorization\` and headers that name a user end at the API server; ${instead}`,
+      `The API server does not forward \`Authorization\` or user identity headers. ${instead}`,
     );
 };
 
@@ -86,10 +82,10 @@ const wayOf = (reading: Reading, kind: ProviderKind, settings: ProviderSettings)
     reportAt(
       reading,
       'store-headers',
-      `${kind.title} needs ${listed(lacking)} in \`store-headers\`, as \`Name: value\` with the value from a secret`,
+      `${kind.title} requires ${listed(lacking)} in \`store-headers\`. Use \`Name: value\`, with the value from a secret`,
     );
   if (times('authorization') > 1)
-    reportAt(reading, 'store-headers', '`store-url` and the headers both hold credentials; give one');
+    reportAt(reading, 'store-headers', 'Both `store-url` and its headers contain credentials. Remove one set');
   if (read === null) return null;
   const { address } = read;
   if (address.kind === 'service') {
@@ -97,7 +93,7 @@ const wayOf = (reading: Reading, kind: ProviderKind, settings: ProviderSettings)
     return { address, headers, ca };
   }
   if (goesInClear(address.url, headers))
-    reading.warn('credentials-over-http', 'credentials go to `store-url` over plain `http://`, readable on the way');
+    reading.warn('credentials-over-http', 'Credentials are sent to `store-url` unencrypted, over `http://`');
   const { region } = settings;
   const input = reading.given('store-url') === null ? 'store' : 'store-url';
   const login = readAuth(reading, 'store-login', {
@@ -115,7 +111,7 @@ export const readVendor = (reading: Reading, kinds: readonly ProviderKind[]): Pr
   if (reading.given('store') === null) {
     for (const { name } of VENDOR_INPUTS)
       if (reading.given(name) !== null)
-        reportAt(reading, name, 'there is no `store` that this would be for; name one, such as `store: datadog`');
+        reportAt(reading, name, 'This input requires `store`, such as `store: datadog`');
     return null;
   }
   const kind = kindOf(reading, kinds);
@@ -150,9 +146,9 @@ const pairsIn = (text: string, known: readonly string[], say: Say): ReadonlyMap<
   const entries = bare.split(/\n|,(?=\s*"?[a-z]+(?:":|:\s|=))/).filter((line) => line.trim() !== '');
   for (const [index, entry] of entries.entries()) {
     const [, name = '', value = ''] = /^\s*(?:- )?"?([A-Za-z_-]{1,20})"?\s*[:=](.*)$/s.exec(entry) ?? [];
-    if (name === '') say(`entry ${index + 1} is no setting; write \`name: value\`, for ${listed(known)}`);
-    else if (!known.includes(name)) say(`unknown setting \`${name}\`${suggestion(name, known)}`);
-    else if (pairs.has(name)) say(`\`${name}\` is given twice`);
+    if (name === '') say(`Entry ${index + 1} is not in the form \`name: value\`. Valid names: ${listed(known)}`);
+    else if (!known.includes(name)) say(`Unknown setting \`${name}\`${suggestion(name, known)}`);
+    else if (pairs.has(name)) say(`\`${name}\` is set twice`);
     else pairs.set(name, unquoted(value.trim()));
   }
   return pairs;
@@ -171,8 +167,8 @@ const readVendorSettings = (
     const like = `a line such as \`${name}: ${example}\``;
     if (value !== undefined && form.test(value)) return [name, value];
     if (value !== undefined)
-      say(`\`${name}\` ${value === '' ? 'is empty' : `has not the form that ${kind.title} takes`}; write ${like}`);
-    else if (usual === undefined) say(`${kind.title} needs \`${name}\`; add ${like} to \`${INPUT}\``);
+      say(`\`${name}\` ${value === '' ? 'is empty' : `is not valid for ${kind.title}`}. Use ${like}`);
+    else if (usual === undefined) say(`${kind.title} requires \`${name}\`. Add ${like} to \`${INPUT}\``);
     return [name, usual ?? example];
   });
   const duration = (name: string, usual: Ms, least: Ms, most: Ms): Ms => {
@@ -180,7 +176,7 @@ const readVendorSettings = (
     const read = text === undefined ? null : parseDuration(text, least, most);
     if (read?.ok === false)
       say(
-        `\`${name}\` is a duration from \`${formatDuration(least)}\` to \`${formatDuration(most)}\`; without it, \`${formatDuration(usual)}\` applies`,
+        `\`${name}\` must be a duration from \`${formatDuration(least)}\` to \`${formatDuration(most)}\`. The default is \`${formatDuration(usual)}\``,
       );
     return read?.ok === true ? read.value : usual;
   };
@@ -188,11 +184,11 @@ const readVendorSettings = (
   // Some stores count their buckets from the hour, others from the epoch.
   if (bucketMs % kind.finestMs !== 0 || HOUR % bucketMs !== 0)
     say(
-      `\`bucket\` has to be a multiple of \`${formatDuration(kind.finestMs)}\` that divides an hour, such as \`${formatDuration(kind.bucketMs)}\``,
+      `\`bucket\` must be a multiple of \`${formatDuration(kind.finestMs)}\` that divides an hour evenly, such as \`${formatDuration(kind.bucketMs)}\``,
     );
   else if (kind.shortBucketsMs?.includes(bucketMs) === false && bucketMs % MINUTE !== 0)
     say(
-      `${kind.title} does not support this \`bucket\`; use whole minutes, or one of ${listed(kind.shortBucketsMs.map((ms) => `${ms / 1000}s`))}`,
+      `${kind.title} does not support this \`bucket\`. Use whole minutes, or one of ${listed(kind.shortBucketsMs.map((ms) => `${ms / 1000}s`))}`,
     );
   return { settings: Object.fromEntries(settings), bucketMs, delayMs: duration('delay', kind.delayMs, 1_000, HOUR) };
 };

@@ -14,16 +14,14 @@ export const CONFIG_CATALOG = {
   'missing-input': invalid(
     'A required input is neither in the workflow nor in the config file. Add it to one of them.',
   ),
-  'invalid-input': invalid('An input has a value that it does not accept. The message gives the expected form.'),
-  'unknown-value': invalid('An input takes one of a fixed list of values, and has another. Use one from the list.'),
+  'invalid-input': invalid('An input has an invalid value. The message gives the expected format.'),
+  'unknown-value': invalid("An input's value is not one of its choices. Use one from the list."),
   'invalid-type': invalid(
     'A value has the wrong type, or a required key is missing. The message gives the expected form.',
   ),
   'invalid-duration': invalid('A duration is malformed or out of range. Write it with a unit, such as `30s` or `5m`.'),
   'invalid-name': invalid('A name is not valid for its Kubernetes kind. Give the name of one object.'),
-  'conflicting-inputs': invalid(
-    'Inputs are valid one by one, but not together. Change or remove the one that the message names.',
-  ),
+  'conflicting-inputs': invalid('Two inputs conflict. Change or remove the one that the message names.'),
   'invalid-yaml': invalid(
     'The config file, a manifest or an input is not valid YAML. Fix it at the reported position.',
   ),
@@ -49,13 +47,13 @@ export const CONFIG_CATALOG = {
     'Argo Rollouts or Flagger releases the workload, and would ignore this input. Remove it.',
   ),
   'migrate-source-not-found': invalid(
-    '`command: migrate` found nothing to translate. Point `from` at YAML files, or at `cluster`.',
+    '`command: migrate` found nothing to convert. Point `from` at YAML files, or at `cluster`.',
   ),
   // What is released
   'unsupported-workload-kind': invalid(
     '`deployment` names a kind that cannot be released. The message gives the alternative.',
   ),
-  'deployment-looks-like-file': suspect('`deployment` ends like a file name. Give files as `manifest`.'),
+  'deployment-looks-like-file': suspect('`deployment` looks like a file name. Pass files as `manifest`.'),
   'service-read-from-address': suspect('`service` is a DNS name, whose namespace is ignored. Set `namespace`.'),
   'invalid-image': invalid(
     '`image` is not a valid image reference, or is ambiguous. Write `image` or `container=image` on each line.',
@@ -92,9 +90,7 @@ export const CONFIG_CATALOG = {
     '`$(NAME)` refers to a variable that is defined later or not at all. Define it first.',
   ),
   // Steps and traffic
-  'invalid-steps': invalid(
-    '`weights`, `steps` or `strategy` does not give a valid sequence. Use rising percentages up to 100.',
-  ),
+  'invalid-steps': invalid('`weights`, `steps` or `strategy` is invalid. Use increasing percentages up to 100.'),
   'weights-look-like-ratios': suspect(
     'No weight is above 1, as if they were ratios. Write percentages: `10`, not `0.1`.',
   ),
@@ -107,7 +103,7 @@ export const CONFIG_CATALOG = {
     'The header or cookie that selects requests for the canary is invalid. The message gives the form.',
   ),
   'header-sent-by-clients': suspect(
-    'Clients send the selecting header by themselves. Use a dedicated one, such as `x-canary`.',
+    'Clients send the matched header automatically. Use a dedicated one, such as `x-canary`.',
   ),
   'invalid-mirror': invalid('`mirror` is invalid. The message gives the expected form.'),
   'invalid-check': invalid(
@@ -115,7 +111,7 @@ export const CONFIG_CATALOG = {
   ),
   'check-head-as-get': suspect('A check with `HEAD` is sent as `GET`. Leave the method out.'),
   'job-placeholder-unknown': suspect(
-    "A check's Job has a placeholder that is not filled in. Use a known one, or write the value.",
+    "A check's Job has an unknown placeholder. Use a supported one, or the literal value.",
   ),
   'invalid-watchdog': invalid('The `watchdog-*` inputs are incomplete or invalid. The message names the one to fix.'),
   'invalid-notifier': invalid(
@@ -128,9 +124,7 @@ export const CONFIG_CATALOG = {
   'invalid-provider': invalid(
     "A metrics provider's address, headers or authentication are invalid. The message gives the expected form.",
   ),
-  'metrics-provider-missing': invalid(
-    'A metric has no provider that can answer it. Set `prometheus`, `scrape` or `store`.',
-  ),
+  'metrics-provider-missing': invalid('A metric has no provider. Set `prometheus`, `scrape` or `store`.'),
   'credentials-in-config-file': invalid(
     'A URL in the config file holds credentials. Rotate them, and pass them as an input from a secret.',
   ),
@@ -146,12 +140,12 @@ export const CONFIG_CATALOG = {
     'A header line looks like a placeholder, or is read as another header. Write `Name: value`.',
   ),
   'provider-auth-missing': suspect(
-    'The address is of a managed service that needs authentication. Add the input that the message names.',
+    'The URL belongs to a managed service that needs authentication. Add the input that the message names.',
   ),
-  'provider-auth-other-cloud': suspect('The authentication is for another cloud than the address. Change one of them.'),
+  'provider-auth-other-cloud': suspect('The authentication and the URL are for different clouds. Change one of them.'),
   'scrape-unused': suspect('No metric reads counters or histograms from pods. Add one, or remove the input.'),
   'store-unused': suspect('No metric uses `store`. Add one, or remove the input.'),
-  'web-unused': suspect('No metric has a `url` below `web`. Add one, or remove the input.'),
+  'web-unused': suspect('No metric has a `url` under `web`. Add one, or remove the input.'),
   // Metrics
   'metrics-not-configured': suspect(
     'Without `metrics`, only pod readiness can trigger a rollback. Start with `metrics: auto`.',
@@ -192,7 +186,7 @@ export const CONFIG_CATALOG = {
   'query-unexpanded-variable': invalid(
     'A matcher holds a Grafana or shell variable. Use a placeholder, such as `{{namespace}}`.',
   ),
-  'query-regex-as-literal': suspect('A matcher compares with a regular expression as plain text. Use `=~` or `!~`.'),
+  'query-regex-as-literal': suspect('A matcher uses `=` or `!=` with a regular expression. Use `=~` or `!~`.'),
   'query-offset-before-pods': suspect(
     "`offset` reads a time before the canary's pods existed. Compare with stable by `max-increase`.",
   ),

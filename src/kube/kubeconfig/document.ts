@@ -43,16 +43,16 @@ export const readKubeconfigDocument = (
   where: string,
 ): Result<KubeconfigDocument, Problem> => {
   const content = parsed(text);
-  if (!content.ok) return invalid('kubeconfig-unreadable', `${where} is not YAML${content.problem}`);
+  if (!content.ok) return invalid('kubeconfig-unreadable', `Cannot parse ${where} as YAML${content.problem}`);
   const { first, hasMore } = content.value;
   if (first !== null && typeof first !== 'object') {
-    return invalid('kubeconfig-wrong-content', `${where} is not a kubeconfig: there is nothing but a word in it`);
+    return invalid('kubeconfig-wrong-content', `Expected a kubeconfig in ${where}, but found a single value`);
   }
   const root = fields(first);
   if (root['kind'] === 'Secret' && root['clusters'] === undefined) {
     return invalid(
       'kubeconfig-wrong-content',
-      `${where} is a Secret of Kubernetes, and no kubeconfig: write one that has its token, as the quick start does, or take the one out that is in its \`data\``,
+      `Expected a kubeconfig in ${where}, but found a Kubernetes Secret. Build a kubeconfig from its token, as the quick start does, or extract the one in its \`data\``,
     );
   }
   return ok({
@@ -78,7 +78,7 @@ const parsed = (text: string): Result<{ readonly first: unknown; readonly hasMor
 
 /** A text that was cut off goes wrong in its last line. */
 const lineText = (line: number, text: string): string =>
-  ` (line ${line})${line < text.trimEnd().split('\n').length ? '' : ', its last one: it may have been cut off'}`;
+  ` (line ${line})${line < text.trimEnd().split('\n').length ? '' : '. The error is on the last line, so the content may be truncated'}`;
 
 /**
  * Of two entries with one name the first file's counts, whole; so does the first current context that is set.

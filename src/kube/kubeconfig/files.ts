@@ -37,9 +37,9 @@ type Found = Result<FoundKubeconfig, Problem>;
 /** Where a kubeconfig lies that was not made for this release. */
 export const HOME_CONFIG = '~/.kube/config';
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
-const HOW_TO_STORE = 'Store the secret from the file itself: gh secret set KUBECONFIG < FILE';
+const HOW_TO_STORE = 'Set the secret directly from the file: gh secret set KUBECONFIG < FILE';
 const NONE =
-  'no kubeconfig: set the input kubeconfig or $KUBECONFIG, or run inside the cluster. A secret that is not there is empty: one of an environment needs `environment:` in the job, and workflows of forks get none';
+  'No kubeconfig found. Set the `kubeconfig` input or $KUBECONFIG, or run inside the cluster. Unavailable secrets are empty: environment secrets need `environment:` in the job, and workflows from forks get no secrets';
 
 /**
  * The order of kubectl: client-go v0.36.3, tools/clientcmd/loader.go, `NewDefaultClientConfigLoadingRules`, and
@@ -49,7 +49,7 @@ const NONE =
  */
 export const findKubeconfig = (sources: Sources): Found => {
   const listed = (sources.environment['KUBECONFIG'] ?? '').trim();
-  if (sources.kubeconfig !== null) return fromGiven(sources.kubeconfig, 'the input kubeconfig', sources);
+  if (sources.kubeconfig !== null) return fromGiven(sources.kubeconfig, 'the kubeconfig input', sources);
   if (listed.replaceAll(delimiter, '') !== '') return fromGiven(listed, '$KUBECONFIG', sources);
   const home = fromHome(sources.environment);
   if (home !== null && !home.ok) return home;
@@ -68,7 +68,7 @@ const noneIn = (environment: Environment): string => {
   );
   return name === undefined
     ? NONE
-    : `no kubeconfig: $${name} is set, and not read; write \`kubeconfig: \${{ env.${name} }}\``;
+    : `No kubeconfig found. $${name} is set, but the action does not read it. Use \`kubeconfig: \${{ env.${name} }}\``;
 };
 
 /** A variable alone, which no shell fills in here. */
@@ -80,15 +80,12 @@ const fromGiven = (given: string, origin: string, sources: Sources): Found => {
   const value = name === undefined ? undefined : sources.environment[name];
   if (name !== undefined && value) return fromGiven(value, `$${name}`, { ...sources, environment: {} });
   if (name !== undefined)
-    return invalid(
-      'kubeconfig-missing',
-      `${origin} is the name of a variable, and none of that name is set: write \`\${{ secrets.NAME }}\``,
-    );
+    return invalid('kubeconfig-missing', `The variable named in ${origin} is not set. Use \`\${{ secrets.NAME }}\``);
   const lines = pathsOnLines(given, sources.environment);
   if (lines !== null) return fromPaths(lines.join(delimiter), origin, sources);
   const text = kubeconfigText(given);
   if (text.kind === 'damaged')
-    return invalid('kubeconfig-unreadable', `${origin} cannot be read: ${text.why}. ${HOW_TO_STORE}`);
+    return invalid('kubeconfig-unreadable', `Cannot read ${origin}: ${text.why}. ${HOW_TO_STORE}`);
   if (text.kind === 'path') return fromPaths(text.path, origin, sources);
   const document = readKubeconfigDocument(text.text, null, origin);
   return document.ok ? named(document.value, origin) : document;
@@ -107,9 +104,9 @@ const pathsOnLines = (given: string, environment: Environment): readonly string[
 const named = (document: KubeconfigDocument, origin: string): Found => {
   if (document.clusters.length > 0) return ok({ document, origin });
   const why = isEmptyDocument(document)
-    ? '. If it is empty, a step before did not write it, or a secret was empty: workflows of forks get none'
+    ? '. If it is empty, check that an earlier step wrote it and that its secret is set. Workflows from forks get no secrets'
     : '';
-  return invalid('kubeconfig-wrong-content', `${origin} is not a kubeconfig: it names no clusters${why}`);
+  return invalid('kubeconfig-wrong-content', `No clusters are defined in ${origin}${why}`);
 };
 
 const fromPaths = (given: string, origin: string, sources: Sources): Found => {
@@ -121,7 +118,8 @@ const fromPaths = (given: string, origin: string, sources: Sources): Found => {
   }
   const documents: KubeconfigDocument[] = [];
   for (const [index, path] of paths.entries()) {
-    const where = paths.length === 1 ? `the file of ${origin}` : `file ${index + 1} of ${paths.length} in ${origin}`;
+    const where =
+      paths.length === 1 ? `the file named in ${origin}` : `file ${index + 1} of ${paths.length} in ${origin}`;
     const document = readFile(expanded(path.trim(), sources.environment), where);
     if (document === null) continue;
     if (!document.ok) return document;
@@ -129,24 +127,24 @@ const fromPaths = (given: string, origin: string, sources: Sources): Found => {
   }
   if (documents.length > 0) return named(mergedDocuments(documents), origin);
   const what = paths.length === 1 ? 'a path' : `${paths.length} paths`;
-  const message = `${origin} (${given.length} characters) was taken for ${what}, and no file is there`;
+  const message = `Kubeconfig file not found. The value of ${origin} (${given.length} characters) was treated as ${what}`;
   if (/^(?:\$?\{*\s*secrets\.\w+\s*\}*|[A-Z][A-Z0-9_]*)$/.test(given))
-    return invalid('kubeconfig-missing', `${message}. If it is the name of a secret, write \`\${{ secrets.NAME }}\``);
+    return invalid('kubeconfig-missing', `${message}. If it is a secret name, use \`\${{ secrets.NAME }}\``);
   if (origin === '$KUBECONFIG' && /^\/[\w./-]+$/.test(given))
     return invalid(
       'kubeconfig-missing',
-      `${message}. See that the step that logs in has written it, in this job and not inside a container`,
+      `${message}. Check that the login step writes it in this job, and not inside a container`,
     );
-  return invalid('kubeconfig-missing', `${message}. Check the path, or give the content. ${HOW_TO_STORE}`);
+  return invalid('kubeconfig-missing', `${message}. Check the path, or pass the content. ${HOW_TO_STORE}`);
 };
 
 /** null: it is not there, which is no mistake in a list. Any other reason is: client-go v0.36.3, loader.go, `Load`. */
 const readFile = (path: string, where: string): Result<KubeconfigDocument, Problem> | null => {
   const bytes = readBytes(path);
   if (bytes === null) return null;
-  if (typeof bytes === 'string') return invalid('kubeconfig-unreadable', `${where} cannot be read (${bytes})`);
+  if (typeof bytes === 'string') return invalid('kubeconfig-unreadable', `Cannot read ${where} (${bytes})`);
   const text = kubeconfigText(decodedText(bytes) ?? bytes.toString('utf8'));
-  if (text.kind === 'damaged') return invalid('kubeconfig-unreadable', `${where} cannot be read: ${text.why}`);
+  if (text.kind === 'damaged') return invalid('kubeconfig-unreadable', `Cannot read ${where}: ${text.why}`);
   return readKubeconfigDocument(text.kind === 'path' ? text.path : text.text, dirname(resolve(path)), where);
 };
 
@@ -202,5 +200,5 @@ const fromServiceAccount = ({ environment, serviceAccount = SERVICE_ACCOUNT }: S
     contexts: [{ name, context: { cluster: name, user: name, namespace } }],
     currentContext: name,
   };
-  return { document, origin: "the service account of the runner's pod" };
+  return { document, origin: "the runner pod's ServiceAccount" };
 };

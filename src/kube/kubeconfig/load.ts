@@ -31,7 +31,7 @@ export interface LoadedKubeconfig {
 }
 
 const ONE_DOCUMENT =
-  'Only its first YAML document is read, as by kubectl: give the one of this cluster alone, or join the files by `KUBECONFIG=a:b kubectl config view --raw --flatten`';
+  "Like kubectl, the action reads only the first YAML document. Pass only this cluster's kubeconfig, or merge the files with `KUBECONFIG=a:b kubectl config view --raw --flatten`";
 
 /** Reads the files anew each time: a reload after a 401 finds renewed credentials. Problems never quote the file. */
 export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubeconfig, Problem> => {
@@ -49,12 +49,12 @@ export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubecon
   if (isStillEncoded(tokenOf(chosen.value.user)))
     return invalid(
       'kubeconfig-credentials',
-      `the token of the kubeconfig is still in base64, as its Secret has it: write what \`base64 --decode\` makes of it`,
+      "The kubeconfig's token is still base64-encoded, as in its Secret. Decode it with `base64 --decode`",
     );
   try {
     return ok({ ...toLoaded(chosen.value, options), origin });
   } catch {
-    return invalid('kubeconfig-wrong-content', 'the kubeconfig cannot be used: its cluster or user has a wrong form');
+    return invalid('kubeconfig-wrong-content', "The kubeconfig's cluster or user entry is malformed");
   }
 };
 
@@ -63,9 +63,9 @@ const leftOut = ({ cluster, user }: ChosenContext): string | null => {
   const isVerified = cluster['insecure-skip-tls-verify'] !== true;
   const needed = [...Object.values(user), isVerified ? cluster['certificate-authority-data'] : null];
   if (needed.some((value) => typeof value === 'string' && /^\$(?:\{.*\}|[A-Z_]+|\(.*\))$/.test(value)))
-    return "the kubeconfig has a variable in the place of its credentials, which nothing has filled in: a shell does so after `<<EOF`, not after `<<'EOF'`, and GitHub only in the workflow itself";
+    return "The kubeconfig has an unexpanded variable in place of its credentials. A shell expands variables after `<<EOF` but not after `<<'EOF'`, and GitHub only evaluates expressions in the workflow file";
   return needed.some((value) => value === 'REDACTED' || value === 'DATA+OMITTED')
-    ? 'the kubeconfig was printed without its credentials. kubectl prints them with: kubectl config view --raw --flatten --minify'
+    ? "The kubeconfig's credentials are redacted. Export it with: kubectl config view --raw --flatten --minify"
     : null;
 };
 
@@ -101,7 +101,7 @@ const toLoaded = (chosen: ChosenContext, options: KubeconfigOptions): Omit<Loade
 
 /** https://github.com/kubernetes/kubernetes/pull/89069. A proxy before the API server may still take one: it is tried. */
 const NO_PASSWORDS =
-  'The kubeconfig logs in with a name and a password, which Kubernetes does not take since 1.19: give its user a `token`, such as that of a ServiceAccount';
+  'The kubeconfig uses basic authentication, which Kubernetes removed in 1.19. Give its user a `token`, such as a ServiceAccount token';
 
 const hasOnlyPassword = (user: Fields): boolean =>
   Boolean(user['password']) &&
@@ -160,7 +160,7 @@ const USUAL_NAME = /^[\w.:/@+ -]{1,200}$/;
 
 /** `base64` of GNU coreutils wraps after 76 characters, and `echo NAME=… >> $GITHUB_ENV` keeps one line. */
 const NO_CONTEXT =
-  'the kubeconfig has no context: it may have been cut off, or written only in part; in base64, all lines are needed, or the one that `base64 -w0` prints';
+  'The kubeconfig has no context, so it may be truncated. If it is base64-encoded, pass all lines, or encode it with `base64 -w0`';
 
 /** kubectl writes the keys in their alphabetical order, so a first line of base64 ends before `server` and `name`. */
 const endsInItsCluster = ({ clusters, contexts, users }: KubeconfigDocument): boolean =>
@@ -175,14 +175,14 @@ const chooseContext = (document: KubeconfigDocument, wanted: string | null): Res
   if (name === null) {
     return invalid(
       'kubeconfig-no-context',
-      `the kubeconfig has no current context: set the input context to one of: ${known}`,
+      `The kubeconfig has no current context. Set the \`context\` input to one of: ${known}`,
     );
   }
   const entry = name === '' && isNameless(document) ? {} : named(document.contexts, name);
   if (entry === undefined) {
-    const which = wanted === null ? 'the current context that it names' : `context${shown(wanted)}`;
-    const advice = 'Set `context` to the one that is meant; if none is, this is the kubeconfig of another cluster';
-    const message = `the kubeconfig does not have ${which}; it has: ${known}`;
+    const which = wanted === null ? 'the context named in its current-context' : `context${shown(wanted)}`;
+    const advice = 'Set `context` to one of these. If none is right, this kubeconfig is for another cluster';
+    const message = `The kubeconfig does not contain ${which}. Available contexts: ${known}`;
     return problem({ rule: 'kubeconfig-unknown-context', message, ...(document.contexts.some(isWhole) && { advice }) });
   }
   const context = fields(entry['context']);
@@ -208,8 +208,8 @@ const chooseContext = (document: KubeconfigDocument, wanted: string | null): Res
             finding(
               'kubeconfig-no-user',
               'kubeconfig',
-              `${where} of the kubeconfig names no user, so no credentials are sent`,
-              'set its `user`',
+              `The kubeconfig's ${where} has no user, so no credentials are sent`,
+              "Set the context's `user`",
             ),
           ]
         : []),
@@ -227,8 +227,8 @@ const hiding = (list: readonly Fields[], first: Fields | undefined, what: string
         finding(
           'kubeconfig-duplicate-name',
           'kubeconfig',
-          `the kubeconfig has the ${what}${shown(name)} twice, and the first counts`,
-          'if the other is meant, give each a name of its own, or give only the file of this cluster',
+          `The kubeconfig defines ${what}${shown(name)} twice. The first entry is used`,
+          "To use the other entry, give each a unique name, or pass only this cluster's file",
         ),
       ]
     : [];
@@ -257,7 +257,7 @@ const isWhole = (entry: Fields): boolean =>
   textOf(entry['name']) !== '' && textOf(fields(entry['context'])['cluster']) !== '';
 
 const notThere = (where: string, what: string, name: string): Result<never, Problem> =>
-  invalid('kubeconfig-incomplete', `${where} names the ${what}${shown(name)}, which is not there`);
+  invalid('kubeconfig-incomplete', `The kubeconfig's ${where} refers to ${what}${shown(name)}, which is not defined`);
 
 /** Nothing for a name that may be a piece of something else. */
 export const shown = (name: string): string => (USUAL_NAME.test(name) ? ` "${name}"` : '');
@@ -268,7 +268,7 @@ const knownNames = ({ contexts }: KubeconfigDocument): string => {
   if (names.length === 0) return 'none';
   const isSound = contexts.every((entry) => textOf(fields(entry['context'])['cluster']) !== '');
   if (!isSound || !names.every((name) => USUAL_NAME.test(name)))
-    return `${names.length}, whose names are not usual ones`;
+    return `${names.length} (names hidden because they look malformed)`;
   return names.slice(0, MOST_NAMES).join(', ');
 };
 
@@ -277,16 +277,19 @@ const serverOf = (cluster: Fields, where: string): Result<URL, Problem> => {
   if (text === '')
     return invalid(
       'kubeconfig-server',
-      `${where} has no server; if a step has written the kubeconfig, a secret or variable that it needed was empty`,
+      `The kubeconfig's ${where} has no server. If a step generates the kubeconfig, check that its secrets and variables are set`,
     );
   if (!URL.canParse(text) || !/^https?:$/.test(new URL(text).protocol)) {
-    return invalid('kubeconfig-server', `the server of ${where} is not an http or https URL`);
+    return invalid('kubeconfig-server', `The server of ${where} is not an http or https URL`);
   }
   const server = new URL(text);
   // Credentials over plain http only to this machine, or where the file says that TLS does not matter.
   const isOpen = server.protocol === 'http:' && !isLoopback(server) && cluster['insecure-skip-tls-verify'] !== true;
   if (isOpen)
-    return invalid('kubeconfig-plain-http', `${server.origin} is plain http: credentials would travel unencrypted`);
+    return invalid(
+      'kubeconfig-plain-http',
+      `${server.origin} uses plain HTTP, so credentials would be sent unencrypted`,
+    );
   // client-go v0.36.3, tools/clientcmd/client_config.go, `ClientConfig`, drops these two.
   Object.assign(server, { username: '', password: '', search: '', hash: '' });
   return ok(server);

@@ -95,17 +95,17 @@ const fromBase64 = (text: string): string | null => {
 };
 
 const damage = (text: string): string | null => {
-  if (text.startsWith('-----BEGIN')) return 'it is a certificate or a key, and a whole kubeconfig is needed';
-  if (/^\{\s*(?:apiVersion|kind):\w/.test(text)) return 'the quotes of its JSON were lost, probably in a shell';
+  if (text.startsWith('-----BEGIN')) return 'it is a certificate or key, not a full kubeconfig';
+  if (/^\{\s*(?:apiVersion|kind):\w/.test(text)) return 'its JSON quotes were stripped, probably by a shell';
   if (text.includes('\n') || text.startsWith('{')) return null;
-  if (KEY.test(text)) return 'its line breaks were lost, probably by an unquoted variable in a shell';
-  if (/^eyJ[\w-]+\.[\w-]+\./.test(text)) return 'it is a token alone, and a whole kubeconfig is needed';
+  if (KEY.test(text)) return 'its line breaks were lost, probably through an unquoted shell variable';
+  if (/^eyJ[\w-]+\.[\w-]+\./.test(text)) return 'it is a bare token, not a full kubeconfig';
   const compact = text.replaceAll(/\s/g, '');
   const isPathLike = text.includes('/') && !/[+=]/.test(text);
   if (BASE64.test(compact) && compact.length >= SHORTEST_OPAQUE && !isPathLike) {
-    return 'it looks like base64, and what is in it is no kubeconfig, or not all of one';
+    return 'it looks like base64, but does not decode to a complete kubeconfig';
   }
-  return text.length > LONGEST_PATH ? 'it is too long for a path and no kubeconfig either' : null;
+  return text.length > LONGEST_PATH ? 'it is not a kubeconfig, and is too long to be a path' : null;
 };
 
 /** Whoever trims an indented text takes the indent of its first line only. */

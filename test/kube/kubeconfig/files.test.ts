@@ -179,10 +179,10 @@ describe('where a kubeconfig comes from', () => {
     ].map(({ origin, server }) => [origin, server]);
 
     expect(origins).toEqual([
-      ['the input kubeconfig', 'https://input.example'],
+      ['the kubeconfig input', 'https://input.example'],
       ['$KUBECONFIG', 'https://file.example'],
       ['~/.kube/config', 'https://home.example'],
-      ["the service account of the runner's pod", 'https://10.0.0.1'],
+      ["the runner pod's ServiceAccount", 'https://10.0.0.1'],
     ]);
   });
 
@@ -216,7 +216,7 @@ describe('where a kubeconfig comes from', () => {
   test('a file that is there and cannot be read is told, and not passed over', () => {
     const HOME = folderWith({ '.kube/config/file': '' });
 
-    expect(refusal({ environment: { HOME } })).toMatch(/^kubeconfig-unreadable: ~\/\.kube\/config.*EISDIR/);
+    expect(refusal({ environment: { HOME } })).toMatch(/^kubeconfig-unreadable: Cannot read ~\/\.kube\/config.*EISDIR/);
   });
 
   test.each(['~/.kube/config', '$HOME/.kube/config', `\${HOME}/.kube/config`])(
@@ -255,7 +255,7 @@ test('the name of a variable is what it holds, and is told how a workflow writes
 
   for (const kubeconfig of ['$KUBE_CONFIG_DATA', `\${KUBE_CONFIG_DATA}`])
     expect(loaded({ kubeconfig, environment }).server).toBe('https://a.example');
-  expect(refusal({ kubeconfig: '$KUBE_CONFIG' })).toContain(`write \`\${{ secrets.NAME }}\``);
+  expect(refusal({ kubeconfig: '$KUBE_CONFIG' })).toContain(`Use \`\${{ secrets.NAME }}\``);
 });
 
 test('the only context is meant where none is current', () => {
@@ -278,7 +278,7 @@ test('the Secret of a service account is told to be no kubeconfig, without a wor
 test.each(['contexts:\n- name: prod\n', 'contexts:\n- name: prod\n  cont'])(
   'a kubeconfig that ends within its contexts is told to be cut off, and none is offered: %j',
   (end) => {
-    expect(refusal({ kubeconfig: HEAD + cluster('c', 'a') + end })).toContain('cut off');
+    expect(refusal({ kubeconfig: HEAD + cluster('c', 'a') + end })).toContain('may be truncated');
   },
 );
 

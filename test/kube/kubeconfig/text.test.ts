@@ -74,12 +74,12 @@ describe('what cannot be read back says what was probably done to it, and quotes
     ['lost newlines', YAML.replaceAll(/\s+/g, ' '), 'line breaks were lost'],
     ['newlines that were cut out', YAML.replaceAll('\n', ''), 'line breaks were lost'],
     ['base64 of a text without newlines', base64(YAML.replaceAll(/\s+/g, ' ')), 'line breaks were lost'],
-    ['lost quotes', JSON_TEXT.replaceAll('"', ''), 'quotes of its JSON were lost'],
-    ['a token', `eyJhbGciOiJSUzI1NiJ9.${'a'.repeat(300)}.c2ln`, 'a token alone'],
-    ['a certificate', '-----BEGIN CERTIFICATE-----\nMII\n-----END CERTIFICATE-----', 'a certificate or a key'],
+    ['lost quotes', JSON_TEXT.replaceAll('"', ''), 'JSON quotes were stripped'],
+    ['a token', `eyJhbGciOiJSUzI1NiJ9.${'a'.repeat(300)}.c2ln`, 'a bare token'],
+    ['a certificate', '-----BEGIN CERTIFICATE-----\nMII\n-----END CERTIFICATE-----', 'a certificate or key'],
     ['base64 of something else', base64(Buffer.alloc(200, 0xfe)), 'looks like base64'],
     ['the end of base64', base64(YAML).slice(101), 'looks like base64'],
-    ['anything that is too long', 'x/y.z/'.repeat(1_000), 'too long for a path'],
+    ['anything that is too long', 'x/y.z/'.repeat(1_000), 'too long to be a path'],
   ])('%s', (_name, given, words) => {
     expect(kubeconfigText(given)).toEqual({ kind: 'damaged', why: expect.stringContaining(words) });
   });

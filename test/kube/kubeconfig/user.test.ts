@@ -135,7 +135,7 @@ describe('a credential plugin', () => {
   test('that fails and wants a person says so', async () => {
     const exec = { command: process.execPath, args: ['-e', 'process.exit(1)'], interactiveMode: 'Always' };
 
-    expect(await messageFor({ exec })).toContain('it wants a person at a terminal (interactiveMode: Always)');
+    expect(await messageFor({ exec })).toContain('it requires an interactive terminal (interactiveMode: Always)');
   });
 
   test('does not run where there is a token', async () => {
@@ -208,7 +208,7 @@ describe('a token file', () => {
       const secret = 's3cret'.repeat(2_000);
       const message = await messageFor({ [name]: secret });
 
-      expect(message).toContain('cannot be read');
+      expect(message).toMatch(/unreadable|cannot be read/);
       expect(message).not.toContain('s3cret');
     },
   );
@@ -245,5 +245,5 @@ test('a run stays in the cluster where it began when another job chooses another
 test('the log says which cluster it is and who chose it', () => {
   const { chosenBy } = connected({ kubeconfig: kubeconfigFor('https://user:pass@k8s.example/') });
 
-  expect(chosenBy).toBe('cluster https://k8s.example, from the input kubeconfig (context "main")');
+  expect(chosenBy).toBe('cluster https://k8s.example, from the kubeconfig input (context "main")');
 });

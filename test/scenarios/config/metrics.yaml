@@ -197,7 +197,7 @@ tenant-that-came-out-empty:
     metrics: |
       - preset: auto
   rules: [invalid-provider]
-  shows: [line 1]
+  shows: [Line 1]
   hides: [sandbox-reader-52be07a1]
 token-through-the-api-server:
   scenario: "a token for a store behind service:// cannot arrive, and the refusal names the header"

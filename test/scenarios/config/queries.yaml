@@ -360,7 +360,7 @@ share-of-itself:
           sum(irate(http_requests_total{pod=~"{{pods}}"}[1m])) by (job) / sum(irate(http_requests_total{pod=~"{{pods}}"}[1m])) by (job)
         min: 0.95
   rules: [threshold-unreachable]
-  shows: [always]
+  shows: ['code!~"5.."']
 share-that-no-version-exceeds:
   scenario: a share is never above 1, so a bad version would pass
   source: https://github.com/fluxcd/flagger/issues/1815
