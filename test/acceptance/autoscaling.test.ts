@@ -220,7 +220,7 @@ describe.concurrent('beside an autoscaler', () => {
       const release = await shop.release({ kubeconfig });
 
       expectRejected(shop, release, 'autoscaler');
-      expectFinding(release, 'rbac-autoscaler', 'error', 'create, patch, delete horizontalpodautoscalers');
+      expectFinding(release, 'rbac-autoscaler', 'error', 'horizontalpodautoscalers: create, patch, delete');
       expect(release.summary).toContain('resources: ["horizontalpodautoscalers"], verbs: [create, patch, delete] }');
 
       shop.cluster.apply([autoscaler({ scaleTargetRef: { ...scaleTargetRef, name: 'cart' } })]);

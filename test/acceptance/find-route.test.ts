@@ -45,8 +45,8 @@ describe.concurrent('a route that is not named', () => {
       const release = await shop.release({ route: '', kubeconfig: shop.cluster.kubeconfig(token) });
 
       expectRejected(shop, release, 'forbidden');
-      expectFinding(release, 'rbac-missing', 'error', 'patch httproutes', 'namespace shop');
-      expect(release.everything).not.toContain('patch grpcroutes');
+      expectFinding(release, 'rbac-missing', 'error', 'httproutes: patch', 'namespace shop');
+      expect(release.everything).not.toContain('grpcroutes: patch');
       expect(release.everything).not.toContain('traefikservices');
     }),
   );

@@ -210,7 +210,7 @@ describe('a Service of Knative', () => {
 
       const refused = await shop.release({ ...INPUTS, kubeconfig: as(['get']) });
       expectStatus(refused, 'rejected', 'forbidden', 1);
-      expect(refused.everything).toContain('patch services');
+      expect(refused.everything).toContain('services: patch');
       expectStatus(await shop.release({ ...INPUTS, kubeconfig: as(['get', 'patch']) }), 'promoted', 'completed', 0);
       await expectUnharmed(shop);
     }),

@@ -95,7 +95,8 @@ describe.concurrent('the Role that a plan prints', () => {
       expect(releases.size).toBeGreaterThan(15);
       for (const [name, release] of releases) {
         expectRejected(shop, release, 'forbidden');
-        expect(release.outputs['reason']).toContain(`may not ${name}`);
+        const [verb, resource] = name.split(' ');
+        expect(release.outputs['reason']).toContain(`on ${resource}: ${verb}`);
       }
     }),
     MANY_MS,

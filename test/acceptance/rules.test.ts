@@ -65,7 +65,7 @@ describe.concurrent('a rule id', () => {
         expect.objectContaining({ rule: 'interval-short', severity: 'warning' }),
         { rule: 'route-missing', severity: 'error', where: 'HTTPRoute shop/chekout', message },
       ]);
-      const line = `${message} [route-missing]`;
+      const line = `${message.replace(/\.$/, '')} [route-missing]`;
       expect(JSON.stringify(release.annotations)).toContain(line);
       expect(release.stdout.replaceAll(/^::.*$/gm, '')).toContain(line);
       expect(withoutEntities(release.summary)).toContain(line);

@@ -101,7 +101,7 @@ describe.concurrent('a release with a watchdog', () => {
       const release = await shop.release({ ...withWatchdog(shop), kubeconfig: shop.cluster.kubeconfig(token) });
 
       expectRejected(shop, release, 'forbidden');
-      expectFinding(release, 'rbac-missing', 'error', 'get, create, delete jobs', 'namespace shop');
+      expectFinding(release, 'rbac-missing', 'error', 'jobs: get, create, delete', 'namespace shop');
     }),
   );
 });

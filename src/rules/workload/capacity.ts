@@ -66,7 +66,7 @@ const shortOf = (quota: KubeObject, demand: Demand): readonly string[] => {
     const left = most - Math.max(quantityOf(status?.used?.[name]) ?? 0, known.get(name) ?? 0);
     const text = (amount: number): string => formatAmount(resourceOf(name), amount);
     return isMore(needed, left)
-      ? [`${name}: needs ${text(needed)}, ${text(Math.max(0, left))} of ${text(most)} left`]
+      ? [`${name}: ${text(needed)} needed, ${text(Math.max(0, left))} of ${text(most)} left`]
       : [];
   });
 };

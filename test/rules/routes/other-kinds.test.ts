@@ -236,7 +236,7 @@ describe('what cannot be split leads to stable all the same', () => {
 
     expect(found?.message).toContain('HTTPRoute admin, IngressRoute old also send traffic to');
     expect(found?.advice).toBe(
-      'Some can be split together with the route, the others cannot:\nroute: |\n  httproute/checkout\n  httproute/admin',
+      'Only some of them can be split together with the route:\nroute: |\n  httproute/checkout\n  httproute/admin',
     );
   });
 

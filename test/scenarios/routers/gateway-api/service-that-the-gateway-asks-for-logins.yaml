@@ -4,7 +4,7 @@ base: [deployment, service]
 ends: rejected route-not-found
 rules: [route-none-found]
 shows: ["route: replicas"]
-hides: [HTTPRoute cart names it]
+hides: [HTTPRoute cart references the Service]
 ---
 apiVersion: apps/v1
 kind: Deployment
