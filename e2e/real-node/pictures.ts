@@ -38,7 +38,7 @@ const tableHtml = (table: string): string => {
 const reportHtml = (summary: string): string => {
   const [shown = '', ...details] = summary.split(/^#### /m);
   const folded = details.map((text) => `<details><summary>${text.split('\n')[0]}</summary></details>`);
-  return `<meta charset="utf-8"><style>${STYLE}</style>${html(shown.replace(/(?:^\|.*\n)+/gm, tableHtml))}${folded.join('')}`;
+  return `<!doctype html><meta charset="utf-8"><style>${STYLE}</style>${html(shown.replace(/(?:^\|.*\n)+/gm, tableHtml))}${folded.join('')}`;
 };
 
 const release = (): string => {

@@ -1,4 +1,4 @@
-// What both versions answered, whether or not it decided anything.
+// Status codes, routes and latency of both versions, whether or not they affected the verdict.
 import { MATTERS, meanSlowdown, msPerUnit } from '../analysis/slowdown.ts';
 import { answeredAndDue } from '../analysis/unanswered.ts';
 import { isClientError, isHttpStatus, isUnanswered } from '../promql/statuses.ts';
@@ -22,12 +22,13 @@ import { formatCount, formatNumber, formatRate, formatRatio } from '../util/form
 import type { Arm } from '../util/units.ts';
 import { type Section, section } from './document.ts';
 import { code, type Inline, joined, say, strong, toMarkdown } from './inline.ts';
+import { routeNames } from './subject.ts';
 
 type Arms = Readonly<Record<Arm, Counts>>;
 
 const MOST_STATUSES = 5;
 const MOST_ROUTES = 3;
-/** With fewer requests a remark would be about chance. */
+/** With fewer requests a difference could be chance. */
 const ENOUGH = 20;
 
 const statusMix = (counts: Counts): string => {
@@ -37,8 +38,8 @@ const statusMix = (counts: Counts): string => {
     .sort((a, b) => b.count - a.count)
     .slice(0, MOST_STATUSES)
     .map(({ status, count }) => {
-      const name = isUnanswered(status) ? `${status} (no response)` : status;
-      return `${formatRatio(count / totalOf(counts, REQUESTS))} ${name}`;
+      const name = isUnanswered(status) ? `${status} no response` : status;
+      return `${name} (${formatRatio(count / totalOf(counts, REQUESTS))})`;
     })
     .join(', ');
 };
@@ -93,16 +94,18 @@ const listed = (routes: readonly Inline[]): Inline => {
 export const affectedRoutes = ({ reason, plan, metrics }: Rollout): Inline | null => {
   const spec = plan.metrics.find(({ name }) => name === reason?.metric);
   if (reason?.code !== 'metric-failed' || spec === undefined || spec.kind === 'measured') return null;
+  const { target } = plan;
+  const whole = target.routes.length === 0 ? code(`service/${target.service ?? target.deployment}`) : joined(routeNames(target).map(code), ', ');
   if (reason.cause === 'unanswered' || reason.cause === 'no-users')
-    return say`Unknown, because requests without a response are not counted by route.`;
+    return say`${whole}. Requests without a response cannot be broken down by path.`;
   const counts = metrics.find(({ name }) => name === spec.name)?.counts;
   if (counts === undefined || routesIn(counts.canary).every((route) => route === ''))
-    return say`Unknown, because the series of ${code(spec.name)} are not broken down by route.`;
+    return say`${whole}. This metric is not broken down by path.`;
   const routes =
     spec.kind === 'latency'
       ? slowestRoutes(counts, msPerUnit(spec) ?? 0)
       : worstRoutes(counts, reason.cause === 'client-errors' ? errorsOn : failuresOn, 0.5);
-  return routes.length === 0 ? say`No route stands out.` : listed(routes);
+  return routes.length === 0 ? say`${whole}. No path stands out.` : listed(routes);
 };
 
 const routesLine = (arms: Arms): Inline | null => {

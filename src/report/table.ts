@@ -13,7 +13,7 @@ import { extraTrafficText, isLatency, mostPressing } from './subject.ts';
 const COLUMNS = 4;
 const NAME_LIMIT = 60;
 
-/** One row a step: what was asked, what was seen, for how long, both arms side by side, the verdict. Later steps show their weight only. */
+/** One row per step. Steps that have not started show only their weight. */
 export const stepTable = (rollout: Rollout): string => {
   const metrics = rollout.plan.metrics.slice(0, COLUMNS);
   const header = [
@@ -21,7 +21,7 @@ export const stepTable = (rollout: Rollout): string => {
     'Weight',
     'Observed share',
     'Duration',
-    ...metrics.map(({ name, kind }) => toMarkdown(say`${cut(name, NAME_LIMIT)}${COVERS[kind]}: canary · stable`)),
+    ...metrics.map(({ name, kind }) => toMarkdown(say`${cut(name, NAME_LIMIT)} (${COVERS[kind]}canary · stable)`)),
     'Verdict',
   ];
   const length = Math.max(rollout.plan.steps.length, rollout.steps.length);
@@ -38,10 +38,10 @@ export const stepTable = (rollout: Rollout): string => {
   });
 };
 
-/** What the percentages of a metric are of: a measured one has a unit of its own. */
+/** A latency column shows the share of slow requests, which its name does not suggest. */
 const COVERS: Readonly<Record<MetricSpec['kind'], string>> = {
-  counted: ' (error rate)',
-  latency: ' (slow requests)',
+  counted: '',
+  latency: '% slow, ',
   measured: '',
 };
 
@@ -50,7 +50,7 @@ const isUnjudged = ({ reason }: Rollout, { verdict }: StepRecord): boolean =>
   verdict === 'failed' && reason?.code === 'metric-no-data';
 
 /** A number and its unit stay on one line. */
-const cellText = (markdown: string): string => markdown.replace(/(?<=\d) (?=[%\d]|ms|s\b|min\b|h\b|of\b)/g, '\u00a0');
+const cellText = (markdown: string): string => markdown.replace(/(?<=\d) (?=m?s\b)/g, '\u00a0');
 
 /** A step that has not begun: its weight, and what it will wait for. */
 const plannedCells = (rollout: Rollout, planned: PlannedStep | null, metrics: number): readonly Inline[] => {

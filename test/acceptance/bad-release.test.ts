@@ -48,7 +48,7 @@ describe.concurrent('a release that fails requests', () => {
       expect(failures).toBeGreaterThan(0);
       expect(release.result.harm.canaryFailures).toBe(failures);
       const [comment] = shop.github.comments;
-      expect(comment?.body).toMatch(/🔴 checkout: `1\.5\.0-bad50` rolled back at 20\s%/);
+      expect(comment?.body).toMatch(/🔴 checkout: `1\.5\.0-bad50` rolled back at 20%/);
       expect(comment?.body).toContain('**What failed**: `errors`: canary ');
       expect(comment?.body).toContain('All traffic is on `1.4.1` again');
       expect(shop.github.statuses.at(-1)).toMatchObject({ sha: HEAD, state: 'failure' });
@@ -107,7 +107,7 @@ describe.concurrent('a measured metric', () => {
 
       await expectRolledBack(shop, release, before);
       expect(release.outputs).toMatchObject({ 'reason-code': 'metric-failed', 'failed-metric': 'mean latency' });
-      expect(release.outputs['reason']).toMatch(/of stable and 50\s?%/);
+      expect(release.outputs['reason']).toMatch(/stable's .* plus 50%/);
     }),
   );
 

@@ -43,7 +43,7 @@ describe('a plan with a past', () => {
     expect(release.code).toBe(0);
     expect(comment).toContain('**Forecast from the last 20m of stable**');
     expect(comment).toMatch(/Backtest: \d of 18 A\/A runs would have been rolled back/);
-    expect(comment).toMatch(/\| 1 \| 5\s% \| 1m \| 10x in \d+s/);
+    expect(comment).toMatch(/\| 1 \| 5% \| 1m \| 10x in \d+s/);
     expect(comment).toMatch(/would cost about 2\d requests in 5s/);
   });
 

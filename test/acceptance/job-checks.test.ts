@@ -89,14 +89,14 @@ describe('a Job that tests the canary', () => {
       await end(shop, 22);
       const release = await ended;
 
-      await expectBack(shop, release, 'the Job k8s/smoke.yaml failed: container test ended with exit code 22');
+      await expectBack(shop, release, 'Job k8s/smoke.yaml failed: container test exited with code 22');
       expect(release.everything.includes('expected 3 orders')).toBe(logs === 'summary');
     })(),
   );
 
   test.each([
-    ['does not end', JOB, 'failed a check: the Job k8s/smoke.yaml did not end within 20'],
-    ['has no image', JOB.replace('{{image}}', 'test:missing'), 'could not be started within 20s, ImagePullBackOff'],
+    ['does not end', JOB, 'Check failed: Job k8s/smoke.yaml did not finish within 20'],
+    ['has no image', JOB.replace('{{image}}', 'test:missing'), 'did not start within 20s, ImagePullBackOff'],
   ])('never passes when it %s', (_name, text, why) =>
     inShop({}, async (shop) => {
       await expectBack(shop, await shop.release({ checks }, withFile(text)), why);
@@ -110,7 +110,7 @@ describe('a Job that tests the canary', () => {
       await said(JOB_RUNNING);
       shop.cluster.delete('batch/v1', 'Job', 'shop', jobsOf(shop)[0]?.metadata.name ?? '');
 
-      await expectBack(shop, await ended, 'somebody removed it');
+      await expectBack(shop, await ended, 'it was deleted');
     }),
   );
 
@@ -147,7 +147,7 @@ describe('a Job that tests the canary', () => {
       await die();
       await end(shop, 1);
 
-      await expectBack(shop, await shop.release({ checks }, withFile()), 'exit code 1');
+      await expectBack(shop, await shop.release({ checks }, withFile()), 'exited with code 1');
       expect(of(shop.cluster.calls, 'create', 'jobs')).toHaveLength(1);
     }),
   );
@@ -185,8 +185,8 @@ describe('a Job that tests the canary', () => {
   );
 
   test.each([
-    ['app: smoke', 'app: checkout', 'users could be sent to the test'],
-    ['name: smoke', 'name: smoke, namespace: other', 'for another namespace'],
+    ['app: smoke', 'app: checkout', '[check-job-labels]'],
+    ['name: smoke', 'name: smoke, namespace: other', '[check-job-namespace]'],
     ['{{ weight }}', '{{preview}}', 'has no value in this release'],
     ['kind: Job', 'kind: CronJob', 'expected a `Job`'],
     ['containers:', 'container:', 'the Job runs nothing'],

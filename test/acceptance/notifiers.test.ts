@@ -179,7 +179,7 @@ describe.concurrent('receivers that all fail', () => {
         expect(courses[0], how).toMatchObject(course);
         expect(Math.abs(ms - (courses[0]?.ms ?? 0)), how).toBeLessThan(100);
         expect(afterMs - (courses[0]?.afterMs ?? 0), how).toBeLessThanOrEqual(5_000);
-        const words = { down: 'ECONNREFUSED', slow: 'no answer' }[String(how)] ?? `answered ${how}`;
+        const words = { down: 'ECONNREFUSED', slow: 'no response' }[String(how)] ?? `HTTP ${how}`;
         expect(complaints(release)).toEqual(Array(8).fill(like(words)));
         if (how === '429') expect(told.requests).toHaveLength(8);
         for (const key of [...Object.values(KEYS), `${told.url}/`]) expect(release.everything).not.toContain(key);

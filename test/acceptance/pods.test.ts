@@ -28,7 +28,7 @@ describe('pods that restart', () => {
       const release = await running.ended;
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expect(release.summary).toMatch(/crash loop.*×, new\) level=error.*what now/s);
+      expect(release.summary).toMatch(/crash loop.*rolled-back\.md.*×, new\) level=error/s);
     }),
   );
 
@@ -43,7 +43,7 @@ describe('pods that restart', () => {
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
       expect(release.summary).toContain('its pods keep restarting or failing probes');
       expect(release.result.reason).toMatch(
-        /restarted 3 times \(last: exit code 1\), stable's stayed up: \S+ is in a crash loop/,
+        /restarted 3 times \(last: exit code 1\), stable pods stayed up\. Pod \S+ is in a crash loop/,
       );
     }),
   );

@@ -68,7 +68,7 @@ describe.concurrent('the deployment record', () => {
     ['rate limit', { kind: 'status', code: 429 }],
     ['returned 500', { kind: 'status', code: 500 }],
     ['is unreachable', { kind: 'reset' }],
-    ['no answer within', { kind: 'stall' }],
+    ['no response within', { kind: 'stall' }],
   ];
 
   test(
