@@ -38,6 +38,3 @@ export const verdictRows = (): readonly (readonly [verdict: string, sentence: st
     return [verdict, sentence];
   });
 };
-
-/** Sentences of every kind. */
-export const sentences = (): readonly string[] => [...stories().values()].flat();

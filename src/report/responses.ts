@@ -95,7 +95,10 @@ export const affectedRoutes = ({ reason, plan, metrics }: Rollout): Inline | nul
   const spec = plan.metrics.find(({ name }) => name === reason?.metric);
   if (reason?.code !== 'metric-failed' || spec === undefined || spec.kind === 'measured') return null;
   const { target } = plan;
-  const whole = target.routes.length === 0 ? code(`service/${target.service ?? target.deployment}`) : joined(routeNames(target).map(code), ', ');
+  const whole =
+    target.routes.length === 0
+      ? code(`service/${target.service ?? target.deployment}`)
+      : joined(routeNames(target).map(code), ', ');
   if (reason.cause === 'unanswered' || reason.cause === 'no-users')
     return say`${whole}. Requests without a response cannot be broken down by path.`;
   const counts = metrics.find(({ name }) => name === spec.name)?.counts;

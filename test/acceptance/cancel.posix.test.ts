@@ -86,7 +86,7 @@ describe.concurrent('a run that is cancelled', () => {
         'final-weight': '0',
       });
       expect(release.post?.code).toBe(1);
-      expect(release.post?.summary).toMatch(/`1\.4\.2` aborted at 50\s%/);
+      expect(release.post?.summary).toMatch(/`1\.4\.2` aborted at 50%/);
       expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
       imageOfStable(shop, STABLE);
       expect(shop.traffic.report().lostBy).toEqual({});

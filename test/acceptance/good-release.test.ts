@@ -161,8 +161,8 @@ describe('a good release', () => {
   test('tells the same in the summary and in the report file', () => {
     for (const text of [release.summary, release.report]) {
       expect(text).toContain('🟢 checkout: `1.4.2` serves all traffic');
-      expect(text).toMatch(/\| ✅ \| 20\s% \|/);
-      expect(text).toMatch(/\| ✅ \| 50\s% \|/);
+      expect(text).toMatch(/\| ✅ \| 20% \|/);
+      expect(text).toMatch(/\| ✅ \| 50% \|/);
     }
   });
 
@@ -171,8 +171,8 @@ describe('a good release', () => {
 
     expect(groups.map((line) => line.slice(2))).toEqual([
       'prepare',
-      'step 1 of 2: 20 %',
-      'step 2 of 2: 50 %',
+      'step 1 of 2: 20%',
+      'step 2 of 2: 50%',
       'promote',
     ]);
   });

@@ -21,7 +21,7 @@ describe.concurrent('a release that is only followed', () => {
       expect(eventsOf(receivers)).toBe('started step step promoted');
       const traces = JSON.stringify(receivers.taken('/otlp/v1/traces'));
       expect(new Set(traces.match(/"traceId":"\w+"/g)).size).toBe(1);
-      expect(traces).toMatch(/step 1: 20 %.*step 2.*verdict: promoted/);
+      expect(traces).toMatch(/step 1: 20%.*step 2.*verdict: promoted/);
       expectOver(shop, GOOD);
     }),
   );

@@ -14,7 +14,7 @@ test(
     const cancelled = await run.cancel();
 
     expect(cancelled.outputs, cancelled.stdout).toMatchObject({ status: 'halted', 'reason-code': 'cancelled' });
-    expect(cancelled.report).toContain('Both serve: the canary has 50 % of the traffic');
+    expect(cancelled.report).toContain('The canary has 50% of the traffic');
     expectStatus(await give(shop, 'promote'), 'promoted', 'completed', 0);
     expect(imageOfStable(shop)).toBe(GOOD);
     expect(shop.traffic.report().lostBy).toEqual({});

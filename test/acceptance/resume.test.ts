@@ -125,7 +125,7 @@ describe.concurrent('two releases of one Deployment', () => {
       expectStatus(second, 'rejected', 'lock-held', 1);
       expect(second.outputs['reason']).toMatch(/\/acme\/checkout\/actions\/runs\/4711/);
       expect(second.outputs['reason']).toMatch(/since \d{4}-\d\d-\d\dT\d\d:\d\d/);
-      expect(second.outputs['reason']).toMatch(/step 1|20 %/);
+      expect(second.outputs['reason']).toMatch(/step 1|20%/);
       expect(new Set(after)).toEqual(new Set(writes));
       expectStatus(one, 'aborted', 'aborted-by-user', 1);
       expect(imageOfStable(shop)).toBe(STABLE);

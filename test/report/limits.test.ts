@@ -89,7 +89,7 @@ describe('size limits', () => {
     expect(comment.length).toBeLessThanOrEqual(64_000);
     expect(comment).toContain('Commands (1000)');
     expect(comment).toContain('… 950 omitted …');
-    expect(comment).toMatch(/\| \*\*20\s%\*\* \|/);
+    expect(comment).toMatch(/\| \*\*20%\*\* \|/);
     expect(comment).not.toMatch(/@m/);
   });
 

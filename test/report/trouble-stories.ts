@@ -33,6 +33,7 @@ export const TROUBLE_STORIES: Readonly<Record<string, Story>> = {
           ...arm,
           ready: 0,
           problem: 'pod checkout-canary-1: container app: CrashLoopBackOff; last exit code 1, 1 restart',
+          failure: 'CrashLoopBackOff',
         },
       }),
     }),

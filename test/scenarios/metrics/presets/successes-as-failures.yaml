@@ -10,4 +10,4 @@ users: httproute/web
 rps: 300
 ends: rejected metric-invalid
 rules: [counter-all-failures]
-shows: ["100 %"]
+shows: ["100%"]
