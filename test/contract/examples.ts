@@ -60,7 +60,7 @@ const blocksOf = (file: string): readonly Example[] =>
 
 export const workflowFiles = files('.github/workflows/*.yml', '.github/workflows/*.yaml');
 export const workflows: readonly Example[] = workflowFiles.map((file) => exampleOf(file, textOf(file)));
-export const exampleWorkflows = files('examples/*/workflows/*.yml').map((file) => exampleOf(file, textOf(file)));
+const exampleWorkflows = files('examples/*/workflows/*.yml').map((file) => exampleOf(file, textOf(file)));
 export const examples = [
   ...files('README.md', 'CONTRIBUTING.md', 'SECURITY.md', 'docs/**/*.md', 'examples/**/*.md').flatMap(blocksOf),
   ...exampleWorkflows,
