@@ -63,7 +63,7 @@ export interface Reporting {
   readonly reporters: Reporters;
   readonly reports: FanOut;
   readonly outbox: Outbox;
-  /** null: nobody outside of GitHub is told. */
+  /** null: no notifications are configured. */
   readonly notifier: ReturnType<typeof receiversOf>;
   readonly github: GitHubClient | null;
   /** Whoever makes the job wait for GitHub says so here. */

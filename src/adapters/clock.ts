@@ -6,7 +6,7 @@ import type { Ms } from '../util/units.ts';
 const LONGEST_MS = 2_147_483_647;
 
 /**
- * A clock that never goes back: when the machine's is corrected by minutes, looks, samples and the lease must not wait that
+ * A monotonic clock: when the machine's is corrected by minutes, polls, samples and the Lease must not wait that
  * long. `wall` is epoch ms; `steady` is epoch ms too, taken once and counted on.
  */
 export const clockOf = (wall: () => Ms, steady: () => Ms): Clock => {

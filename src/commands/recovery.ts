@@ -64,7 +64,7 @@ export interface Recovery extends Dependencies {
 }
 
 type Settled =
-  /** What an open rollout means for this run: it is this one, it could not be ended, or another run drives it. */
+  /** What an open rollout means for this run: it is this one, it could not be ended, or another run controls it. */
   | { readonly kind: 'ended'; readonly released: Released }
   /** `warning`: the rollout of a newer run was ended for this one. */
   | { readonly kind: 'free'; readonly warning?: Finding };
@@ -74,8 +74,8 @@ const LOAD_MS = 30_000;
 const WAIT_PAUSE_MS = 2_000;
 
 /**
- * State and Lease are read before anything else. A rollout that somebody drives rejects this run, or is
- * waited for; one that nobody drives is taken up when it is the same release, else brought to its end first.
+ * Reads the state and the Lease first. A rollout that another run controls rejects this run, or is
+ * waited for. An orphaned one is resumed if it is the same release, and ended first otherwise.
  */
 export const recoverOpenRollout = async (input: Recovery, subject: Subject): Promise<Settled> => {
   const until = input.clock.now() + input.spec.lockWaitMs;

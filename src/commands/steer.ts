@@ -28,7 +28,7 @@ export interface Control extends Dependencies, Sender {
 
 const LOAD_MS = 30_000;
 
-/** `status`: every open rollout as it is saved, and who drives it. Writes nothing. */
+/** `status`: every open rollout as it is saved, and the run that controls it. Writes nothing. */
 export const status = async (input: Control): Promise<Released> => {
   const listed = await targetsOf(input);
   if ('outcome' in listed) return listed;
@@ -81,7 +81,7 @@ interface Steer {
 
 /**
  * One command on one rollout: handed to the run that holds the lock, which acts within 2 s; with no live holder this job
- * takes the lock and drives the rollout itself. Where we have no state, or may not read it, the command is for `external`, which
+ * takes the lock and reconciles the rollout itself. Without a readable state, the command is for `external`, which
  * answers null unless a controller owns the workload.
  */
 export const steer = async (
@@ -145,7 +145,7 @@ const rejectedWith = (input: Control, code: 'no-rollout' | 'command-refused' | '
 const noRollout = ({ namespace, deployment }: OpenRollout): string =>
   `No rollout of ${namespace}/${deployment} is in progress. To undo a promoted release, run \`command: rollback\``;
 
-/** What can be told before anything is written. A live holder knows better than the saved state how things are. */
+/** Checks that need no write. A live lock holder has a newer state than the saved one. */
 const whyNot = (steering: Steer, saved: SavedRollout, isHeld: boolean): string | null => {
   if (saved.kind === 'unreadable') return `the rollout state is unusable: ${saved.why}`;
   if (!isHeld) return whyNotReconcile(steering, saved.rollout);
@@ -156,7 +156,7 @@ const whyNot = (steering: Steer, saved: SavedRollout, isHeld: boolean): string |
   );
 };
 
-/** Why this job cannot drive the rollout to where its command says; null when it can. */
+/** Why this job cannot reconcile the rollout as far as its command requires; null when it can. */
 const whyNotReconcile = (steering: Steer, rollout: Rollout): string | null => {
   const { input, name } = steering;
   const isRepeat = isRepeated(steering, rollout);
@@ -171,7 +171,7 @@ const whyNotReconcile = (steering: Steer, rollout: Rollout): string | null => {
   const lacking = goesOn ? lackingInputs(input.source, rollout.plan.metrics) : null;
   if (lacking !== null)
     return `no run controls this rollout, so this job must take over, and its metrics need ${lacking}`;
-  // What halted on its way back is brought back by asking for it once more.
+  // A rollback that halted is retried by requesting it again.
   if (isRepeat || endsHalt(rollout, name)) return null;
   return (
     refusal(reopen(rollout, null, input.clock.now()), commandOf(input, name)) ??

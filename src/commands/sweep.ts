@@ -12,13 +12,13 @@ import { type Declined, type Opening, peekArms, reconnect, takeOver } from '../r
 import { LOST } from './recovery.ts';
 import { type Control, entryOf, targetsOf } from './steer.ts';
 
-/** Each watches a lease for half a minute and then drives: side by side, but not all of a big cluster at once. */
+/** Each watches a Lease for 30s and then reconciles: concurrently, but not a whole large cluster at once. */
 const AT_ONCE = 8;
 
 /**
- * `sweep`: makes every rollout safe that nobody drives. One whose runner died is rolled back, past the point of no return
+ * `sweep`: recovers orphaned rollouts. One whose runner died is rolled back, past the point of no return
  * finished; one that is paused is analysed over the time since somebody last looked, and ends when its hold is over. One
- * that a run drives is left alone, and so is a halted one while its users are served. Stored requests are never carried out: everything is
+ * that a run controls is left alone, and so is a halted one while its users are served. Stored requests are never carried out: everything is
  * planned anew from names and kinds.
  */
 export const sweep = async (input: Control): Promise<Released> => {
@@ -69,7 +69,7 @@ const sweepOne = async (input: Control, target: OpenRollout): Promise<RolloutEnt
   return { ...before, rollout: after, lock: 'free', note: noteOf(after), failed: after.phase === 'halted' };
 };
 
-/** A lock without a state: taken when it stands still, and removed. */
+/** A lock without a state is taken over once it is no longer renewed, and removed. */
 const sweepLock = async (input: Control, { namespace, deployment }: OpenRollout): Promise<RolloutEntry> => {
   const deps = { ...input, store: input.storeOf({ namespace, deployment }) };
   const taken = await takeOver(deps, () => ({ declined: 'A run has just started' }), reconnect);

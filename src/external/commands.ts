@@ -40,14 +40,14 @@ export const entryOf = ({ snapshot, note, rollout }: Track, text: string | null 
   namespace: snapshot.ref.namespace,
   deployment: note.deployment,
   rollout,
-  // The controller drives it, whatever becomes of a job.
+  // The controller continues the release whatever happens to the job.
   lock: 'held',
   runUrl: note.run.url,
   note: text,
   failed: false,
 });
 
-/** Everything that can be told before anything is written. */
+/** All checks that need no write. */
 const whyNot = (input: FollowedControl, track: Track, name: CommandName): string | null => {
   const requests = requestsFor(track, statusIn(track), name);
   const mayNot =

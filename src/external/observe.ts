@@ -194,7 +194,7 @@ export const asWorkload = (base: Workload, snapshot: PollResult): Workload => {
 /** Names of the controller's object go into queries. */
 const safe = (name: string): string => name.replace(/[^a-z0-9.-]/g, '');
 
-/** With the names that placeholders stand for. */
+/** With the placeholders resolved. */
 export const namedByController = (target: Target, snapshot: PollResult): Target => {
   const { stable, canary } = snapshot.controller.arms(snapshot);
   return {

@@ -203,7 +203,7 @@ export const planned = ({ snapshot, note, version, permissions, findings }: Chec
 interface Version extends ImageChoice {
   readonly holder: KubeObject;
   readonly template: Fields;
-  /** Who would put the template back to what stands in git; null: it may be written. */
+  /** The GitOps tool that would revert the template; null: it may be written. */
   readonly owner: Owner | null;
 }
 

@@ -53,7 +53,7 @@ export const unreachedUntil = (snapshot: PollResult, until: Spec['conduct']['unt
   return `${formatWeight(until.weight)} is not a weight of ${refText(snapshot.ref)}. Its weights are: ${weights.map(formatWeight).join(', ') || 'none'}`;
 };
 
-/** Both arms of a controller may go by one Deployment's name, or stand behind one Service. */
+/** Under a controller, canary and stable may share a Deployment name or a Service. */
 const distinguishes = (query: string, target: Target): boolean =>
   placeholdersIn(query).some(
     ({ name }) =>

@@ -11,7 +11,7 @@ import type { Following, PollResult, Track } from './context.ts';
 import * as notes from './release-note.ts';
 import { advanced, statusIn, trackOf } from './track.ts';
 
-/** The release that the annotation describes, as it stands now; null: there is no annotation. */
+/** The current status of the release that the annotation describes; null: there is no annotation. */
 export const notedIn = (input: Following, snapshot: PollResult): Track | null => {
   const note = notes.read(snapshot.object);
   return note === null ? null : advanced(input, trackOf(input, snapshot, note));

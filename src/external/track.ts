@@ -27,7 +27,7 @@ export const revisionIn = (snapshot: PollResult): Revision => ({
 
 const MINUTE: Ms = 60_000;
 
-/** For a release that no job of ours began: nothing of ours judges it. */
+/** For a release that this action did not start, and therefore does not analyse. */
 const UNASKED: Pick<Note, 'metrics' | 'judgement' | 'timings' | 'conduct'> = {
   metrics: [],
   judgement: {

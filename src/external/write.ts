@@ -47,7 +47,7 @@ export const saveNote = (
     return found !== null && found.startedAt > note.startedAt ? [] : [notes.write(ref, object, note)];
   });
 
-/** Commands of ours that still stand in the object's spec. */
+/** Our commands that are still set in the object's spec. */
 export const commandsInForce = ({ asked }: Note): readonly CommandName[] => {
   const done = asked.filter(({ refused }) => refused === null).map(({ name }) => name);
   return done.filter((name, index) => name === 'promote' || index === done.length - 1);
@@ -122,7 +122,7 @@ export const watchAnnotation = async (input: Following, track: Track): Promise<T
   return (await sendAll(input, [notes.takeCommand(ref, object)])) === null ? obey(input, track, command) : track;
 };
 
-/** Puts what receivers were told into the release's note, where it has one. A failure costs a second message at worst. */
+/** Saves the notifier state in the release's annotation, if it has one. A failure at worst duplicates a message. */
 export const keepNotifierState = async (input: Following, { snapshot, note, rollout }: Track): Promise<void> => {
   const memos = input.notifier?.memos(rollout) ?? {};
   const isKept = canonical(notes.read(snapshot.object)?.memos ?? {}) === canonical(memos);

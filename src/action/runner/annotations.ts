@@ -37,7 +37,7 @@ const after = (code: ReasonCode): string => nextStep(code) ?? '';
 
 /**
  * Each mistake at its place in the config file where it has one. An input has no file that GitHub could show: its name is
- * the title. The job log has the message alone, so the place stands in that too.
+ * the title. The job log shows only the message, so the message includes the position too.
  */
 const annotateRejected = (outcome: Outcome & { readonly kind: 'rejected' }, print: Sink): void => {
   const ofConfig = outcome.findings.filter(hasPosition);

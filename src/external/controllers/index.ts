@@ -3,5 +3,5 @@ import { argo } from './argo/argo.ts';
 import { devtron } from './argo/devtron.ts';
 import { flagger } from './flagger/flagger.ts';
 
-/** The first that owns an object has it: a fork stands before its origin. */
+/** The first controller that matches an object owns it, so a fork is listed before its upstream. */
 export const CONTROLLERS: readonly ExternalController[] = [flagger, devtron, argo];

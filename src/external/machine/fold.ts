@@ -55,7 +55,7 @@ export const foldStatus = (
   };
 };
 
-/** A controller that was told to abort does not know why; and it may forget its own reason while the traffic returns. */
+/** A controller does not know why we aborted, and may clear its own reason while traffic shifts back. */
 const reasonOf = (before: Rollout, { phase, reason }: ControllerStatus, stop: Reason | null): Reason | null => {
   if (phase === 'promoted') return null;
   if (phase === 'superseded' || phase === 'stuck') return reason;
@@ -73,7 +73,7 @@ const waitsOf = ({ waits, asked }: Rollout, { wait }: ControllerStatus, now: Ms)
 
 const trafficOf = ({ traffic, steps }: Rollout, standing: ControllerStatus, now: Ms): Rollout['traffic'] => {
   const verified = standing.weight === null ? null : weightOnly(standing.weight);
-  // What has ended may have had users between two looks.
+  // A release that has ended may have had traffic between two polls.
   const mayHaveHad = steps.length > 0 || standing.weight !== 0 || isOver(standing);
   return {
     ...traffic,
@@ -175,7 +175,7 @@ export const recorded = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict
   if (open === undefined || open.endedAt !== null) return rollout;
   const { wasWatched = false, standing } = rollout.followed ?? {};
   const fresh = refreshRecord(rollout, now, verdict).steps.at(-1) ?? open;
-  // What an earlier job has measured stands until this one has.
+  // An earlier job's measurements are kept until this job has its own.
   const ours = fresh.metrics.map((one, index) =>
     rollout.metrics[index]?.sampledAt === null ? (open.metrics.find(({ name }) => name === one.name) ?? one) : one,
   );
@@ -187,6 +187,6 @@ export const recorded = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict
   return { ...rollout, steps: [...rollout.steps.slice(0, -1), record] };
 };
 
-/** What a reader wants to be told at once. */
+/** Changes that are reported immediately. */
 export const turnOf = ({ followed, step, asked, reason }: Rollout): string =>
   JSON.stringify([followed?.standing.phase, step, followed?.standing.wait, asked.length, reason?.code]);

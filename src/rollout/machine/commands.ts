@@ -113,8 +113,8 @@ const resume = (rollout: Rollout, by: string, now: Ms): Rollout => {
 };
 
 /**
- * What is left of the steps is skipped, once the canary was judged under the first weight; every later stage is verified and
- * judged as always.
+ * Skips the remaining steps once the canary was analysed at the first weight. Every later stage is verified and
+ * analysed as usual.
  */
 const promote = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.committedAt !== null) {

@@ -102,7 +102,7 @@ const BEFORE_MORE: readonly StageName[] = ['scale', 'capacity', 'all-traffic'];
 const isHeldUp = (rollout: Rollout): boolean =>
   BEFORE_MORE.includes(rollout.stage.name) && !rollout.skipsSteps && isSuspected(rollout);
 
-/** Time that a step stands on suspicion alone: what is left of the hold is the same for all steps. */
+/** Time that a step is held only by a suspicious metric. All steps share one budget for it. */
 const tickSuspicion = (rollout: Rollout, now: Ms): Rollout => {
   // A job that ended, or a runner that died, is no time in which anybody waited for evidence.
   const since = Math.max(rollout.suspectedUntil, rollout.stage.since);
@@ -158,7 +158,7 @@ const isOutgrown = (rollout: Rollout): boolean =>
   freshObservation(rollout)?.canary != null &&
   (rollout.observation?.canary?.replicas ?? 0) < stepReplicas(rollout);
 
-/** A write whose answer was lost can land after the route was put back: a look before the Service goes shows it. */
+/** A write whose response was lost can land after the route was restored. A poll before the Service is deleted detects it. */
 const cameBack = (rollout: Rollout): boolean =>
   ['remove-canary', 'give-back', 'remove-service'].includes(rollout.stage.name) &&
   splitsRequests(rollout) &&
@@ -186,7 +186,7 @@ const stand = (rollout: Rollout, now: Ms): Rollout =>
     ? leave(rollout, rollout.paused.by, pausedReason(rollout.paused.by), now)
     : rollout;
 
-/** A weight that stands is judged once more, whatever is left of its time. */
+/** A paused weight is analysed once more, whatever is left of its interval. */
 const isChecked = (rollout: Rollout, now: Ms): boolean =>
   rollout.checks && rollout.paused !== null && rollout.stage.name === 'bake' && polledSince(rollout, now);
 
@@ -234,7 +234,7 @@ const completed = (rollout: Rollout): Reason => ({
 const leaveUntil = (rollout: Rollout, until: string, now: Ms): Rollout =>
   leave({ ...rollout, untilReached: true }, until, { code: 'paused', text: `Reached \`${until}\``, metric: null }, now);
 
-/** Traffic that returned to a stable nobody could judge is reported, not hidden; so is what came past the route. */
+/** Warns when the updated stable could not be analysed, and about traffic that bypassed the route. */
 const withDoubts = (rollout: Rollout): Rollout => {
   const outside = rollout.stage.name === 'stable-ready' && !rollout.undoes ? outsideText(rollout) : null;
   if (outside !== null && !rollout.warnings.includes(outside))
@@ -253,7 +253,7 @@ const withDoubts = (rollout: Rollout): Rollout => {
 };
 
 const stepOver = (rollout: Rollout, now: Ms): Rollout => {
-  // Nobody is spared the judgement, and before the first weight there was none.
+  // `promote` does not skip the analysis, and there is none before the first weight.
   if (rollout.skipsSteps && !isUnmet(rollout)) return skipRest(rollout, now);
   const isApproved = rollout.approval?.step === rollout.step && rollout.approval.by !== null;
   if (currentStep(rollout).approval && !isApproved && !rollout.skipsSteps) return requestApproval(rollout, now);

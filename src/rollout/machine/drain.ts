@@ -20,7 +20,7 @@ export const isDrained = (rollout: Rollout, now: Ms): string | null => {
   return isQuiet && knownPart(rollout, seen, 'canary') === 1 ? null : 'the canary to drain';
 };
 
-/** When the path was left alone for long enough, seen or not: the updated stable is judged in that time as well. */
+/** When the drain period ends, whether or not metrics confirm it. The updated stable is analysed during that time too. */
 export const drainedAt = ({ stage, traffic, plan: { timings } }: Rollout): Ms => {
   const leftAt = traffic.wanted.canary === 0 ? stage.verifiedAt : null;
   return (leftAt ?? stage.since) + Math.max(timings.drainMs, timings.settleMs);

@@ -25,7 +25,7 @@ const SAVE_EVERY_MS: Ms = 10_000;
 
 type Opening<Kind extends Effect['kind']> = Omit<Extract<Effect, { kind: Kind }>, 'id' | 'since'>;
 
-/** Opens what should be under way and is not. At most one forward write, one way back, one look, one query, one save, one timer. */
+/** Opens the effects that are due. At most one each of forward write, rollback, poll, query, save and timer. */
 export const withEffects = (rollout: Rollout, now: Ms): Rollout => {
   if (isTerminal(rollout.phase)) return { ...rollout, open: [] };
   const all = [
@@ -75,7 +75,7 @@ const openWrite = (rollout: Rollout, now: Ms): Rollout => {
   if (open.some((effect) => effect.kind === 'write' && (effect.lane === lane || !effect.superseded))) return rollout;
   // The old minimum is restored only when no raise of it can land afterwards.
   if (stage.name === 'release-autoscaler' && isOpen(rollout, 'resize')) return rollout;
-  // The way back is never kept waiting by a save.
+  // A rollback never waits for a save.
   if (lane === 'forward' && rollout.savedRevision < rollout.revision) return rollout;
   return openNew(marked(rollout, intent, now), { kind: 'write', intent, lane, superseded: false }, now);
 };
@@ -145,7 +145,7 @@ const SAMPLED: readonly StageName[] = [
   'way-back',
   'drain',
 ];
-/** Only here is a value judged: its window needs a weight that stands. */
+/** A value is analysed only here, because its window needs a constant weight. */
 const MEASURED: readonly StageName[] = ['bake', 'return-some', 'return-all'];
 
 const metricDue = (rollout: Rollout, spec: MetricSpec, state: MetricState): Ms => {
@@ -169,7 +169,7 @@ const pointsDues = (rollout: Rollout): readonly (readonly [name: string, due: Ms
 };
 
 const dues = (rollout: Rollout): readonly (readonly [name: string, due: Ms])[] => {
-  // Whose pods to ask about is known from a look: after a takeover there was none yet.
+  // A poll provides the pods to query. After a takeover there has been none yet.
   const isAsked = rollout.traffic.firstAt !== null || rollout.traffic.wanted.mirror > 0;
   const isKnown = isAsked && rollout.observation !== null;
   const outside = outsideMetrics(rollout);
@@ -239,7 +239,7 @@ const instants = (rollout: Rollout, now: Ms): readonly Ms[] => {
     ...(isOpen(rollout, 'query') ? [] : [...dues(rollout), ...pointsDues(rollout)].map(([, due]) => due)),
     ...(stage.name === 'bake'
       ? [
-          // A clock that stands comes to no end by itself.
+          // A stopped step clock needs no timer.
           clockStands(rollout) ? Number.POSITIVE_INFINITY : now + currentStep(rollout).intervalMs - stage.heldMs,
           analysableAt(rollout) + timings.noDataMs,
         ]

@@ -8,7 +8,7 @@ import { isDeployedByUser, isInPlace } from './phases/in-place.ts';
 export const untilText = (until: Until): string =>
   `until: ${until.kind === 'promotion' ? 'promotion' : formatWeight(until.weight)}`;
 
-/** The rollout stands at a gate: it was left there, or waits for the user's deploy step. */
+/** The rollout is at a gate: it was paused there, or is waiting for the user's deploy step. */
 export const isAtGate = (rollout: Rollout): boolean =>
   (rollout.phase === 'left' && rollout.untilReached) ||
   (isDeployedByUser(rollout) && ['read-stable', 'await-stable'].includes(rollout.stage.name));

@@ -19,7 +19,7 @@ const staleAfter = ({ bucketMs }: Buckets): Ms => Math.max(60_000, 3 * bucketMs)
 /** The end of the first bucket that is of this weight alone. */
 const firstOfWeight = ({ stage }: Rollout, store: Buckets): Ms => firstWhole(store, stage.verifiedAt ?? stage.since);
 
-/** Up to when the store has to have told before the stage may end. */
+/** The time up to which the metrics provider must have data before the stage may end. */
 const neededUntil = (rollout: Rollout, store: Buckets): Ms =>
   Math.max(
     firstOfWeight(rollout, store),
@@ -38,7 +38,7 @@ export const settledAt = (rollout: Rollout): Ms => {
 export const isSettlingStill = (rollout: Rollout, { store }: MetricSpec, { nextAt }: MetricState): boolean =>
   store !== undefined && nextAt <= settledAt(rollout);
 
-/** What the store has not told yet, in words; null: nothing, or the metric does without. */
+/** The data that the metrics provider still lacks, as text; null: none, or the metric does not need it. */
 export const unreported = (rollout: Rollout, spec: MetricSpec, state: MetricState): string | null => {
   const { store, name, onNoData } = spec;
   if (store === undefined || reportedOf(rollout, state) >= neededUntil(rollout, store)) return null;
@@ -49,7 +49,7 @@ export const unreported = (rollout: Rollout, spec: MetricSpec, state: MetricStat
     : `${name}: the metrics provider has no ${subjectOf(rollout)} data for the end of this step`;
 };
 
-/** Whether anything of this weight can have been judged. */
+/** Whether any data for this weight can have been analysed. */
 export const hasDataOfWeight = (rollout: Rollout, { store }: MetricSpec, state: MetricState): boolean =>
   store === undefined || reportedOf(rollout, state) >= firstOfWeight(rollout, store);
 
@@ -70,7 +70,7 @@ const followsFailures = (
   return canary.failures.some((series) => totalAt(series, border) > totalAt(series, border - bucketMs));
 };
 
-/** Copies of requests, and what an earlier canary of the same name failed, are no harm of this one, however late they are told. */
+/** Failures of mirrored requests, or of an earlier canary with the same name, are not this canary's impact, however late they arrive. */
 const ownPart = (rollout: Rollout, store: Buckets, of: Answers, arm: Arm): Sample | undefined => {
   const sample = of(arm);
   if (sample?.kind !== 'counters' || subjectOf(rollout) === 'stable') return sample;

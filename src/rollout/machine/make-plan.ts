@@ -41,7 +41,7 @@ export interface Facts {
   readonly ahead?: Plan['ahead'] | undefined;
   /** Those asked for, with presets resolved. */
   readonly metrics: readonly MetricSpec[];
-  /** By metric judged on evidence: what stable's history showed. */
+  /** Stable's history, for each metric that uses the sequential test. */
   readonly calibrations: Readonly<Record<string, Omit<Calibration, 'part'>>>;
   /** Objects that a light look reads. */
   readonly readsPerLook: number;
@@ -103,7 +103,7 @@ const tooLate = (plan: Plan): Finding | null => {
   return finding('timeout-too-short-for-provider', 'timeout', message, 'Raise `timeout`, or use fewer weights');
 };
 
-/** At 100 % stable gets no traffic: a limit relative to it could never be judged, nor counts that began there. */
+/** At 100% stable gets no traffic, so neither a relative threshold nor counts that start there can be analysed. */
 const comparedWithNobody = (steps: readonly Step[], metrics: readonly MetricSpec[]): Finding | null => {
   const uncompared = (message: string, advice: string): Finding =>
     finding('weights-without-baseline', 'weights', message, advice);

@@ -18,7 +18,7 @@ import type { Sample } from '../model/sample.ts';
 import type { MeasuredSpec, MetricSpec } from '../model/spec.ts';
 import { foldLate, withUnreportedHarm } from './lateness.ts';
 
-/** Folds one tick's answers into the metrics it asked for, and judges them. */
+/** Folds one query's samples into its metrics, and analyses them. */
 export const foldSamples = (
   rollout: Rollout,
   names: readonly string[],
@@ -92,7 +92,7 @@ const withWarning = (rollout: Rollout, [pod]: readonly string[]): Rollout => {
   return { ...rollout, countersFell: true, warnings: [...rollout.warnings, text] };
 };
 
-/** What a look that read pods tells about whose counters begin anew. */
+/** Uses a poll of the pods to detect whose counters were reset. */
 export const foldLives = (metrics: readonly MetricState[], { stable, canary }: Observation): readonly MetricState[] =>
   metrics.map((metric) =>
     withLives(withLives(metric, 'stable', stable?.lives ?? null), 'canary', canary?.lives ?? null),
@@ -118,7 +118,7 @@ const pace = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => {
   return rollout.phase === 'progressing' && !isNew ? sampleMs : Math.min(sampleMs, Math.max(1_000, counterMs));
 };
 
-/** Not by the plan: pods may stop answering, and another job may have other rights. */
+/** Not taken from the plan: pods may stop responding, and another job may have other RBAC permissions. */
 const sooner = (rollout: Rollout, samples: readonly Sample[], askedAt: Ms, now: Ms): Rollout => {
   const names = samples.flatMap(({ metric, isAhead }) => (isAhead === true ? [metric] : []));
   if (names.length === 0 || askedToWait(samples) > 0) return rollout;
@@ -135,7 +135,7 @@ const isNewWeight = ({ steps }: Rollout, now: Ms): boolean => now - (steps.at(-1
 const askedToWait = (samples: readonly Sample[]): Ms =>
   Math.max(0, ...samples.map((sample) => (sample.kind === 'error' ? (sample.retryAfterMs ?? 0) : 0)));
 
-/** All of them are judged anew: what one brought changes what they say together. */
+/** All metrics are analysed again, because new data for one changes their combined evidence. */
 const withVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const { plan, metrics, suspectedMs, step } = rollout;
   const specOf = (state: MetricState): MetricSpec | undefined => plan.metrics.find(({ name }) => name === state.name);

@@ -4,7 +4,7 @@ import { PODS } from '../model/pod-health.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Observation, Rollout } from '../model/rollout.ts';
 
-/** Restarts add up, so none is lost between two looks; and most are told at once by a pod that is not ready. */
+/** Restart counts add up, so none is lost between two polls. Most also show immediately as a pod that is not ready. */
 const EVERY_MS = { calm: 60_000, troubled: 10_000 } as const;
 
 const areAnalysed = ({ plan, phase, committedAt }: Rollout): boolean =>
@@ -13,7 +13,7 @@ const areAnalysed = ({ plan, phase, committedAt }: Rollout): boolean =>
 export const withPodsDue = (rollout: Rollout): Rollout =>
   rollout.pods === undefined ? rollout : { ...rollout, pods: { ...rollout.pods, isDue: true } };
 
-/** Keeps a look, and of its pods what they add to the counts. */
+/** Records a poll, and adds its pods to the counts. */
 export const withObservation = (rollout: Rollout, { health, ...observation }: Observation): Rollout => {
   const polled = { ...rollout, observation };
   if (!areAnalysed(rollout)) return polled;

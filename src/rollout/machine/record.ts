@@ -74,7 +74,7 @@ const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout 
           ...rollout.stage,
           trouble: `could not save the rollout state: ${event.reason}`,
           troubleCode: event.code ?? null,
-          // The way back waits for no save.
+          // A rollback does not wait for a save.
           retryAt: rollout.stage.name === 'way-back' ? rollout.stage.retryAt : event.now + SAVE_RETRY_MS,
         },
       };
@@ -102,7 +102,7 @@ const recordSmoke = (rollout: Rollout, outcome: SmokeOutcome, now: Ms): Rollout 
   return { ...rollout, stage: { ...stage, trouble: why, troubleCode: code, retryAt: now + SMOKE_RETRY_MS } };
 };
 
-/** Where users are on those pods. A look that is under way may have begun before what it should see. */
+/** Only when those pods have traffic. A poll in flight may have started before the change. */
 const pollAgain = (rollout: Rollout): Rollout =>
   !hasUsers(rollout, rollout.traffic.wanted)
     ? rollout
@@ -130,13 +130,13 @@ const acknowledged = (rollout: Rollout, raw: string): Rollout => ({
 type Write = Extract<Effect, { kind: 'write' }>;
 
 const recordWrite = (rollout: Rollout, effect: Write, outcome: WriteOutcome, now: Ms): Rollout => {
-  // A forward write that was under way when the way back was decided: whatever it did, the way back has to go again.
+  // A forward write was in flight when the rollback started. Whatever its result, the rollback must be sent again.
   if (effect.superseded) return sendAgain(rollout, now);
   const { stage } = rollout;
   if (outcome.kind === 'done') {
     const write = { kind: 'done', at: now } as const;
     const done: Stage = { ...stage, write, isSeen: false, trouble: null, troubleCode: null };
-    // A look that is under way began before.
+    // A poll in flight started before this write.
     const open = rollout.open.filter(({ kind }) => kind !== 'observe');
     const written = { ...rollout, stage: done, open, warnings: [...rollout.warnings, ...outcome.notes] };
     return effect.lane === 'way-back' ? { ...written, traffic: { ...written.traffic, wayBackDoneAt: now } } : written;
@@ -158,13 +158,13 @@ const recordWrite = (rollout: Rollout, effect: Write, outcome: WriteOutcome, now
   };
 };
 
-/** On the way back nothing but a closed way is given up at once: who refuses may let it through in a moment. */
+/** A rollback gives up immediately only when the lock is lost. Any other rejection may be temporary. */
 const isFinal = ({ phase }: Rollout, outcome: Exclude<WriteOutcome, { kind: 'done' }>): boolean =>
   outcome.kind === 'refused' && outcome.final && (phase !== 'rolling-back' || outcome.code === 'lock-lost');
 
 const retryAfter = ({ attempts }: Stage): Ms => RETRY_MS[Math.min(attempts, RETRY_MS.length - 1)] ?? 0;
 
-/** A way back that is under way now may have been carried out before the write it has to undo: it goes again after it. */
+/** A rollback in flight may have been applied before the write that it must undo, so it is sent again afterwards. */
 const sendAgain = (rollout: Rollout, now: Ms): Rollout =>
   rollout.stage.name === 'way-back'
     ? {
@@ -174,7 +174,7 @@ const sendAgain = (rollout: Rollout, now: Ms): Rollout =>
       }
     : rollout;
 
-/** A look that was answered ends the trouble with looks; that of a write which is still to be sent stays. */
+/** A successful poll clears a read error. The error of a write that is still to be sent stays. */
 const answered = (rollout: Rollout): Rollout => {
   const { stage } = rollout;
   const isWaiting = stage.write.kind === 'none' && ruleOf(rollout)?.intent(rollout) !== null;
@@ -184,7 +184,7 @@ const answered = (rollout: Rollout): Rollout => {
 const REPAIRED: readonly StageName[] = ['way-back', 'keep-canary'];
 
 /**
- * Traffic that has to be where it is healthy is asked for again when a look after the write shows that it is not there: a
+ * Traffic is shifted to the healthy version again when a poll after the write shows that it is not there: a
  * late write or somebody else undid it. The last resort leaves the weights as they are. So is capacity, when stable was
  * scaled up meanwhile.
  */

@@ -85,7 +85,7 @@ interface Wanted {
 /** A point shows nothing of a weight that is as new as it is; of two the first only has to be younger. */
 const marginMs = ({ points }: Needed): Ms => (points === 1 ? 1_000 : 200);
 
-/** What is still waited for under the weight that stands since `verifiedAt`; null: scrapes do not tell, or time is up sooner anyway. */
+/** What is still awaited at the weight applied since `verifiedAt`; null: scrape times are unknown, or the time is up sooner anyway. */
 const wantedOf = (rollout: Rollout, spec: MeasuredSpec, verifiedAt: Ms): Wanted | null => {
   const { plan } = rollout;
   const standing = holdOf(rollout);
@@ -120,7 +120,7 @@ const readBy = (rollout: Rollout, metric: MetricState, { needed, since, arms }: 
 /** Where a question for the scrapes has to begin: two of each pod. */
 export const pointsFrom = (rollout: Rollout, now: Ms): Ms => now - 2 * scrapeMs(rollout) - AGAIN_MS;
 
-/** When a measured metric may be asked under the weight that stands since `verifiedAt`. */
+/** When a measured metric may be queried at the weight applied since `verifiedAt`. */
 export const valueDue = (rollout: Rollout, spec: MeasuredSpec, metric: MetricState, verifiedAt: Ms): Ms => {
   if (spec.store !== undefined) return firstWhole(spec.store, verifiedAt) + spec.store.delayMs;
   if (metric.measurements > 0) return verifiedAt;

@@ -68,12 +68,12 @@ export const enterStage = (rollout: Rollout, rule: StageRule, now: Ms): Rollout 
   const forgets = NEW_WEIGHT.includes(rule.name) && running === null;
   const entered: Rollout = {
     ...rollout,
-    // A step that is taken up again goes on where its clock stood, with what was counted so far.
+    // A resumed step continues where its clock stopped, with its counts so far.
     stage: rule.name === 'bake' ? { ...stage, heldMs: running?.heldMs ?? 0 } : stage,
     traffic: { ...rollout.traffic, wanted },
     metrics: forgets ? forgotten(rollout, now) : rollout.metrics,
     revision: rollout.revision + 1,
-    // A look that began before says nothing about this stage, and would keep the next one waiting.
+    // A poll that started earlier says nothing about this stage, and would delay the next one.
     open: rollout.open.filter(({ kind }) => kind !== 'observe').map(supersede),
   };
   if (readsArrivals(entered)) return { ...entered, metrics: entered.metrics.map((one) => ({ ...one, nextAt: now })) };

@@ -60,7 +60,7 @@ export const bakeWaits = (rollout: Rollout): readonly BakeWait[] =>
     const late = state.verdict.kind === 'held' ? null : unreported(rollout, spec, state);
     if (late !== null) return [{ kind: 'evidence', metric: spec.name, why: late }];
     if (state.verdict.kind === 'pass' || state.verdict.kind === 'ignored') return [];
-    // Too little to judge may be ignored; suspicion is not too little.
+    // Insufficient data may be ignored. A suspicious metric may not.
     const isPending = state.verdict.kind === 'pending';
     if (spec.onNoData === 'ignore' && isPending && intervalOver(rollout) && wasAsked(rollout, state)) return [];
     return [{ kind: 'evidence', metric: spec.name, why: `${spec.name}: ${state.verdict.explanation}` }];
@@ -71,7 +71,7 @@ const wasAsked = ({ stage }: Rollout, { sampledAt }: MetricState): boolean =>
   sampledAt !== null && stage.verifiedAt !== null && sampledAt > stage.verifiedAt;
 
 /**
- * Whether a counted metric was last seen before the clock ran out. The end of an interval is judged like the rest of it,
+ * Whether a counted metric was last seen before the clock ran out. The end of an interval is analysed like the rest of it,
  * not in the next one.
  */
 export const missesEnd = (rollout: Rollout, { sampledAt, noDataSince }: MetricState): boolean =>
@@ -85,7 +85,7 @@ export const endUnseen = (rollout: Rollout): boolean =>
     ([spec, state]) => (spec.kind !== 'measured' && missesEnd(rollout, state)) || isSettlingStill(rollout, spec, state),
   );
 
-/** What a store of buckets has not told of this stage yet, in words. */
+/** The data for this stage that a provider with time buckets still lacks, as text. */
 export const unreportedByProvider = (rollout: Rollout): string | null =>
   deciding(rollout).flatMap(([spec, state]) => unreported(rollout, spec, state) ?? [])[0] ?? null;
 
@@ -101,8 +101,8 @@ export const polledSince = (rollout: Rollout, now: Ms): boolean =>
   );
 
 /**
- * Whether the canary was ever judged under traffic, by some requests or, where there are few, for an interval. Who promotes
- * early skips steps, and not the judgement: under all traffic there would be no stable left to compare it with.
+ * Whether the canary was ever analysed under traffic: on some requests or, at low traffic, for an interval. An early
+ * `promote` skips steps but not the analysis, because at 100% there is no stable traffic to compare with.
  */
 export const wasAnalysed = (rollout: Rollout): boolean => {
   const { step, stage, plan } = rollout;
@@ -133,7 +133,7 @@ export const isSuspected = (rollout: Rollout): boolean =>
   deciding(rollout).some(([, { verdict, noDataSince }]) => verdict.kind === 'held' && noDataSince === null);
 
 /**
- * Waits that stop the clock. Suspicion and too little to judge by matter only when the time is up: most suspicions fade
+ * Waits that stop the clock. A suspicious metric or insufficient data matters only when the time is up: most suspicions fade
  * before, and a good release is not held by them (bench/judgement).
  */
 export const clockStands = (rollout: Rollout): boolean =>
@@ -157,7 +157,7 @@ const intervalOver = (rollout: Rollout): boolean => {
   return step !== undefined && rollout.stage.heldMs >= step.intervalMs;
 };
 
-/** From when on a metric could have been judged: the time is up, and the first query, which the step waits for, was due. */
+/** From when a metric could have been analysed: the time is up, and the first query, which the step waits for, was due. */
 export const analysableAt = (rollout: Rollout): Ms => {
   const { stage, plan } = rollout;
   return Math.max(stage.countedUntil, (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs, settledAt(rollout));

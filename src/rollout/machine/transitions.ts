@@ -23,7 +23,7 @@ export const fail = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
     ? rollBack(rollout, reason, now)
     : halt(rollout, reason, now);
 
-/** A forward write under way cannot be called back: it stays open as superseded, and the way back goes again after it. */
+/** A forward write in flight cannot be cancelled. It stays open as superseded, and the rollback is sent again after it. */
 export const rollBack = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
   const isAbort = ['cancelled', 'aborted-by-user', 'superseded'].includes(reason.code);
   if (isStableGone(rollout, rollout.observation)) return end(rollout, 'halted', withNobody(rollout, reason), now);
@@ -55,7 +55,7 @@ export const failOver = (
 ): Rollout =>
   enterNamed({ ...rollout, warnings: [...rollout.warnings, failoverWarning(failover, arms)] }, failover, now);
 
-/** Past the point of no return, or when the way back cannot go on: traffic stays where it is healthy, and a person is called. */
+/** Past the point of no return, or when a rollback cannot continue: traffic stays on the healthy version until someone intervenes. */
 export const halt = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
   const halting = { ...rollout, reason: withTrouble(rollout.reason, reason) };
   const { plan, phase, stage, observation } = rollout;

@@ -109,7 +109,7 @@ export type WorkflowOutcome =
 
 /** What the file of a workflow says, as far as starting it goes. */
 export interface WorkflowFile {
-  /** Of `workflow_dispatch`; null: it has no such trigger. `isNeeded`: nothing stands in for a missing value. */
+  /** Of `workflow_dispatch`; null: it has no such trigger. `isNeeded`: the input is required and has no default. */
   readonly inputs: readonly { readonly name: string; readonly isNeeded: boolean }[] | null;
   /** '': what GitHub makes up. */
   readonly runName: string;

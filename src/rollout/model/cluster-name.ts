@@ -2,7 +2,7 @@ const LONGEST = 63;
 const FORM = /^[A-Za-z0-9](?:[A-Za-z0-9._/-]*[A-Za-z0-9])?$/;
 
 /**
- * What reports may call a cluster: it stands in headlines, in a hidden line of a comment and in the name of a commit status.
+ * A cluster's name in reports. It appears in headlines, in a hidden line of a comment and in the name of a commit status.
  * Names that clouds give their clusters and contexts fit.
  */
 export const isClusterName = (text: string): boolean => text.length <= LONGEST && FORM.test(text);

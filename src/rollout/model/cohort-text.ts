@@ -13,7 +13,7 @@ export const cohortSchema = z.object({
 /** Requests with this header or cookie get the new version, whatever the weight. */
 export type Cohort = Infer<typeof cohortSchema>;
 
-/** Of hosts and paths that people can paste into a shell as they stand. */
+/** Hosts and paths that can be pasted into a shell unquoted. */
 export const PLAIN_ADDRESS: RegExp = /^[A-Za-z0-9][A-Za-z0-9.-]{0,252}(\/[\w./-]{0,500})?$/;
 
 /** `the header x-canary: always`, `the cookie canary=always`. */

@@ -14,7 +14,7 @@ export interface Command {
   readonly by: string | null;
   /** Tells two equal requests apart. null: written by hand. */
   readonly id: string | null;
-  /** The annotation as it stands in the cluster: what is removed when it was acted on. */
+  /** The raw annotation value, which is removed once the command is applied. */
   readonly raw: string;
 }
 

@@ -35,7 +35,7 @@ export const serviceAddress = (url: string): ServiceAddress | null => {
   return { namespace, name, port, path: `/${rest.replace(/^\//, '')}`, ...(secure && { scheme: 'https' }) };
 };
 
-/** Whether its path could lead out of what stands before it: out of `web`, or from a Service to the API server itself. */
+/** Whether its path could escape its prefix: out of `web`, or from a Service to the API server itself. */
 export const climbs = (url: string): boolean => /(?:\.|%2e){2}|\\|\p{Cc}/iu.test(url.replace(/\?.*/s, ''));
 
 export const isBelow = (url: string, web: WebSpec): boolean =>

@@ -34,7 +34,7 @@ export interface Note
   readonly leftAt: Ms | null;
   /** As far as they were seen when it was left. */
   readonly steps: readonly StepRecord[];
-  /** What the pull request was told last without a job, as `turnOf` has it. */
+  /** What a sweep last reported to the pull request, in the form of `turnOf`. */
   readonly told: string;
   /** Sweeps that could not bring its end to GitHub. */
   readonly tries: number;

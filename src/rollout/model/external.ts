@@ -55,7 +55,7 @@ export interface Followed {
 /** What people and jobs have asked of a release. */
 export interface Wishes {
   readonly asked: readonly Asked[];
-  /** It is to be aborted, and why: whoever looks sends that until the engine has acted. */
+  /** Why the release must be aborted. Every job that polls it sends the abort until the controller has acted. */
   readonly stop: Reason | null;
 }
 

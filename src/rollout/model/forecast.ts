@@ -5,7 +5,7 @@ import type { BasisPoints, Ms } from '../../util/units.ts';
 export interface Forecast {
   /** How far back was asked for. */
   readonly askedMs: Ms;
-  /** In the plan's order, those judged on evidence. */
+  /** The metrics that use the sequential test, in the plan's order. */
   readonly metrics: readonly MetricForecast[];
   /** null: no metric has a past. */
   readonly placebo: Backtest | null;
@@ -35,7 +35,7 @@ export interface Known {
   readonly ms: Ms;
   readonly requests: number;
   readonly requestsPerSecond: number;
-  /** Of a counted metric one with bound null; of a latency one for each bound that is judged, in `unit`. */
+  /** A counted metric has one, with bound null. A latency has one for each analysed bound, in `unit`. */
   readonly rates: readonly Rate[];
   readonly unit: string | null;
   /** By step: regressions that begin with it, seen before it ends. */

@@ -2,7 +2,7 @@ import type { Ms } from '../../util/units.ts';
 import type { Status } from './outcome.ts';
 import type { StepMetric } from './rollout.ts';
 
-/** How a release stands, for everybody outside of GitHub, whoever drives it. All texts are plain, and hostile. */
+/** A release's status for notifications, whichever controller runs it. All texts are plain and untrusted. */
 export interface Notification {
   readonly facts: Facts;
   /** What the pull request's comment shows without a click. */
@@ -57,7 +57,7 @@ export type Block =
 
 /** Something that happened once. */
 export interface ReleaseEvent {
-  /** The same in every job that drives the release. */
+  /** The same in every job that works on the release. */
   readonly key: string;
   readonly kind: 'started' | 'step' | 'approval' | 'paused' | 'halted' | 'promoted' | 'rolled-back' | 'aborted';
   readonly at: Ms;

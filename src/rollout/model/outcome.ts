@@ -48,7 +48,7 @@ export type Outcome =
 /** A Deployment that did not exist: created from its manifest as it is, with nothing to compare it with. */
 export interface FirstRelease {
   readonly kind: 'first-release';
-  /** `rolled-back`, `aborted`: it was removed again. `halted`: it stands, and a person has to look at it. */
+  /** `rolled-back`, `aborted`: it was deleted. `halted`: it still exists and needs manual action. */
   readonly status: 'planned' | 'promoted' | 'rolled-back' | 'aborted' | 'halted';
   readonly reason: Reason;
   readonly subject: Subject;
@@ -97,9 +97,9 @@ export interface PlanDetails {
   readonly role: string;
   /** Role and RoleBinding of the watchdog's service account, as YAML; null: there is no watchdog. */
   readonly watchdogRole: string | null;
-  /** null: it cannot be told. */
+  /** null: unknown. */
   readonly peak: Peak | null;
-  /** What stable's past tells about it; null: nothing in it is judged on evidence. */
+  /** The forecast from stable's history; null: no metric uses the sequential test. */
   readonly foresight: Forecast | null;
 }
 

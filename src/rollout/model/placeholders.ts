@@ -28,7 +28,7 @@ export const unclosedPlaceholders = (text: string): readonly number[] => {
 
 type Context = 'code' | 'comment' | '"' | "'" | '`';
 
-/** The context of PromQL that follows a piece of text: in which quotes, if any, the next character stands. */
+/** The PromQL context after a piece of text: which quotes, if any, enclose the next character. */
 const contextAfter = (text: string, start: Context): Context => {
   let context = start;
   for (let index = 0; index < text.length; index += 1) {

@@ -175,7 +175,7 @@ const targetFields = z.object({
 
 type Common = Omit<Infer<typeof targetFields>, 'pair' | 'succeeds'>;
 
-/** The saved state has no field for the kind: it is told by `pair` and `succeeds`, which exclude each other. */
+/** The saved state has no field for the kind. It follows from `pair` and `succeeds`, which exclude each other. */
 type OfKind =
   | { readonly pair: null; readonly succeeds?: never }
   | { readonly pair: Pair; readonly succeeds?: never }

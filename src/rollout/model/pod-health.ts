@@ -5,7 +5,7 @@ import { containerStatusesOf } from '../../kube/objects/pods.ts';
 import { textOf } from '../../util/shape.ts';
 import type { Watched } from './pods-state.ts';
 
-/** What `preset` and reports call the judgement of pods. */
+/** The name of the pod analysis in `preset` and in reports. */
 export const PODS = 'pods';
 
 /** Of an arm: they are saved with the rollout. */

@@ -49,7 +49,7 @@ export interface PrometheusSpec {
         readonly port: string;
         /** What it speaks; absent: http. */
         readonly scheme?: 'https';
-        /** What stands behind the port, such as `/prefix?partial_response=false`. */
+        /** What follows the port, such as `/prefix?partial_response=false`. */
         readonly path?: string;
       };
   readonly headers: readonly (readonly [name: string, value: string])[];

@@ -15,7 +15,7 @@ export interface Language {
     readonly isWhole: boolean;
     readonly example: string;
   };
-  /** `{{pods}}` outside of quotes, from the regular expression; absent: it cannot stand there. */
+  /** Renders an unquoted `{{pods}}` from the regular expression; absent: it must be quoted. */
   readonly barePods?: (expression: string) => string;
   /** Matches a query up to a place where a part of a name is enough: `checkout` would find `checkout-canary`. */
   readonly partly?: RegExp;

@@ -139,7 +139,7 @@ export type WorkloadStage =
 /** What a write is for. The reconciler turns it into requests with the adapters, from a fresh read. */
 export type Intent =
   | { readonly kind: 'claim' }
-  /** The holder mark alone: a takeover past the point of no return must not open a way back again. */
+  /** Only the fencing token: a takeover past the point of no return must not re-enable rollback. */
   | { readonly kind: 'hold' }
   /** The dead man's switch in the cluster. */
   | { readonly kind: 'watchdog' }
@@ -338,7 +338,7 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
       readonly kind: 'write';
       readonly intent: Intent;
       readonly lane: 'forward' | 'way-back';
-      /** A way back was decided while this was in flight: its answer makes the way back go again. */
+      /** A rollback started while this was in flight. Its response triggers the rollback again. */
       readonly superseded: boolean;
     }
   | {
@@ -353,7 +353,7 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
   | { readonly kind: 'resize'; readonly replicas: number }
   /** Asks the canary what the user's own checks ask. */
   | { readonly kind: 'smoke' }
-  /** Starts, finds or looks at the run of an asked workflow, or cancels it. */
+  /** Starts, finds, polls or cancels the run of a workflow check. */
   | { readonly kind: 'workflow'; readonly file: string; readonly step: number; readonly cancels: boolean }
   /** Takes the annotation of a command away that was acted on and saved. */
   | { readonly kind: 'acknowledge'; readonly command: Command }

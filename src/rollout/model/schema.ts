@@ -1,4 +1,4 @@
-// Building blocks of the saved state's schemas. Each saved type is derived from its schema, which stands beside it. Files that
+// Building blocks of the saved state's schemas. Each saved type is derived from the schema next to it. Files that
 // the first bundle loads (command.ts, run-order.ts) must not import a schema: it would bring zod with it.
 import { z } from 'zod';
 import type { Json } from '../../util/units.ts';

@@ -62,7 +62,7 @@ export interface Spec extends FollowedSpec {
 
 export const promoteAtSchema = z.enum(['all-traffic', 'last-step']);
 
-/** What the release is told about the cluster around it. */
+/** Options that describe the cluster around the release. */
 export interface ClusterOptionsSpec {
   /** Checks that are warned of instead of refused, as `Finding.allow` names them. */
   readonly allow: readonly string[];
@@ -91,11 +91,11 @@ export type CopiedKind = (typeof COPIED_KINDS)[number];
 export interface Manifest {
   /** Path in the workspace, for messages. */
   readonly file: string;
-  /** The Deployment as it stands there, with `image` put in. */
+  /** The Deployment from the manifest, with `image` applied. */
   readonly deployment: { readonly [member: string]: Json };
   /** null: the file does not say. */
   readonly namespace: string | null;
-  /** Where the parts of the Deployment stand that the cluster may object to. */
+  /** Positions of the Deployment's fields that the API server may reject. */
   readonly places: Readonly<Record<'deployment' | 'namespace' | 'selector' | 'template', FilePlace>>;
   /** Everything else that the file has, which is not released. */
   readonly others: readonly ManifestObject[];
@@ -158,7 +158,7 @@ export interface ControlSpec extends FollowedControlSpec {
   readonly deployment: string | null;
   /** null: that of the context. `*` (`status`, `sweep`): all. */
   readonly namespace: string | null;
-  /** What a rollout that this command has to drive itself is judged by. */
+  /** The metrics settings for a rollout that this command has to take over. */
   readonly sources: SourcesSpec;
   /** `resume`: where the job ends again; null: it goes through. */
   readonly until: Until | null;
@@ -180,13 +180,13 @@ export type RouteChoice =
 export interface Step {
   readonly weight: BasisPoints;
   readonly intervalMs: Ms;
-  /** Its weight is held, and judged, until somebody approves. */
+  /** Its weight is held and analysed until it is approved. */
   readonly approval: boolean;
 }
 
 export type MetricSpec = CountedSpec | LatencySpec | MeasuredSpec;
 
-/** What may stand in `metrics`; presets become metrics when the cluster and the store are known. */
+/** An entry of `metrics`. Presets are expanded once the cluster and the metrics provider are known. */
 export type AskedMetric = MetricSpec | PresetSpec;
 
 const commonMetric = z.object({
@@ -291,7 +291,7 @@ export interface AnalysisSpec {
   readonly odds: 'strict' | 'balanced' | 'fast';
   /** How many times worse the canary must be excluded to be, before it is promoted; null: no such gate. */
   readonly requireEvidence: number | null;
-  /** What a pod counts in this time after it was first seen is not judged. */
+  /** A pod's requests in this period after it was first seen are not analysed. */
   readonly ignoreFirstMs: Ms;
   /** Canary requests that a step needs. */
   readonly minRequests: number;

@@ -15,7 +15,7 @@ const READ_MS: Ms = 5_000;
 export interface ClusterId {
   /** Until then nothing is known of it. */
   readonly connected: (cluster: Pick<Cluster, 'read'>) => void;
-  /** The same in every run; null: it cannot be told. */
+  /** The same in every run; null: unknown. */
   readonly of: (namespace: string) => Promise<string | null>;
 }
 

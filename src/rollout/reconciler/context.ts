@@ -33,7 +33,7 @@ export interface ReconcileContext
   readonly guard: Guard;
 }
 
-/** What a job has to work with, whichever rollout it drives. It knows neither GitHub nor a client library. */
+/** A job's dependencies, for any rollout. They do not expose GitHub or a client library. */
 export interface Dependencies extends Routing {
   readonly holder: Holder;
   readonly cluster: Cluster;

@@ -43,8 +43,8 @@ export const claimRequest = (seen: ObjectCache, ref: ObjectRef, marks: readonly 
 };
 
 /**
- * Closes the way back through an object; null when it is closed. A forward write: it tests the holder too, or a run that
- * lost its lock would close the way back of the one that took over.
+ * Disables rollback for an object; null when it is disabled. This forward write also tests the holder, or a run that
+ * lost its lock would disable the rollback of the run that took over.
  */
 export const commitRequest = (seen: ObjectCache, ref: ObjectRef, { holder, wayBack }: Guard): Request | null => {
   const object = objectIn(seen, ref);
@@ -63,12 +63,12 @@ export const unmarkRequest = (seen: ObjectCache, ref: ObjectRef, { holder, wayBa
 const testsOf = (object: KubeObject, marks: readonly FencingToken[]): readonly Operation[] =>
   marks.map((mark) => testOf(markPath(object.kind, mark), mark.value));
 
-/** The way-back mark of an object is gone or another's: the way back through it is closed for good. */
+/** The object's `way-back` annotation is missing or another rollout's, so its rollback is permanently disabled. */
 export const isRollbackClosed = (object: KubeObject | null, guard: Guard): boolean =>
   object !== null && markOn(object, guard.wayBack) !== guard.wayBack.value;
 
 /**
- * Points the canary Service at stable's pods, where the weights cannot be changed any more. A way back: it tests the
+ * Points the canary Service at stable's pods when the weights can no longer be changed. As a rollback, it tests the
  * Service's own mark. null when it is so already or one of the Services is missing.
  */
 export const lastResortRequest = (seen: ObjectCache, target: Target, guard: Guard): Request | null => {

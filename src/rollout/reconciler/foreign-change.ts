@@ -13,7 +13,7 @@ import type { ReconcileContext } from './context.ts';
  */
 export type Left = readonly Traffic[] | null;
 
-/** From the moment a weight is sent it may stand in the route. */
+/** A weight may be in the route from the moment it is sent. */
 export const leftOnceSent = (left: Left, intent: Intent): Left =>
   left === null || intent.kind !== 'traffic' ? left : [...left, intent.want];
 
@@ -26,7 +26,7 @@ const isGuarded = ({ phase, committedAt, plan }: Rollout, intent: Intent): boole
 const keysOf = (planned: Result<readonly Request[], string>): readonly string[] | null =>
   planned.ok ? planned.value.map(({ ref }) => refKey(ref)) : null;
 
-/** A successor's weights are not for a run to judge that has lost its lock: its own write fails at the mark. */
+/** A run that lost its lock ignores its successor's weights. Its own writes fail on the fencing token. */
 const isSuccessors = (seen: ObjectCache, key: string, { holder }: Guard): boolean => {
   const object = seen.objects.get(key) ?? null;
   const mark = object === null ? null : markOn(object, holder);

@@ -52,7 +52,7 @@ const start = async (
   return sent.kind === 'ok' || sent.kind === 'conflict' ? { kind: 'job', state: 'asked', why: null } : unasked(sent);
 };
 
-/** Starts a Job unless it is there, looks how it is, or removes it. One that cannot be removed goes with the state. */
+/** Starts a Job unless it exists, polls it, or deletes it. One that cannot be deleted is garbage-collected with the state. */
 export const pollJob = async (
   context: Context,
   { plan, workflows = [] }: Pick<Rollout, 'plan' | 'workflows'>,
@@ -139,7 +139,7 @@ const questionOf = (plan: Plan, { file, ref }: PlannedWorkflow, step: number): W
 const TRIES = 3;
 const PAUSE_MS = 2_000;
 
-/** Starts a workflow, looks how it is, or cancels it. */
+/** Starts, polls or cancels a workflow. */
 export const pollWorkflow = async (
   context: Pick<ReconcileContext, 'workflows' | 'clock'>,
   { plan, workflows: all = [] }: Pick<Rollout, 'plan' | 'workflows'>,

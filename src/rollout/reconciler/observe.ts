@@ -27,7 +27,7 @@ import { madeRefs } from './router-objects.ts';
 type ObserveEffect = Extract<Effect, { kind: 'observe' }>;
 type Adapters = Pick<ReconcileContext, 'router' | 'workload' | 'guard'>;
 
-/** What a look has to read. A light one, while a weight is held, reads single objects only: what routes, and what runs the pods. */
+/** What a poll reads. A light poll, while a weight is held, reads only single objects: the routes and the workloads. */
 export const refsOf = (
   { router, workload }: Adapters,
   plan: Pick<Plan, 'target'>,
@@ -110,7 +110,7 @@ const isAsWanted = ({ router, guard }: Adapters, rollout: Rollout, seen: ObjectC
 const AGAIN_MS: Ms = 60_000;
 
 /**
- * Tells at once when fewer canary pods are ready than before: the looks of a weight that is held are seconds apart, and
+ * Fires as soon as fewer canary pods are ready than before: polls at a held weight are seconds apart, and
  * until then their share of users, or with some routers everybody, gets errors. Only a hint to look: without the right to
  * watch, or when a connection dies unnoticed, the next look sees the same. Ends when the signal fires; never throws.
  */
@@ -173,7 +173,7 @@ type ReadResult =
 
 /**
  * Reads everything at once. An object that does not exist is `null`, a kind that is not served an empty list; anything
- * else that goes wrong fails the whole, because half a picture must not be judged. One of `routes` that is served in other
+ * else that goes wrong fails the whole, because a partial snapshot must not be evaluated. One of `routes` that is served in other
  * versions only is not gone, and may lead to the canary: it is left out, as what was not read.
  */
 export const readAll = async (

@@ -43,7 +43,7 @@ export const fanOut = (
       }
     },
     conclude: async (outcome, journal, pods) => {
-      // What a sweep has ended is told by these reports alone.
+      // These reports are the only ones for rollouts that a sweep ended.
       if (outcome.kind === 'finished')
         for (const waiting of next.values()) waiting.delete(outcome.rollout.plan.target.rolloutId);
       await Promise.all(

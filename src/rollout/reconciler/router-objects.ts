@@ -48,7 +48,7 @@ export const occupiedNames = (seen: ObjectCache, target: Makes): readonly Findin
     );
   });
 
-/** Past the point of no return nothing opens a way back again: what is made then carries the holder's mark alone. */
+/** Past the point of no return rollback is never re-enabled, so new objects carry only the fencing token. */
 export const withoutRollbackToken = (request: Request, { wayBack }: Guard): Request => {
   if (request.verb !== 'create' || !isFields(request.body)) return request;
   const field = markField(request.ref.kind);

@@ -54,7 +54,7 @@ export const reconcileToEnd = async (
 /** Data that comes and goes must not edit a comment every few seconds: GitHub takes 1000 statuses for a commit. */
 const WAITS_EVERY_MS = 60_000;
 
-/** What a reader would want to be told at once: a new phase, step, weight held, a command, a pause, a workflow's run. */
+/** Changes that are reported immediately: a new phase, step or held weight, a command, a pause, a workflow run. */
 const milestoneOf = ({ phase, step, stage, asked, paused, approval, workflows }: Rollout): string =>
   JSON.stringify([phase, step, stage.name === 'bake', asked.length, paused?.since, approval, workflows?.map(runOf)]);
 

@@ -76,7 +76,7 @@ export const watchdogStartup = async (
   return watchdog.startup(plan, health, await podsOf(context, plan, read.seen, signal));
 };
 
-/** From the first weight on, until the traffic is on its way back or the point of no return is passed. */
+/** From the first weight until a rollback starts or the point of no return is passed. */
 const isWatched = ({ plan, phase, committedAt }: Rollout): boolean =>
   plan.watchdog !== null && committedAt === null && (phase === 'progressing' || phase === 'promoting');
 

@@ -139,7 +139,7 @@ const plannedFor = (
   return planned.ok ? planned : problem(refusedWith('refused-by-cluster', planned.problem, !isRollbackWrite(intent)));
 };
 
-/** What others did to what we write, which the rollout lives with: told once. */
+/** Tolerated changes by other clients to our objects, each reported once. */
 const notesOf = (
   { router, workload }: ReconcileContext,
   { plan, warnings }: Rollout,
@@ -156,8 +156,8 @@ const notesOf = (
 };
 
 /**
- * Carries out one write. Forward writes plan from a fresh read; the way back uses what was seen last, so that nothing
- * stands between the evidence and the request, and reads only after a conflict, or
+ * Carries out one write. Forward writes plan from a fresh read. A rollback uses the last snapshot, so that nothing
+ * delays it, and reads only after a conflict, or
  * when it would have nothing to send. `remember` keeps what the reads showed.
  */
 export const write = async (
@@ -224,7 +224,7 @@ const refsFor = (context: ReconcileContext, { plan }: Rollout, intent: Intent): 
   ...(intent.kind === 'watchdog' ? watchdogReads(context, plan) : []),
 ];
 
-/** Whether the routes were ever read: a way back planned from nothing would write nothing. */
+/** Whether the routes were ever read. A rollback planned without them would write nothing. */
 const isKnown = ({ router }: ReconcileContext, { plan }: Rollout, seen: ObjectCache): boolean =>
   router.reads(plan.target).every((ref) => isListRef(ref) || seen.objects.has(refKey(ref)));
 
@@ -291,7 +291,7 @@ const sendOne = async (
 ): Promise<SendProblem | null> => {
   const answer = await cluster.send(request, { dryRun: false, signal });
   if (answer.kind === 'ok') return null;
-  // What should go is gone; what should be patched and is gone is for the next plan to judge.
+  // An object to delete is already gone. A missing object to patch is left to the next plan.
   if (answer.kind === 'missing' && request.verb === 'delete') return null;
   if (answer.kind === 'missing')
     return { problem: { kind: 'conflict', message: answer.message }, what: refText(request.ref) };
@@ -339,7 +339,7 @@ const createdRefs = (target: Target): readonly ObjectRef[] => [
   ...target.companions.map(({ ref }) => ref),
 ];
 
-/** Past the point of no return nothing opens a way back again. */
+/** Past the point of no return rollback is never re-enabled. */
 const adoption = (seen: ObjectCache, ref: ObjectRef, guard: Guard, isCommitted: boolean): Request | null => {
   const claim = claimRequest(seen, ref, [guard.holder]);
   if (claim === null || !isCommitted || !Array.isArray(claim.body)) return claim;

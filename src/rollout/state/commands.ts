@@ -28,7 +28,7 @@ interface Channel {
   readonly ref: ObjectRef;
 }
 
-/** Commands stand in annotations of the ConfigMap: one at a time, the last word counts. */
+/** Commands are annotations on the ConfigMap: one at a time, and the last write wins. */
 export const commandChannel = (cluster: Cluster, ref: ObjectRef, clock: Clock): CommandChannel => {
   const channel = { cluster, ref };
   return {
@@ -97,7 +97,7 @@ const change = async <Value>(
   return { kind: 'conflict', message: 'too many conflicts while updating the commands in the state ConfigMap' };
 };
 
-/** Gives the command that stands there an id of its own, and writes it back as heard; null: there is none. */
+/** Gives the pending command a unique id, and writes it back as received; null: there is none. */
 const receive = (
   channel: Channel,
   seen: KubeObject | null,
@@ -145,7 +145,7 @@ const hand = (channel: Channel, command: Omit<Command, 'raw'>, signal: AbortSign
 const remove = (channel: Channel, { raw, id }: Command, signal: AbortSignal): Promise<CallResult<null>> => {
   const plan = (found: KubeObject): Change<null> => {
     const standing = commandIn(found);
-    // What a job asked for itself stands nowhere, and may have the same word as what a person wrote.
+    // A job's own command is not stored, and may have the same name as one that a user wrote.
     if (standing?.raw !== raw || standing.id !== id) return { operations: [], done: null };
     const operations = OURS.flatMap((key) => {
       const value = found.metadata.annotations?.[key];

@@ -5,7 +5,7 @@ import type { CallProblem, Cluster } from '../../ports/cluster.ts';
 import type { Holder, Saved } from '../../ports/state-store.ts';
 import type { Ms } from '../../util/units.ts';
 
-/** How long a Lease must stand still, on the observer's own clock, before its holder counts as dead. */
+/** How long a Lease must go unrenewed, on the observer's own clock, before its holder counts as dead. */
 export const LEASE_SECONDS = 30;
 const POLL_MS: Ms = 1_000;
 /** What one look counts at most: a clock that jumps, or a read that hangs, is no time in which the Lease was watched. */
@@ -16,7 +16,7 @@ export const RUN_URL = 'canary-rollout.github.io/run-url';
 export const TOKEN = 'canary-rollout.github.io/token';
 export const MANAGED_BY = { 'app.kubernetes.io/managed-by': 'canary-rollout' } as const;
 
-/** When the request was sent that proves it: nobody can take the Lease before it stood still for its duration from then on. */
+/** When the request that proves it was sent. The Lease cannot be taken until a full duration after that. */
 export interface Proof {
   readonly sentAt: Ms;
 }

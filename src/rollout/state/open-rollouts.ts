@@ -60,7 +60,7 @@ const openIn = (configMap: KubeObject, asked: string | null): OpenRollout | null
   return NAME.test(deployment) ? { namespace, deployment } : null;
 };
 
-/** In the state's own words; the only place where a name that was shortened stands whole. */
+/** From the state itself, the only place that has a shortened name in full. */
 const deploymentIn = ({ data }: KubeObject): string | null => {
   const state = isFields(data) && typeof data['state'] === 'string' ? parseJson(data['state']) : null;
   const plan = isFields(state) ? state['plan'] : null;

@@ -77,7 +77,7 @@ const savedStream = (stream: Stream): Stream =>
 const cut = (_key: string, value: unknown): unknown =>
   typeof value === 'string' ? value.slice(0, LONGEST_TEXT) : value;
 
-/** One that still stands in the cluster must stay known, or it would act again: the oldest acknowledged go first. */
+/** A command still in the cluster must stay known, or it would be applied again. The oldest acknowledged are dropped first. */
 const newestAsked = (asked: Rollout['asked']): Rollout['asked'] => {
   const surplus = Math.max(0, asked.length - MOST_ENTRIES);
   const old = new Set(asked.filter(({ acknowledged }) => acknowledged).slice(0, surplus));
@@ -146,7 +146,7 @@ const foreignIn = ({ plan, step, metrics }: Rollout, bounds: StateBounds): strin
 const isSameKind = (a: ResourceKind, b: ResourceKind): boolean =>
   groupOf(a) === groupOf(b) && a.kind === b.kind && a.plural === b.plural;
 
-/** Where a rollout stands, in a few words: `step 2 of 5: 10 %`, `rolling-back`. */
+/** A rollout's position in a few words: `step 2/5 at 10%`, `rolling-back`. */
 export const stepText = ({ plan, phase, step }: Rollout): string => {
   const weight = plan.steps[step]?.weight;
   return phase === 'progressing' && weight !== undefined

@@ -31,7 +31,7 @@ import { SEES_SCRIPT, WATCHDOG_SCRIPT } from './script.ts';
 const isOurs = (job: KubeObject): boolean =>
   Object.entries(MANAGED_BY).every(([key, value]) => job.metadata.labels?.[key] === value);
 
-/** The Job of the state that stands now; null for one of an earlier rollout, and one that is going. */
+/** The Job of the current state; null for one of an earlier rollout, or one that is being deleted. */
 const currentJob = (seen: ObjectCache, target: Target): KubeObject | null => {
   const job = objectIn(seen, jobRef(target));
   const uid = objectIn(seen, stateRef(target))?.metadata.uid;
@@ -121,7 +121,7 @@ const patched = ({ namespace, routes, made = [], canaryService, canaryDeployment
 const rule = (ref: ObjectRef, verbs: string): string =>
   `  - { apiGroups: ["${groupOf(ref)}"], resources: ["${ref.plural}"], resourceNames: [${JSON.stringify(ref.name)}], verbs: [${verbs}] }`;
 
-/** The rights of the Job, and who gets them: every object by its name. The action never creates them. */
+/** The Job's Role and RoleBinding, limited to named objects. The action never creates them. */
 export const roleOf = ({ target, watchdog }: Plan): string | null => {
   if (watchdog === null) return null;
   const { namespace, deployment } = target;
@@ -187,7 +187,7 @@ const RESERVE_SECONDS = 3600;
 const KEPT_SECONDS = 3600;
 /** Each restart of its container counts; the pauses between them grow to five minutes. */
 const RESTARTS = 100;
-/** Any number but 0: many images with kubectl run as root unless they are told not to. */
+/** Any UID but 0: many kubectl images run as root by default. */
 const USER = 65_532;
 const HOME = '/tmp';
 const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -196,7 +196,7 @@ const PROBE_EVERY_SECONDS = 2;
 
 const MANAGED_BY = { 'app.kubernetes.io/managed-by': 'canary-rollout' } as const;
 
-/** A proxy beside it would keep the Job from its end, and would stand between it and the API server. */
+/** A sidecar proxy would keep the Job from completing, and would intercept its requests to the API server. */
 const NO_MESH_LABELS = {
   'sidecar.istio.io/inject': 'false',
   'istio.io/dataplane-mode': 'none',

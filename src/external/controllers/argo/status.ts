@@ -204,7 +204,7 @@ export const stepsOf = (rollout: KubeObject): readonly ControllerStep[] => {
   });
 };
 
-/** While the index stands at a `setWeight`, its pods start and the weight before holds. */
+/** While the index is at a `setWeight`, its pods are starting and the previous weight still applies. */
 const stepInForce = (rollout: KubeObject): number => {
   const [steps, at] = [writtenSteps(rollout), indexOf(rollout)];
   return startsOf(steps).findLastIndex(

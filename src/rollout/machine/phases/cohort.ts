@@ -7,7 +7,7 @@ import { type StageRule, stage, unverified } from './rule.ts';
 /** The first may still have requests that were under way when the rule went. */
 const SCRAPES = 2;
 
-/** What the cohort sent and the source has not told yet would be taken for evidence of the first weight. */
+/** Cohort requests that the provider has not reported yet would count as evidence for the first weight. */
 const unreported = ({ plan, metrics }: Rollout): string | null => {
   const late = metrics.find(
     ({ name, total, shareScrapes, unshared, noDataSince }) =>

@@ -87,7 +87,7 @@ export const preparing: readonly StageRule[] = [
     applies: (rollout) => splitsRequests(rollout) && rollout.plan.abilities.zeroWeightEntry,
     wants: () => weightOnly(0),
     intent: () => ({ kind: 'traffic', want: weightOnly(0) }),
-    // The time that it has to stand is the router's settle time at least.
+    // Waits for at least the router's settle time.
     waitingFor: unreached,
     deadlineMs: ({ timings }) => timings.verifyMs,
   }),
@@ -101,12 +101,12 @@ export const preparing: readonly StageRule[] = [
     },
     deadlineMs: ({ timings }) => timings.standMs + timings.verifyMs,
   }),
-  // Its pod has been ready for as long as the entry has stood: proxies know it by now.
+  // Its pod has been ready throughout the settle time, so the proxies know it by now.
   stage('open-preview', 'weight-not-confirmed', {
     applies: ({ plan }) => plan.target.preview !== undefined && !hasMatch(plan.target),
     wants: (rollout) => trafficWith(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
-    // Who is told that it is open finds it so, as surely as the router can tell.
+    // The preview is announced as open only once the router has confirmed it as far as it can.
     waitingFor: unverified,
     deadlineMs: ({ timings }) => timings.verifyMs,
   }),

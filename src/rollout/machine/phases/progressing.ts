@@ -34,14 +34,14 @@ const replicasFor = ({ plan, observation }: Rollout, { weight, canaryReplicas }:
   return Math.max(canaryReplicas, Math.ceil((weight * Math.max(plan.stableReplicas, ready)) / ALL_TRAFFIC));
 };
 
-/** Pods for the next weight start so long before this one has stood its time. */
+/** Pods for the next weight start this long before the current step ends. */
 const AHEAD_MS: Ms = 30_000;
 
 /** What comes next needs more pods than this step does: whether they are there already has to be seen. */
 const needsMore = ({ plan }: Rollout, step: number): boolean =>
   (plan.steps[step]?.canaryReplicas ?? plan.stableReplicas) > (plan.steps[step - 1]?.canaryReplicas ?? 0);
 
-/** Whether the weight is about to rise by itself: nobody has to be asked, nothing looks bad, and the job does not end here. */
+/** Whether the weight is about to rise: no approval is needed, no metric is suspicious, and the job does not end here. */
 const risesSoon = (rollout: Rollout): boolean => {
   const { intervalMs, approval, asked } = currentStep(rollout);
   const { until } = rollout.plan.conduct;
@@ -51,7 +51,7 @@ const risesSoon = (rollout: Rollout): boolean => {
   return isNear && !approval && !ends && !rollout.checks && isWell;
 };
 
-/** Capacity for the next weight, while this one is still judged. */
+/** Capacity for the next weight, while this one is still analysed. */
 const capacityAhead = (rollout: Rollout): Intent | null => {
   const { plan, step, observation } = rollout;
   if (!splitsRequests(rollout) || !needsMore(rollout, step + 1) || !risesSoon(rollout)) return null;
@@ -63,7 +63,7 @@ const capacityAhead = (rollout: Rollout): Intent | null => {
     : null;
 };
 
-/** One step: capacity first, then the weight, then the time it is held and judged. */
+/** One step: scale up, shift the weight, then hold and analyse it. */
 export const progressing: readonly StageRule[] = [
   stage('scale', 'canary-not-ready', {
     applies: (rollout) =>

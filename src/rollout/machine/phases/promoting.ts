@@ -27,7 +27,7 @@ const takesAllOf = (plan: Plan): boolean => plan.abilities.allTraffic && !isInPl
 const takesAll = ({ plan }: Rollout): boolean => takesAllOf(plan);
 /** Stable is a Deployment of its own. Else the canary, which has all traffic, is stable from the point of no return on. */
 const isUpdated = (rollout: Rollout): boolean => !canaryBecomesStable(rollout);
-/** The updated stable is judged before all users are back on it. */
+/** The updated stable is analysed before it gets all traffic back. */
 const returnsInSteps = ({ plan }: Rollout): boolean => plan.abilities.allTraffic;
 
 /** The first part of the traffic that returns to the updated stable. */
@@ -95,7 +95,7 @@ const wasReset = ({ plan, observation }: Rollout): boolean =>
 export const isReturning = (name: StageName): boolean => name === 'return-some' || name === 'return-all';
 
 /**
- * The canary takes over, stable is updated, the traffic returns. From `commit` on there is no way back to the old
+ * The canary takes over, stable is updated, the traffic returns. From `commit` on there is no rollback to the old
  * version: failures halt, and the healthy copy keeps serving. With `promote-at: last-step` the canary takes over no more
  * than it has, and stable's own rolling update keeps the others.
  */

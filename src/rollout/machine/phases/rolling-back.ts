@@ -43,7 +43,7 @@ export const outlastingPods = (rollout: Rollout): string | null => {
   return `${count} still terminating after ${formatDuration(limit)}. Clients with open connections may reach the new version until then`;
 };
 
-/** After the last resort the weights stand as they are, and every one of them leads to stable. */
+/** After the last resort the weights are unchanged, and every backend points to stable. */
 const notReturned = (rollout: Rollout, now: number): string | null => {
   if (stillInFlight(rollout)) return 'an in-flight write';
   if (usesLastResort(rollout) && rollout.stage.write.kind === 'done') return null;

@@ -88,7 +88,7 @@ export const unreached = (rollout: Rollout): string | null => {
 export const lingeringPods = (rollout: Rollout): number =>
   rollout.stage.name === 'way-back' && !splitsRequests(rollout) ? (freshObservation(rollout)?.canaryPods ?? 0) : 0;
 
-/** Whether the traffic wanted is in force, on the highest rung that the router reaches without traffic, or settled. */
+/** Whether the wanted traffic is applied: verified at the highest level the router offers without traffic, or settled. */
 export const unverified = (rollout: Rollout, now: Ms): string | null => {
   const open = unreached(rollout);
   const verification = freshObservation(rollout)?.verification;
