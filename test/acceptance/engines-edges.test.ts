@@ -28,7 +28,7 @@ describe('before anything is written', () => {
       expectStatus(await shop.start({ engine: 'none' }).ended, 'rejected', 'stable-not-healthy', 1);
       expectStatus(await shop.give('abort'), 'rejected', 'no-rollout', 1);
       const plan = await shop.start({ command: 'plan' }).ended;
-      expect(plan.summary).toMatch(/🟢.*2 steps[\s\S]*Flagger[\s\S]*canaries\/status/);
+      expect(plan.summary).toMatch(/🟢.*2 steps[\s\S]*Flagger runs the steps[\s\S]*canaries\/status/);
       expect(shop.cluster.writes()).toEqual([]);
     }),
   );
