@@ -78,7 +78,7 @@ const TABLES: Readonly<Record<string, () => string>> = {
   verdicts,
 };
 
-/** The text with what stands between each pair of markers made anew. A marker that nothing is made for throws. */
+/** Regenerates the content between each pair of markers. Throws on an unknown marker. */
 export const withTables = (text: string): string =>
   text.replaceAll(/<!-- generated:([\w-]+) -->\n[\s\S]*?<!-- \/generated -->/g, (_, name: string) => {
     const make = TABLES[name];

@@ -97,7 +97,8 @@ const actionOf = ({ environment }: Process): string => {
 
 const translated = async (run: Process): Promise<Result<Translation, Outcome>> => {
   const { values, unknown } = run.inputs;
-  // A config file is of a release that has come over already: its `deployment` would hide the others.
+  // Ignore the config file: it belongs to an already migrated release, and its `deployment` would filter out the
+  // others.
   const read = readSpec({ inputs: values, unknownInputs: unknown, file: null }, CATALOGUE);
   for (const warning of read.warnings) run.log.warning(renderFinding(warning));
   if (!('control' in read)) return problem(misconfigured('issues' in read ? read.issues : []));
@@ -122,7 +123,7 @@ const translated = async (run: Process): Promise<Result<Translation, Outcome>> =
   );
 };
 
-/** `command: migrate`, to its exit code. It is no release: neither pull request nor commit hears of it. */
+/** Runs `command: migrate` and returns the exit code. It posts no comment and no commit status. */
 export const migrate = async (run: Process): Promise<number> => {
   const { log, context } = run;
   const made = await translated(run);

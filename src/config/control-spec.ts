@@ -12,7 +12,7 @@ import { nearest } from './text/words.ts';
 
 const EVERYWHERE = '*';
 
-/** Every namespace is meant. */
+/** The command covers all namespaces. */
 export const isEverywhere = (reading: Reading, command: ControlSpec['command']): boolean =>
   isWide(command) && textOf(reading, 'namespace') === EVERYWHERE;
 
@@ -59,7 +59,7 @@ const everywhere = (reading: Reading): Where => {
 const untilOf = (reading: Reading, parts: Parts, command: ControlSpec['command']): Until | null =>
   command === 'resume' && reading.given('until')?.source === 'input' ? parts.conduct.until : null;
 
-/** What says which rollout is meant, and in which cluster. */
+/** The inputs that identify the rollout and its cluster. */
 const TARGET = ['command', 'deployment', 'namespace', 'kubeconfig', 'context'];
 const NAMES = INPUTS.map(({ name }) => name);
 
@@ -71,8 +71,8 @@ export interface Texts {
 }
 
 /**
- * Whether a mistake could let an urgent command work on another rollout than the one that is meant. A misspelt name
- * counts as the name that was probably meant, and what an input overrides in the file does not count.
+ * Whether this error could make an urgent command target the wrong rollout. A misspelt name is treated as its closest
+ * match, and file keys that an input overrides are ignored.
  */
 export const concernsTarget = (at: Position, texts: Texts, reach: 'one' | 'all' | 'everywhere'): boolean => {
   const isGiven = (name: string): boolean => texts.inputs.includes(name);
@@ -80,14 +80,14 @@ export const concernsTarget = (at: Position, texts: Texts, reach: 'one' | 'all' 
   if (concernsEnvironment(at, isInFile)) return reach === 'one' && !isGiven('deployment');
   if (!isInFile && inputNamed(at.file) !== null) return TARGET.includes(at.file);
   const intended = isInFile ? keyOf(at.path) : nearest(at.file, NAMES);
-  // A file that was not read may have named the Deployment; to see more than one is no harm.
+  // An unreadable file may have named the Deployment, but listing extra rollouts is harmless.
   const isFile = isInFile ? at.path === '' : intended === 'config';
   if (isFile) return reach === 'one' && !isGiven('deployment');
   if (intended === null || !TARGET.includes(intended) || isGiven(intended)) return false;
   return !(isInFile && reach === 'everywhere' && intended === 'deployment');
 };
 
-/** `metrics[1].max` is about `metrics`; a key that does not exist, about the one that was meant. */
+/** Maps `metrics[1].max` to `metrics`, and an unknown key to its closest match. */
 const keyOf = (path: string): string | null => {
   const top = path.split(/[.[]/)[0] ?? '';
   return inputNamed(top) === null ? nearest(path, NAMES) : top;
@@ -99,6 +99,6 @@ const concernsEnvironment = ({ file, path }: Position, isInFile: boolean): boole
   return /^envs?$/.test(name) || (inputNamed(name)?.name ?? nearest(name, NAMES)) === 'environment';
 };
 
-/** Who asks for a page has no use for a `status` without it. */
+/** If a page was requested, an error in its inputs fails `status`. */
 export const concernsPage = ({ file }: Position, inputs: Texts['inputs']): boolean =>
   inputs.includes('page') && ['page', 'page-history', 'cluster-name', 'clusters'].includes(file);

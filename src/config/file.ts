@@ -80,7 +80,7 @@ const fixedProblem = ({ key }: Entry, open: readonly string[]): string | null =>
     ? null
     : `\`${key}\` cannot be set here. The workflow's \`config-keys\` allows ${listed(open) || 'nothing'} in this file. Remove the key`;
 
-/** A file that is no configuration at all, of which each key would be a mistake of its own. */
+/** Detects another kind of file, to report one error instead of one per key. */
 const otherFile = ({ entries }: MapTree): string | null => {
   const keys = entries.map(({ key }) => key);
   if (keys.includes('apiVersion') && keys.includes('kind'))
@@ -92,7 +92,7 @@ const otherFile = ({ entries }: MapTree): string | null => {
     : null;
 };
 
-/** Reported also where an input wins over the file: what stands there is committed. */
+/** Reported even if an input overrides the key, because the value is committed. */
 const credentialIssues = (entries: readonly Entry[]): readonly ConfigFinding[] =>
   entries.flatMap(({ key, value }) => {
     if (key !== 'prometheus' || value.kind !== 'scalar' || !holdsCredentials(value.text)) return [];
@@ -122,8 +122,7 @@ const suggestible = (key: string): readonly string[] =>
     : FILE_KEY_NAMES;
 
 /**
- * What `config-keys` leaves to the config file. A list of what is open, not of what is fixed: else each new input of a later
- * version would be a way round a platform's rules.
+ * The keys that `config-keys` allows. It is an allowlist, so that inputs added later cannot bypass a platform's rules.
  */
 const openKeys = (text = ''): { readonly keys: readonly string[]; readonly issues: readonly ConfigFinding[] } => {
   if (['', 'all'].includes(text.trim())) return { keys: FILE_KEY_NAMES, issues: [] };

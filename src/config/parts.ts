@@ -32,10 +32,10 @@ import { readVendor } from './vendors/vendor.ts';
 // `drift`, `NetworkPolicy/deny-all`: a word, or a kind and the name of an object.
 const ALLOWED = /^[A-Za-z][A-Za-z0-9-]*(?:\/[a-z0-9](?:[-a-z0-9.:]*[a-z0-9])?)?$/;
 
-/** What the release is told about the cluster around it. */
+/** Reads the cluster options. */
 const readClusterOptions = (reading: Reading): ClusterOptionsSpec => ({
   allow: listOf(reading, 'allow', (part) => {
-    // As a refusal has it in a sentence: `NetworkPolicy "deny-all"`.
+    // Accepts the form used in error messages: `NetworkPolicy "deny-all"`.
     const text = part.text.replace(/^([A-Za-z]+)\s+"?([^"\s]+)"?$/, '$1/$2');
     if (ALLOWED.test(text)) return text;
     reading.report(
@@ -73,7 +73,7 @@ const listOf = <Value>(reading: Reading, name: string, read: (part: Part) => Val
   return [...new Set(parts.flatMap((part) => read(part) ?? []))];
 };
 
-/** The store comes first: it says in which language the metrics are. Of one that nobody knows they cannot be read. */
+/** Read `store` first, because it sets the query language. Metrics cannot be parsed for an unknown provider. */
 const readMetricsAndVendor = (
   reading: Reading,
   { presets, stores = [] }: Catalogue,
@@ -92,7 +92,7 @@ const readMetricsAndVendor = (
   return { metrics: metrics && withCost(metrics, store), store: store.spec && withNeeds(store.spec, metrics ?? []) };
 };
 
-/** What can be read without knowing what is asked for: nothing is missed here. null: not given, or reported. */
+/** Reads the inputs that do not depend on the command, without requiring any. null: not set, or already reported. */
 export type Parts = Omit<Spec, 'command' | 'images' | 'deployment' | 'namespace' | 'steps' | 'metrics' | 'sources'> & {
   readonly images: readonly ImageChange[] | null;
   readonly splitBy: 'router' | 'replicas';
@@ -127,7 +127,7 @@ export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
     ...readEngine(reading),
     conduct: readRolloutPolicy(reading),
     watchdog: readWatchdog(under('invalid-watchdog', reading)),
-    // Read when it is known which Deployment is meant.
+    // Read once the target Deployment is known.
     manifest: null,
     canaryDeployment: nameOf(reading, 'canary-deployment', 'subdomain'),
     surroundings: readClusterOptions(reading),

@@ -24,7 +24,7 @@ import { asList, normalisedChoice, typedInput, YAML_INPUTS } from './typed-input
 
 /** What the user wrote, as texts. */
 export interface ConfigText {
-  /** Only those that were given, by their kebab-case name. An empty text counts as not given. */
+  /** The inputs that are set, by kebab-case name. An empty string counts as unset. */
   readonly inputs: Readonly<Record<string, string>>;
   /** Keys of the step's `with:` that action.yml does not have. */
   readonly unknownInputs: readonly string[];
@@ -38,13 +38,13 @@ export interface ConfigText {
   readonly workspaceFile?: (path: string) => WorkspaceText;
   /** Whether a path leads to the temporary folder of the job, where other steps leave what they make; absent: none does. */
   readonly isOfJob?: (path: string) => boolean;
-  /** It is read for a release that an engine carries out. */
+  /** The release is run by an external controller. */
   readonly follows?: boolean;
   /** It is read for the job of another environment, which may have more inputs. */
   readonly isPartial?: true;
 }
 
-/** The settings are there in every case, with defaults for what is wrong: a rejection is reported too. */
+/** Settings are always returned, with defaults for invalid values, because a rejection is reported too. */
 export type ConfigRead = (
   | { readonly spec: Spec }
   | { readonly control: ControlSpec }
@@ -52,8 +52,8 @@ export type ConfigRead = (
 ) & { readonly settings: Settings; readonly warnings: readonly Finding[]; readonly allow: readonly string[] };
 
 /**
- * Inputs and config file to what is asked for, or every mistake in them at once, in the order of file, line and column.
- * What an urgent command does not need is only warned of. Never throws.
+ * Parses inputs and config file into a spec, or returns every error, sorted by file, line and column. Errors in inputs
+ * that an urgent command does not use become warnings. Never throws.
  */
 export const readSpec = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
   const read = withoutCredentials(withOthers(readAll(text, catalogue), text, catalogue), text);
@@ -99,7 +99,7 @@ const readAll = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
       ? { ...texts, reportBlind: (...found) => warnings.push(asWarning(findingAt(...found))) }
       : texts;
   const isRelease = command !== null && !isControl(command);
-  // What is worth a warning for a release says nothing to a command on one that is under way.
+  // Warnings about a new release are irrelevant to a command on an open rollout.
   const parts = readParts(
     isRelease ? reading : { ...reading, warn: () => undefined, reportBlind: () => undefined },
     catalogue,
@@ -109,7 +109,7 @@ const readAll = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
     const spec = releaseSpec(reading, parts, command);
     return spec === null || issues.length > 0 ? { issues: inOrder(issues), ...common } : { spec, ...common };
   }
-  // Of a command that nobody knows, `status` asks for the least: what is wrong in its form is reported at once.
+  // Treat an unknown command as `status`, which requires the least, so that other format errors are reported too.
   const control = controlSpec(reading, parts, command ?? 'status');
   const { fatal, harmless } = sorted(inOrder(issues), text, reading, command);
   if (control === null || command === null || fatal.length > 0)
@@ -130,7 +130,7 @@ const sorted = (issues: readonly ConfigFinding[], text: ConfigText, reading: Rea
   return { fatal: issues.filter(isFatal), harmless: issues.filter((issue) => !isFatal(issue)) };
 };
 
-/** Both texts as trees, with what is wrong in their form reported. */
+/** Parses inputs and config file into trees, and reports format errors. */
 const readTexts = (text: ConfigText, issues: ConfigFinding[], warn: Reading['warn']): Reading => {
   const file = text.file === null ? null : readFile(text.file, text.inputs);
   const fileIssue = text.fileIssue ?? null;
@@ -224,7 +224,10 @@ const inOrder = (issues: readonly ConfigFinding[]): readonly ConfigFinding[] =>
       (one.column ?? 0) - (other.column ?? 0),
   );
 
-/** Mistakes that are none under an engine (`until` at a weight of its own, a Rollout) wait until the cluster was asked. */
+/**
+ * Some errors do not apply under an external controller (`until` at one of its weights, a Rollout). Defer them until
+ * the cluster has been read.
+ */
 export const unlessFollowed = (own: Extract<ConfigRead, { issues: unknown }>, other: ConfigRead): ConfigRead => {
   if ('control' in other) return other.control.engine === 'none' ? own : other;
   if (!('spec' in other)) return own;

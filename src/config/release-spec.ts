@@ -49,7 +49,7 @@ const isOwn = (route: RouteChoice | null, name: string | null): boolean =>
   route === null ||
   (route.kind === 'objects' && route.routes.every((one) => one.kind === KNATIVE && one.name === name));
 
-/** What splits its traffic itself is its own route. Reports what else was asked for; {}: a Deployment is released. */
+/** A workload that splits its own traffic is its own route. Reports conflicting inputs. Returns {} for a Deployment. */
 const ownRoute = (
   reading: Reading,
   parts: Parts,
@@ -148,7 +148,7 @@ export const releaseSpec = (reading: Reading, parts: Parts, command: Spec['comma
   if (parts.judgement.pods === undefined || metrics?.length !== 0)
     reportWithoutSource(under('metrics-provider-missing', reading), metrics);
   reportUnusedAnalysis(under('conflicting-inputs', reading), parts);
-  // Pods that are read themselves are told apart anyway.
+  // Direct scraping separates the versions anyway.
   if (sources.scrape === null && parts.judgement.mode !== 'dry-run') reportSameCounts(reading, metrics ?? []);
   if (reading.follows !== true) reportBetween(under('conflicting-inputs', reading), parts);
   reportPair(under('conflicting-inputs', reading), deployment, parts.canaryDeployment);
@@ -162,7 +162,7 @@ export const releaseSpec = (reading: Reading, parts: Parts, command: Spec['comma
   return { command, images, deployment, namespace, steps, metrics, sources, ...rest, manifest, ...own };
 };
 
-/** One that the whole file is written for may stand in it; one given for this job is a misunderstanding. */
+/** A version in the shared config file is only a warning. As an input of this job, it is an error. */
 const noVersion = (reading: Reading): readonly ImageChange[] => {
   for (const [name, what] of [
     ['image', 'image'],
@@ -196,7 +196,7 @@ const warnOfNoMetrics = (reading: Reading): void => {
     reading.warn('metrics-not-configured', NO_METRICS_WARNING.message);
 };
 
-/** What is asked of the judgement must have something to work on. */
+/** The analysis inputs need a metric to apply to. */
 const reportUnusedAnalysis = (reading: Reading, { metrics, judgement }: Parts): void => {
   if (metrics === null || (reading.given('metrics') === null && reading.unread('metrics'))) return;
   const evidence = metrics.filter(({ kind }) => kind !== 'measured');
@@ -213,8 +213,8 @@ const reportUnusedAnalysis = (reading: Reading, { metrics, judgement }: Parts): 
 };
 
 /**
- * Counts are compared with stable's: where both are the same numbers and nothing else judges, any version would pass. A ceiling
- * too counts only where stable is below it.
+ * If the only metric compares the same counters with themselves, any version would pass. `ceiling` does not help,
+ * because it only applies while stable is below it.
  */
 const reportSameCounts = (reading: Reading, metrics: NonNullable<Parts['metrics']>): void => {
   const deciding = metrics.filter(({ dryRun }) => !dryRun);

@@ -75,7 +75,7 @@ const readValue = (
   return value;
 };
 
-/** To be spread into the settings: nothing where no receiver is asked for. */
+/** Spread into the settings. Empty if no notifications are configured. */
 const readReceivers = (reading: Reading): { readonly receivers?: ReceiverSettings } => {
   const values: Record<string, string> = {};
   const headers: Record<string, readonly Header[]> = {};

@@ -64,7 +64,7 @@ const built = (value: unknown): readonly string[] | null => {
 const LISTS = ['image', 'route', 'weights', 'allow', 'copy', 'approvers'];
 const AS_LIST = /^\s*(?:\[[\s\S]*\]|(?:-\s+\S.*\s*)+)$/;
 
-/** An input as it was meant: without quotes round the whole of it, and as a list where it is written as one. */
+/** Normalises an input: strips surrounding quotes, and parses list syntax. */
 export const typedInput = (name: string, text: string): Tree => {
   if (inputNamed(name)?.secret === true || name.endsWith('-ca')) return inputTree(name, text);
   const bare = unquoted(text);
@@ -78,10 +78,7 @@ export const typedInput = (name: string, text: string): Tree => {
 /** Lists of maps. YAML inside an input has positions of its own. */
 export const YAML_INPUTS = ['metrics', 'steps', 'checks'];
 
-/**
- * The list that can only be meant: by one metric or step without its `- `, with the name of the input before it once more, or
- * by words and numbers alone.
- */
+/** Normalises unambiguous list forms: a single entry without `- `, a repeated input name, or bare words and numbers. */
 export const asList = (name: string, tree: Tree): Tree => {
   if (!YAML_INPUTS.includes(name)) return tree;
   const own = (tree.kind === 'scalar' ? parseWithin(tree) : null) ?? tree;
@@ -123,11 +120,11 @@ const weightsIn = (tree: ScalarTree): readonly MapTree[] | null => {
 const NUMBERS = ['status', 'min', 'max', 'bound', 'burn-rate', 'failure-limit', 'failed-checks'];
 const FLAGS = ['dry-run', 'approval'];
 
-/** `max: "0.05"`, as templates write it: only the number can be meant. */
+/** Templates often quote numbers, as in `max: "0.05"`. */
 const withoutQuotes = (item: Tree): Tree =>
   item.kind === 'map' ? { ...item, entries: item.entries.map((one) => ({ ...one, value: typed(one, item) })) } : item;
 
-/** `slo: 99.9`, as Sloth has its objectives: of a share of requests only the percentage can be meant. */
+/** `slo: 99.9`, as Sloth writes objectives, can only be a percentage. */
 const asObjective = (tree: Tree): Tree => {
   if (tree.kind !== 'scalar' || !/^\d{1,2}(?:\.\d+)?$/.test(tree.text.trim()) || Number(tree.text) < 1) return tree;
   const text = `${tree.text.trim()}%`;
@@ -192,13 +189,13 @@ const entryOf = (key: string, tree: ScalarTree, text: string): Entry => ({
   value: { ...tree, value: text, text },
 });
 
-/** Of a command of a smoke test only the address is told what to be: its other words are no paths. */
+/** In a smoke test command, only the URL is validated as a path. */
 const COMMAND = /^\s*(?:curl|wget)\s.*?(https?:\/\/[^\s"']+).*$/gm;
 
 /** It may send or expect more than a check does, so it is never taken for one. */
 const isCommand = ({ text }: ScalarTree): boolean => text.search(COMMAND) >= 0;
 
-/** Checks that are a path alone, which may stand in lines as other inputs take them. */
+/** Checks that are bare paths, which may be listed one per line. */
 const pathsIn = (tree: ScalarTree): readonly MapTree[] =>
   tree.text
     .replace(COMMAND, '$1')
@@ -215,7 +212,7 @@ const pathsIn = (tree: ScalarTree): readonly MapTree[] =>
       return [{ kind: 'map', entries, place: tree.place, ...(isHead && { warning: HEAD_AS_GET }) }];
     });
 
-/** The scheme of a probe becomes part of its port, as in `https:8443`. One that cannot is left for the reader to refuse. */
+/** A probe's scheme becomes part of its port, as in `https:8443`. Other schemes are left for validation to reject. */
 const probeEntries = ({ entries }: MapTree): readonly Entry[] => {
   const [scheme, port] = ['scheme', 'port'].map((name) => entries.find(({ key }) => key === name)?.value);
   const word = scheme?.kind === 'scalar' ? scheme.text.toLowerCase() : null;
@@ -239,7 +236,7 @@ const normalisedCheck = (check: MapTree): MapTree => {
   return { ...check, entries };
 };
 
-/** What stands for a whole item. */
+/** The short form of a list entry. */
 const SHORT: Readonly<Record<string, (tree: ScalarTree) => readonly MapTree[] | null>> = {
   metrics: presetIn,
   steps: weightsIn,

@@ -3,7 +3,7 @@ import { byHand, expression, type Row } from './row.ts';
 
 const TEAMS = ['teams-webhook', 'the URL of a Microsoft Teams workflow'] as const;
 
-/** By the engines' words: our input, and what its secret holds. */
+/** By the controllers' provider names: our input, and what its secret holds. */
 const RECEIVERS: Readonly<Record<string, readonly [input: string, what: string]>> = {
   slack: ['slack-webhook', "the channel's incoming webhook URL (or use `slack-token` for one live message)"],
   msteams: TEAMS,
@@ -11,7 +11,7 @@ const RECEIVERS: Readonly<Record<string, readonly [input: string, what: string]>
   event: ['events-webhook', "this URL. The payload is a CloudEvent, not Flagger's format"],
 };
 
-/** The engine's own address is a secret, wherever it stands, and is never read. */
+/** The controller's webhook URL is a secret, and is never read. */
 export const alertRow = (field: Field, type: string): Row => {
   const [input, what] = entryIn(RECEIVERS, type) ?? [];
   if (input === undefined)

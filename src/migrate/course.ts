@@ -13,7 +13,7 @@ export interface Held {
 }
 
 export const MINUTE: Ms = 60_000;
-/** For what an engine released without holding any share of the users. */
+/** Used if the source has no partial traffic step. */
 export const LOW_WEIGHT = 10;
 const HOUR: Ms = 60 * MINUTE;
 /** The default of `timeout`, less an hour for pods and promotion. */
@@ -24,7 +24,7 @@ export const APPROVAL =
 export const BEFORE_USERS =
   'To require approval before the job starts, give it an `environment` with required reviewers.';
 
-/** The other tools take a weight that is finer than one pod, so it must not be refused here. */
+/** The other tools accept a weight finer than one pod, so it must be accepted here too. */
 export const byPodsRow = (field: Field): Row =>
   changed(
     field,
@@ -50,7 +50,7 @@ export const timeoutRows = (field: Field, total: Ms): readonly Row[] => {
   return total > FITS_MS ? [remark(byHand(field, long, { timeout: formatDuration(total + HOUR) }))] : [];
 };
 
-/** The steps in their shortest form, and the time that they need. `isGated`: somebody approves, even without a step. */
+/** The steps in their shortest form, and their total duration. `isGated`: approval is required even without a step. */
 export const courseRows = (field: Field, steps: readonly Held[], isGated = false): readonly Row[] => {
   if (steps.every(({ weight }) => weight === 0) && (isGated || steps.length > 0))
     return [

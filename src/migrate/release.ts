@@ -12,7 +12,7 @@ export interface World {
 
 export type Tool = 'Flagger' | 'Argo Rollouts' | 'OpenKruise' | 'k8s-deploy';
 
-/** How one workload is released today, field by field. Without a row that sets `deployment` it cannot come over. */
+/** How one workload is released today, field by field. It can only be converted if a row sets `deployment`. */
 export interface Release {
   readonly tool: Tool;
   readonly field: Field;

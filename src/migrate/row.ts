@@ -37,7 +37,7 @@ export const carried: Make = rowOf('carried');
 export const becomes = (field: Field, config: Keys): Row => carried(field, listed(Object.keys(config)), config);
 export const remark = (row: Row): Row => ({ ...row, isRemark: true });
 
-/** Nothing where it is no duration: then it is among the fields that were not understood. */
+/** Returns no row for an invalid duration, so that it is listed as unrecognised. */
 export const becomesDuration = (field: Field, key: string): readonly Row[] => {
   const duration = durationAt(field);
   return duration === null ? [] : [becomes(field, { [key]: formatDuration(duration) })];
@@ -63,7 +63,10 @@ const begins = (path: Path, start: Path): boolean => start.every((key, index) =>
 const isEmpty = (field: Field): boolean =>
   field.value === '' || (typeof field.value === 'object' && partsOf(field).length === 0);
 
-/** A row for each part of `field` that has none: what a later version of an engine adds is never dropped in silence. */
+/**
+ * Adds a row for each part of `field` that has none, so that fields of newer controller versions are never dropped
+ * silently.
+ */
 export const unaccounted = (field: Field, rows: readonly Row[]): readonly Row[] => {
   const own = rows.filter((row) => row.field.source === field.source && row.isRemark !== true);
   if (own.some((row) => begins(field.path, row.field.path))) return [];

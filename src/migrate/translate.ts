@@ -29,7 +29,7 @@ export interface MigrationRequest {
   /** null: all. */
   readonly deployment: string | null;
   readonly namespace: string | null;
-  /** What stands behind `uses:`. */
+  /** The value of `uses:`. */
   readonly action: string;
   readonly catalogue: World['catalogue'];
 }
@@ -41,11 +41,11 @@ export interface Found extends Read {
 
 export interface Migration extends Release {
   readonly name: string;
-  /** None: it cannot come over, and its rows say why. */
+  /** Empty if it cannot be converted. Its rows say why. */
   readonly files: readonly ConfigFile[];
   /** What each release with these files will warn of. */
   readonly warnings: readonly string[];
-  /** null: only the cluster tells, or there is no controller to leave. */
+  /** null: the source is not the cluster, or there is no controller to remove. */
   readonly leaving: Leaving | null;
 }
 

@@ -98,7 +98,10 @@ export const readEndpoint = (fields: MetricFields): Endpoint | null => {
 const uses = (text: string, names: readonly string[]): boolean =>
   placeholdersIn(text).some(({ name }) => names.includes(name));
 
-/** With what is sound, and cannot tell a bad version. One number for both versions is a gate, as long as they are not compared. */
+/**
+ * Also reports valid metrics that cannot detect a bad version. One value for both versions is a valid gate unless they
+ * are compared.
+ */
 export const atEndpoint = (
   metric: AskedMetric,
   endpoint: Endpoint,

@@ -10,7 +10,7 @@ import { quote } from '../text/words.ts';
 
 const SECRET_PARAMETER = /[?&](?:[\w-]*(?:token|secret|password|signature|api[-_]?key)|auth|pass|sig)=/i;
 
-/** Why an address is refused; it is never quoted. */
+/** Why a URL is invalid. The URL is never quoted. */
 export const urlProblem = (url: string): string | null => {
   if (/^\w+:\/\/[^/?]*@/.test(url) || SECRET_PARAMETER.test(url))
     return 'The URL must not contain credentials, because it is saved with the rollout. Pass them in `web-headers`';

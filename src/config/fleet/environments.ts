@@ -15,7 +15,9 @@ export interface Environment {
 
 export interface Environments {
   readonly all: readonly Environment[];
-  /** Of the one that is asked for; none where none is. null: it is not there, which is among the issues. */
+  /**
+   * The overrides of the selected environment; empty if none is selected. null: it does not exist, which is reported.
+   */
   readonly chosen: readonly Entry[] | null;
   readonly issues: readonly ConfigFinding[];
 }
@@ -61,7 +63,10 @@ const formIssues = (tree: Tree): readonly ConfigFinding[] => {
   });
 };
 
-/** `name` '': none is asked for. Of a file without environments any may be: it is then only what records call the place. */
+/**
+ * `name` is '' if none is selected. If the file has no environments, any name is valid and only labels deployment
+ * records.
+ */
 export const environmentsIn = (file: MapTree, name: string): Environments => {
   const tree = entryOf(file, ENVIRONMENTS)?.value;
   if (tree === undefined) return { all: [], chosen: [], issues: [] };
@@ -81,8 +86,8 @@ export const isReplaced = (key: string, by: readonly string[]): boolean =>
   (['weights', 'interval', 'strategy', 'keep-stable'].includes(key) && by.includes('steps'));
 
 /**
- * The keys of the file as they are in an environment. Only a `null` that is written out takes one away: `metrics:` with
- * nothing behind it is a slip, and must not release unjudged.
+ * The file's keys with the environment applied. Only an explicit `null` unsets a key: an empty `metrics:` is a
+ * mistake, and must not disable analysis.
  */
 export const overlaid = (base: readonly Entry[], own: readonly Entry[], text: string): readonly Entry[] => {
   const lines = text.split('\n');

@@ -18,8 +18,8 @@ const isAmong = (issue: ConfigFinding, issues: readonly ConfigFinding[]): boolea
   issues.some(({ where }) => where === issue.where);
 
 /**
- * The job of another environment has inputs that this one cannot see, and may make its manifest first. So a mistake counts
- * where the file has it by itself, and still has it with this job's inputs.
+ * Another environment's job may have other inputs or generate its manifest. So an error counts only if it occurs both
+ * with the file alone and with this job's inputs.
  */
 const issuesOf = (
   { name, entries }: Environment,
@@ -35,10 +35,7 @@ const issuesOf = (
   return alone.filter((issue) => isAmong(issue, together));
 };
 
-/**
- * What is wrong in the environments that this run is not for, beyond the issues that are `known`. It refuses a release and its
- * plan; no other command must wait for another environment to be mended.
- */
+/** Errors in the other environments, excluding those in `known`. They block `run` and `plan`, but no other command. */
 export const otherEnvironments = (
   written: Written,
   { command, known }: { readonly command: string | null; readonly known: readonly ConfigFinding[] },

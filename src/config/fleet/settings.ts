@@ -24,7 +24,7 @@ export interface FleetSettings extends Pick<Run, 'environment' | 'clusters' | 'i
   readonly page?: PageSettings;
 }
 
-/** What is wrong is reported, and left out. */
+/** Invalid values are reported and omitted. */
 export const readFleet = (reading: Reading, cluster: string | null): FleetSettings => {
   const environment = readEnvironment(reading);
   const clusters = readClusters(reading, cluster);
@@ -78,7 +78,7 @@ const wavesIn = (tree: ScalarTree): readonly (readonly string[])[] => {
 const listProblems = (names: readonly string[], cluster: string | null): readonly string[] => {
   if (names.length === 0) return ['`clusters` is empty. List names such as `eu-west, us-east`, with one line per wave'];
   if (names.length > MOST_CLUSTERS) return [`Too many clusters (${names.length}). The maximum is ${MOST_CLUSTERS}`];
-  // GitHub does not tell the names of commit statuses apart by their capitals.
+  // Commit status names are case-insensitive.
   const lower = names.map((name) => name.toLowerCase());
   const wrong = names.flatMap((name, index) => {
     if (!isClusterName(name))

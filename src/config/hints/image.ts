@@ -11,7 +11,10 @@ const LONGEST = 1_024;
 
 export const isReference = (image: string): boolean => REFERENCE.test(image);
 
-/** `sha256:…` would be read as a tag of the repository `sha256`; a repository of 64 such digits is refused by the same file. */
+/**
+ * `sha256:…` would parse as a tag of the repository `sha256`. The same grammar rejects a repository name of 64 hex
+ * digits.
+ */
 const DIGEST_ALONE = /^(?:sha256:)?[0-9a-f]{64}$/;
 /** What `${{ … }}` gives for them: actions/runner, Expressions2/EvaluationResult.cs, ConvertToString. */
 export const LIST_AS_TEXT = /^(?:Array|Object)$/;
@@ -23,7 +26,7 @@ interface Typo {
 
 const saying = (found: RegExp, why: string): Typo => ({ found, why: () => why });
 
-/** Slips of which the image itself tells what happened. The first that is found counts. */
+/** Mistakes that can be diagnosed from the reference alone. The first match wins. */
 const TYPOS: readonly Typo[] = [
   saying(
     // https://github.com/kodermax/kubectl-aws-eks/issues/33
@@ -126,7 +129,7 @@ const formProblem = (image: string): string => {
   return `Invalid image ${quote(image)}. Use the form \`ghcr.io/acme/checkout:1.4.2\``;
 };
 
-/** `github.repository` has the owner's capitals, which no registry takes: only the small letters can be meant. */
+/** `github.repository` keeps the owner's capitalisation, but registries only accept lowercase. */
 export const withLowerCase = (image: string): string => {
   const cut = image.search(/(?::[^/]*|@.*)$/);
   const lower = cut < 0 ? image.toLowerCase() : image.slice(0, cut).toLowerCase() + image.slice(cut);

@@ -29,7 +29,7 @@ export const isWide = (command: CommandWord): boolean => command === 'status' ||
 const URGENT: readonly CommandWord[] = ['status', 'pause', 'abort', 'sweep'];
 
 /**
- * What looks, stops or makes safe must not be kept from it by a mistake in what it does not use. What lets traffic go on
- * to the canary is refused by any mistake.
+ * Commands that inspect, stop or recover must not be blocked by an error in an input that they do not use. Commands
+ * that send more traffic to the canary fail on any error.
  */
 export const isUrgent = (command: CommandWord): boolean => URGENT.includes(command);

@@ -7,7 +7,7 @@ import { below, quote, suggestion } from '../text/words.ts';
 import type { InputDefinition } from './input-definition.ts';
 import { INPUTS, inputHelp } from './inputs.ts';
 
-// Shapes of what stands behind a key, with what is said of anything else.
+// The schema of each key's value, with its error messages.
 
 const DURATION = '^(?=.)([0-9]+h)?([0-9]+m)?([0-9]+s)?$';
 
@@ -32,7 +32,7 @@ const expected =
 const unitless = ({ input }: Raw): string =>
   typeof input === 'number' ? withoutUnit(String(input)) : `Expected a duration such as \`60s\`, got ${got(input)}`;
 
-/** What is written as a number or a percentage, or as a percentage only. */
+/** The error for a value that is a number or percentage. */
 const asNumber =
   (what: string, problemOf: (given: string) => string) =>
   ({ input }: Raw): string =>
@@ -93,7 +93,7 @@ const ratio = () => {
   const number = z.number({ error }).gt(0, { error }).lt(1, { error });
   return z.union([number, z.string().meta({ pattern: PERCENT })], { error });
 };
-/** Read as a text: a number from 1 on is taken for a percentage before this is asked. */
+/** A number of 1 or more is converted to a percentage string before this check. */
 const objective = () => {
   const error = asNumber('an SLO such as `99.9%`', objectiveProblem);
   return z.union([z.string().meta({ pattern: PERCENT }), z.number({ error }).gte(1, { error }).lt(100, { error })], {
@@ -286,7 +286,7 @@ export const METRIC_KEYS: readonly string[] = Object.keys(METRIC.shape);
 export const CHECK_KEYS: readonly string[] = Object.keys(CHECK.shape);
 export const STEP_KEYS: readonly string[] = ['weight', 'interval', 'approval'];
 
-/** As they are read, when each path that stands alone has become a map. */
+/** The schemas after bare paths in `checks` have been expanded to maps. */
 const READ_KEYS: Readonly<Record<string, z.ZodType>> = {
   ...FILE_KEYS,
   checks: z.array(CHECK, { error: expected('a list of paths and workflows') }).min(1, { error: NO_CHECKS }),

@@ -8,7 +8,7 @@ const MIN_REQUESTS_DEFAULT = 20;
 const [SMALLEST_MULTIPLE] = MULTIPLES;
 const LARGEST_MULTIPLE = 100;
 
-/** How evidence becomes a verdict. What is wrong is reported and has its default here. */
+/** Reads the analysis inputs. Invalid values are reported and replaced by defaults. */
 export const readAnalysis = (reading: Reading): AnalysisSpec => ({
   odds: choiceOf(reading, 'odds', ODDS, 'balanced'),
   requireEvidence: multipleOf(reading, 'require-evidence'),

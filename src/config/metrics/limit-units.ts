@@ -90,7 +90,7 @@ const stableChecksOf = (limit: Limit): readonly StableCheck[] => {
     case 'ratio':
       return check('error', NO_RATIO * Math.max(1, value), null);
     case 'percent':
-      // Stable fails the limit as a percentage, and would meet it as a ratio.
+      // Stable would fail the threshold as a percentage, but meet it as a ratio.
       return key === 'min' && value > 0.01 ? check('error', value, 1) : [];
     // Stable may really be that slow, in an incident, or that fast.
     case 'seconds':

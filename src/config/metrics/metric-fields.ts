@@ -43,7 +43,7 @@ export const fieldsOf = (
   };
 };
 
-/** A misspelt key was probably meant as one of these: it is reported by its name, and not missed as well. */
+/** A likely misspelling of one of these keys is reported once, not also as a missing key. */
 export const isMisspelt = (tree: MapTree, keys: readonly string[], known: readonly string[]): boolean =>
   tree.entries.some(({ key }) => !known.includes(key) && keys.includes(nearest(key, known) ?? ''));
 

@@ -74,7 +74,7 @@ const LIMITS = ['min', 'max', 'max-increase'];
 
 type Limits = Pick<MeasuredSpec, 'min' | 'max' | 'maxIncrease' | 'failureLimit' | 'failedChecks' | 'everyMs'>;
 
-/** Limits on the number that a query gives. What is wrong is reported and has its default here. */
+/** Reads a query's thresholds. Invalid values are reported and replaced by defaults. */
 const readMeasuredLimits = (fields: MetricFields): Limits => {
   const { tree, number, report } = fields;
   const [min, max] = [number('min'), number('max')];
@@ -101,7 +101,7 @@ const readMeasuredLimits = (fields: MetricFields): Limits => {
   };
 };
 
-/** An alert compares for what is bad, a condition for what is good: only the user knows which this is. */
+/** An alert's comparison describes failure, a condition's describes success. Only the user knows which this is. */
 const limitWithin = (query: string): string => {
   const whole = parseQuery(query) ?? undefined;
   const limit = isOperator(whole, '>', '>=', '<', '<=') ? constantOf(whole?.args[1]) : null;
@@ -131,7 +131,10 @@ const BURN_RATE_DEFAULT = 14.4;
 
 type EvidenceLimits = Pick<CountedSpec, 'ceiling' | 'floor' | 'slo'>;
 
-/** Limits on the failure ratio itself, beside the comparison with stable. What is wrong is reported and null here. */
+/**
+ * Absolute thresholds on the error rate, in addition to the comparison with stable. Invalid values are reported and
+ * become null.
+ */
 const readEvidenceLimits = (fields: MetricFields): EvidenceLimits => {
   const slo = readSlo(fields);
   const given = readRatio(fields, 'ceiling');
@@ -298,7 +301,7 @@ const commonOf = ({ tree, scalar, report }: MetricFields, { broken }: Reports): 
   };
 };
 
-/** What is wrong in it is reported: it is of use only where nothing was. */
+/** The result is only usable if no error was reported. */
 const metricOf = (kind: AskedMetric['kind'], common: Common, fields: MetricFields): AskedMetric => {
   const query = (key: string, use: PromqlUse): string => {
     if (isOfEndpoint(fields.tree)) return readEndpointQuery(fields, key);
@@ -378,7 +381,7 @@ const reportPreset = ({ scalar, report }: MetricFields, presets: readonly string
   report(given.place, `${wrong}${near}${near.endsWith('?') ? '' : '. Use `auto` to detect the preset'}`);
 };
 
-/** Without a bound there is no single share of slow requests that a limit could be about. */
+/** Without `bound`, there is no single share of slow requests for a threshold to apply to. */
 const reportBoundless = ({ tree, report }: MetricFields): void => {
   if (entryOf(tree, 'bound') !== null) return;
   for (const key of ['ceiling', 'floor', 'slo']) {
@@ -411,7 +414,7 @@ const readQuery = ({ scalar, report }: MetricFields, key: string, use: PromqlUse
   return query.trim();
 };
 
-/** `failure-limit` counts anew in each step: where no step has more measurements than that, the worst version passes. */
+/** `failure-limit` resets at each step, so it can never be exceeded if no step has more measurements than that. */
 export const warnOfTolerance = (metrics: readonly AskedMetric[], longestMs: Ms, warn: Warn): void => {
   for (const metric of metrics) {
     if (metric.kind !== 'measured' || metric.store !== undefined || metric.dryRun) continue;
@@ -424,7 +427,7 @@ export const warnOfTolerance = (metrics: readonly AskedMetric[], longestMs: Ms, 
   }
 };
 
-/** What Prometheus Operator, Thanos and Mimir call the store that scraped a series. */
+/** The replica labels of Prometheus Operator, Thanos and Mimir. */
 const REPLICA_LABELS_DEFAULT: CountedSpec['replicaLabels'] = ['prometheus_replica', 'replica'];
 
 // https://prometheus.io/docs/concepts/data_model/#metric-names-and-labels
@@ -432,7 +435,7 @@ const LABEL = /^[a-zA-Z_][a-zA-Z0-9_]*$/;
 /** Without them series of different things would be taken for one. */
 const DISTINGUISHES_SERIES = ['__name__', 'namespace', 'pod', 'container', 'instance', 'le'];
 
-/** Names of labels, each once; none at all is an answer. What is wrong is reported and left out. */
+/** Unique label names; an empty list is valid. Invalid names are reported and omitted. */
 const readReplicaLabels = (tree: Tree, report: Report): readonly string[] => {
   const labels = piecesOf(tree).flatMap(({ text, place }) => {
     const wrong = labelProblem(text);

@@ -28,7 +28,7 @@ const OTHERWISE = [
 /** Where nothing has failed yet, nothing is counted as 0 anyway. */
 const FILLED_IN = /\s+or\s+(?:on\s*\(\s*\)\s*)?vector\(\s*0\s*\)\s*$/i;
 
-/** `sum(rate(x[1m]))` of a dashboard: the increase of `x` is what is read anyway. */
+/** Unwraps a dashboard's `sum(rate(x[1m]))` to `x`, whose increase is computed anyway. */
 const counterIn = (text: string): string => {
   const query = text.replace(FILLED_IN, '');
   const { top } = readable(query);
@@ -43,7 +43,7 @@ const counterIn = (text: string): string => {
 /** Those that PromQL knows: https://prometheus.io/docs/prometheus/latest/querying/basics/#string-literals */
 const UNKNOWN_ESCAPE = /\\(?:([abfnrtv\\"'0-7xuU])|(.))/gs;
 
-/** `code=~"5\d\d"`, as regular expressions are written elsewhere: every store refuses the `\d`, which needs a second backslash. */
+/** PromQL rejects the `\d` in `code=~"5\d\d"`: it needs a second backslash. */
 const escaped = (query: string): string =>
   nodesOf(readable(query).top)
     .filter(({ name, from }) => name === 'StringLiteral' && query.charAt(from) !== '`')
@@ -57,7 +57,7 @@ const withEscapes = (literal: string): string =>
     other === undefined ? whole : `\\\\${other}`,
   );
 
-/** `expr` of a dashboard as it stands in its file, with or without the quotes round it: all of its own have a backslash. */
+/** An `expr` copied from dashboard JSON, with escaped inner quotes and optional outer quotes. */
 const IN_JSON = /^"?((?:[^"\\]|\\["\\/nrt]|\\u[0-9a-f]{4})*?)(?:",?)?$/i;
 
 const fromJson = (text: string): string => {

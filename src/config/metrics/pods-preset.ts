@@ -18,7 +18,7 @@ interface Analysed {
   readonly judgement: AnalysisSpec;
 }
 
-/** Pods are judged whether they are listed or not, and no source is asked for them: their entry is a setting. */
+/** Pods are always analysed and need no metrics provider, so their entry is only a setting. */
 export const withPodsApart = <Read extends Analysed>(read: Read): Read => {
   const { metrics, judgement } = read;
   const entry = metrics?.find(isOfPods);

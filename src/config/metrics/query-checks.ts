@@ -34,7 +34,7 @@ interface UnreachableThreshold {
   readonly confirmedBy?: StableCheck['when'];
 }
 
-/** Limits that say nothing about the number that the query gives: no version could pass them, or none could fail. */
+/** Detects thresholds that no version could pass, or that none could fail. */
 const unreachableThresholds = (metric: Limited): readonly UnreachableThreshold[] => {
   const whole = parseQuery(metric.query);
   if (whole === null) return [];
@@ -133,7 +133,7 @@ const ofFilter = ({ min, max, onNoData }: Limited, whole: Expression): Unreachab
   return { key, message, isSure: !letsLimitThrough };
 };
 
-/** Hardly any histogram of requests has a bucket for so many seconds, and Flagger's limits are in milliseconds. */
+/** Request histograms rarely have a bucket of this many seconds, and Flagger's thresholds are in milliseconds. */
 const FAR_TOO_SLOW = 100;
 
 const ofSeconds = ({ query, min, max, unit, written }: Limited, whole: Expression): UnreachableThreshold | null => {
@@ -211,7 +211,7 @@ const ofOneVersion = (matcher: Matcher, selector: Selector): MeaningProblem | nu
   return { rule: 'query-version-suffix', message, isSure: false, ...probeOf(matcher, selector) };
 };
 
-/** Preflight refuses it where stable's series show that the label holds status codes. */
+/** Pre-flight makes this an error if stable's series show that the label holds status codes. */
 const patternAsText = (matcher: Matcher): MeaningProblem | null => {
   const instead = patternInstead(matcher);
   if (instead === null) return null;
@@ -242,7 +242,7 @@ const quantileWithoutBounds = (expression: Expression): MeaningProblem | null =>
 const WHOSE =
   /^(?:app|k8s_app|app_kubernetes_io_(?:name|instance)|deployment|k8s_deployment_name|kubernetes_name|workload|service|job|destination_(?:app|workload|service|service_name))$/;
 
-/** The matcher by which a query appears to read stable alone, whichever version it is asked about; null: there is none. */
+/** The matcher that appears to select stable for both versions; null if there is none. */
 const ofStableAlone = (query: string, deployment: string): string | null =>
   matchersFor(query, deployment).find(
     ({ label, value, matches }) =>
@@ -326,7 +326,7 @@ export const withQueryChecks = (metric: AskedMetric, { placeOf }: MetricFields, 
   for (const { rule, key, message } of problems.filter(isError)) reports.reportBlind(rule, placeOf(key), message);
   const guesses = new Map(problems.filter((one) => !isError(one)).map(({ rule, message }) => [message, rule]));
   for (const [message, rule] of guesses) warn(rule, `: ${message}`);
-  // Pods that are read themselves are told apart anyway, and beside other metrics it does no harm.
+  // Direct scraping separates the versions anyway, and the metric is harmless next to others.
   if (!Object.values(queriesOf(metric)).every(selectsByVersion))
     warn(
       'query-same-for-both-versions',

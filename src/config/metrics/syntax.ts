@@ -59,8 +59,8 @@ const HINTS: readonly (readonly [found: RegExp, hint: (parts: readonly string[])
 ];
 
 /**
- * The parser only says where it stopped, which is often behind the slip. `; WHAT TO WRITE` for the slips that people make;
- * nothing for others. `bound`: the query with stand-ins for its placeholders.
+ * The parser only reports where it stopped, often after the mistake. Returns a sentence to append for common mistakes,
+ * otherwise nothing. `bound` is the query with sample values for its placeholders.
  */
 const syntaxHint = (query: string, bound: string): string => {
   const syntax = syntaxOf(bound);
@@ -83,10 +83,10 @@ export const LONGEST_QUERY = 10_000;
 /** Of a selector in a message. */
 const LONGEST_SHOWN = 200;
 
-/** What is counted is read by a selector; a measured metric takes any expression that gives one number. */
+/** Counter metrics take a selector. A `query` metric takes any expression that returns one value. */
 export type PromqlUse = 'counter' | 'histogram' | 'expression';
 
-/** All that can be said against a query without a metrics store: placeholders, syntax, the kind of its value. */
+/** The checks that need no metrics provider: placeholders, syntax and result type. */
 export const promqlProblems = (query: string, use: PromqlUse): readonly PromqlProblem[] => {
   if (query.trim() === '') return [{ offset: 0, message: 'The query is empty' }];
   if (query.length > LONGEST_QUERY)
@@ -276,6 +276,6 @@ export const metricNameOf = (selector: string): string | null => {
   return expression?.kind === 'selector' ? expression.metric : null;
 };
 
-/** Whether a query can tell the arms apart: one of its placeholders has another value for each. */
+/** Whether a query has a placeholder that differs between canary and stable. */
 export const selectsByVersion = (query: string): boolean =>
   placeholdersIn(query).some(({ name }) => VERSION_PLACEHOLDERS.includes(name));

@@ -8,7 +8,7 @@ import { linesOf, type Part, type Report, type ScalarTree } from '../text/tree.t
 import { listed, suggestion } from '../text/words.ts';
 import type { Header } from './prometheus-headers.ts';
 
-/** What the host of a cloud's own store tells of the login. */
+/** The authentication settings implied by a managed provider's host name. */
 interface CloudHost {
   readonly cloud: Cloud;
   readonly service?: string;
@@ -16,7 +16,7 @@ interface CloudHost {
   readonly resource?: string;
 }
 
-/** Without a digit in its words: `monitoring.s3-us-west-2.amazonaws.com` is somebody's bucket. */
+/** No digits in the region's words: `monitoring.s3-us-west-2.amazonaws.com` is an S3 bucket that anyone can own. */
 const REGION = '[a-z]{2,4}(?:-[a-z]+){1,2}-\\d{1,2}';
 
 /** Service by service, never a whole domain: anybody can rent a server below amazonaws.com, googleapis.com or azure.com. */
@@ -35,7 +35,7 @@ const LOG_ANALYTICS: ReadonlyMap<string, string> = new Map([
   ['api.loganalytics.azure.cn', 'api.loganalytics.azure.cn'],
 ]);
 
-/** null: no store that a cloud runs itself, or not by HTTPS on its usual port. */
+/** null: not a managed provider, or not HTTPS on the default port. */
 const cloudHost = ({ protocol, host }: URL): CloudHost | null => {
   if (protocol !== 'https:') return null;
   if (host === 'monitoring.googleapis.com') return { cloud: 'google' };
@@ -48,7 +48,7 @@ const cloudHost = ({ protocol, host }: URL): CloudHost | null => {
   return null;
 };
 
-/** A login as it was written. No value of it is ever quoted: people put keys where a login is asked for. */
+/** The parsed authentication input. Its values are never quoted, because users paste keys here. */
 interface AuthWords {
   readonly cloud: Cloud;
   readonly values: ReadonlyMap<string, string>;
@@ -61,7 +61,7 @@ interface Form {
 
 const form = (pattern: RegExp, expected: string): Form => ({ fits: (text) => pattern.test(text), expected });
 
-/** Nobody on the way can read what is sent there. */
+/** Traffic to this URL cannot be intercepted. */
 const isPrivateWay = ({ protocol, hostname }: URL): boolean =>
   protocol === 'https:' || (protocol === 'http:' && /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/.test(hostname));
 
@@ -163,20 +163,26 @@ const readAuthWords = (tree: ScalarTree, implied: Cloud | null, report: Report):
   return values.size === settings.length ? { cloud, values } : null;
 };
 
-/** The store that a login is for. `service`, `region` and `resource` apply where neither its host nor the login tells. */
+/**
+ * The provider to authenticate to. `service`, `region` and `resource` are defaults, used if neither the host nor the
+ * input sets them.
+ */
 export interface AuthTarget extends Omit<CloudHost, 'cloud'> {
-  /** The input that has its address. */
+  /** The input that holds its URL. */
   readonly input: string;
   readonly url: string;
   readonly headers?: readonly Header[];
-  /** Of a store that always needs a login: it applies without the input too, unless the headers hold credentials. */
+  /**
+   * For a provider that always needs authentication. It applies without the input, unless the headers hold
+   * credentials.
+   */
   readonly cloud?: Cloud;
 }
 
 const hasAuthorization = ({ headers = [] }: AuthTarget): boolean =>
   headers.some(([name]) => name.toLowerCase() === 'authorization');
 
-/** The login in the input `name`; null: there is none, or its mistakes are reported. */
+/** Parses the authentication input `name`. null: not set, or already reported. */
 export const readAuth = (reading: Reading, name: string, target: AuthTarget): AuthSpec | null => {
   const tree = scalarOf(reading, name);
   const host = cloudHost(new URL(target.url));
@@ -211,7 +217,7 @@ const addressProblems = (
 ): readonly string[] => {
   const input = `\`${target.input}\``;
   const other = host?.cloud ?? cloud;
-  // An address that we do not know may be a proxy with a login of its own.
+  // An unknown host may be a proxy with its own authentication.
   if (host === null && target.cloud !== undefined && target.cloud !== cloud)
     reading.warn(
       'provider-auth-other-cloud',

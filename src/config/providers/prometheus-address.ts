@@ -13,7 +13,7 @@ const NAMESPACE_AND_NAME = /^(?:svc:\/\/)?([a-z0-9-]+\/[a-z0-9-]+:\w+(?:\/[^?#@]
 /** As curl takes it. A name alone is one of the cluster, and does not say in which namespace. */
 const HOST_AND_PORT = /^(?:localhost|[a-z0-9-]+(?:\.[a-z0-9-]+)+):\d+(?:\/[^?#@]*)?$/i;
 
-/** An address without its scheme, with the one that it can only mean; other texts as they are. */
+/** Adds the scheme to a URL where only one is possible. Other text is unchanged. */
 const withScheme = (text: string): string => {
   const [, name, port = ':80', path = ''] = NAME_IN_CLUSTER.exec(text) ?? [];
   if (name !== undefined) return `service://${name}${port}${path}`;
@@ -22,12 +22,12 @@ const withScheme = (text: string): string => {
   return HOST_AND_PORT.test(text) ? `${/:443(?:\/|$)/.test(text) ? 'https' : 'http'}://${text}` : text;
 };
 
-/** What stands in the browser behind the address: `/graph?g0.expr=…`, in Prometheus 3 `/query?g0.expr=…`. */
+/** UI paths copied from a browser: `/graph?g0.expr=…`, or `/query?g0.expr=…` in Prometheus 3. */
 const PAGE_OF_A_QUERY = /\/(?:graph|query)\?g0\./;
-/** Pages of Prometheus, Thanos and VictoriaMetrics that are nobody's prefix, and the probes of Prometheus. */
+/** UI pages of Prometheus, Thanos and VictoriaMetrics that are never a path prefix, and Prometheus's probe paths. */
 const PAGE =
   /\/(?:graph|alerts|rules|targets|service-discovery|tsdb-status|stores|vmui|federate|-\/(?:ready|healthy))$/;
-/** What is asked by name, `read` of remote read, and `write` and `remote_write`, to which Prometheus and Amazon's service are sent metrics. */
+/** API endpoints: queries, remote read, and the remote write paths of Prometheus and Amazon's service. */
 const API =
   /\/api\/v1(?:\/(?:query|query_range|query_exemplars|series|labels|label\/[^/]+\/values|metadata|targets|rules|alerts|write|remote_write|read))?$/;
 /** Of one query, and none for all: https://prometheus.io/docs/prometheus/latest/querying/api/ */
@@ -42,7 +42,7 @@ const SENT_TO: readonly (readonly [sent: RegExp, asked: string])[] = [
   [/\/api\/v1\/push$/, '/prometheus'],
 ];
 
-/** The address of the store in that of one of its pages, or of its API. No slash at the end. */
+/** Reduces a UI or API URL to the base URL, without a trailing slash. */
 const baseUrl = ({ origin, pathname, search }: URL): string => {
   const path = pathname.replace(/\/+$/, '');
   if (PAGE_OF_A_QUERY.test(`${path}${search}`)) return `${origin}${path.replace(/\/(?:graph|query)$/, '')}`;
@@ -91,7 +91,7 @@ const pathWarning = ({ pathname, search }: URL): string | null => {
     : `\`${page}\` looks like a UI page and was removed from the URL. Remove it, or append \`/api/v1\` if it is a path prefix`;
 };
 
-/** What was guessed of an address. Only our own words are quoted: it may hold a password. */
+/** Warnings about inferred parts of a URL. The URL is not quoted, because it may hold a password. */
 export const addressWarnings = (text: string): readonly string[] => {
   const url = URL.parse(withScheme(text.trim()));
   const ofPath = url?.protocol.startsWith('http') === true ? pathWarning(url) : null;
@@ -110,11 +110,11 @@ type Address = PrometheusSpec['address'];
 const SERVICE = /^service:\/\/([^/?#]+)\/(https?:)?([^/:?#]+):([^/:?#]+)([/?][^#]*)?$/i;
 const FORMS = 'Use `https://…`, `http://…` or `service://NAMESPACE/NAME:PORT`';
 
-/** Nothing else of an address is ever shown: it may hold a password or a token, and not where one expects it. */
+/** No other part of a URL is ever shown, because any part may hold a password or token. */
 const HARMLESS = /^[\w.:/-]+$/;
 const shown = (text: string, otherwise: string): string => (HARMLESS.test(text) ? quote(text) : otherwise);
 
-/** What stands behind the port. It is appended to the path of the API server's proxy: it must not lead out of the Service. */
+/** The path after the port. It is appended to the API server's proxy path, so it must not escape the Service. */
 const pathBehind = (text: string): string | null => {
   const { pathname, search } = new URL(text, 'http://service');
   const written = /^[^?]*/.exec(text)?.[0] ?? '';
@@ -146,7 +146,7 @@ const readService = (text: string, tree: ScalarTree, report: Report): Address | 
 
 export interface AddressRead {
   readonly address: Address;
-  /** What a `user:password@` in the URL becomes: clients refuse URLs that carry it. */
+  /** Converts `user:password@` to a header, because HTTP clients reject it in URLs. */
   readonly authorization: Header | null;
 }
 
@@ -155,7 +155,7 @@ const webUrl = (text: string): URL | null => {
   return url !== null && (url.protocol === 'http:' || url.protocol === 'https:') ? url : null;
 };
 
-/** `user:password@` or a token, also in what is no URL: it might be one with a slip in it. */
+/** Finds `user:password@` or a token, even in a malformed URL. */
 export const holdsCredentials = (text: string): boolean => {
   const url = webUrl(text.trim());
   const query = url?.searchParams ?? new URLSearchParams(/\?(.*)$/s.exec(text)?.[1] ?? '');
@@ -171,8 +171,8 @@ const notAnAddress = (text: string, title: string): string => {
 };
 
 /**
- * Grafana Cloud's tokens are base64, with `/`, `+` and `=`. Where the text is no URL as it stands, what comes before the only
- * `@` can be nothing but a login.
+ * Grafana Cloud tokens are base64, with `/`, `+` and `=`. If the text is not a valid URL, whatever precedes its only
+ * `@` must be credentials.
  */
 const withEncodedUserinfo = (text: string): string => {
   const [, scheme = '', user = '', password = '', rest = ''] =
@@ -216,7 +216,7 @@ const basic = (url: URL): Header | null => {
 
 const LOOPBACK = /^http:\/\/(?:localhost|127\.|\[::1\])/i;
 
-/** Whether somebody on the way could read credentials. A tenant's id is none. */
+/** Whether credentials could be intercepted. A tenant ID is not a credential. */
 export const goesInClear = (url: string, headers: readonly Header[]): boolean =>
   url.startsWith('http:') &&
   !LOOPBACK.test(url) &&

@@ -31,10 +31,10 @@ const TOKEN_KEY = /^bearer_?token$/i;
 const CREDENTIALS = /^(?:bearer|basic)\s+\S+$/i;
 
 /**
- * Headers in the forms in which people have them at hand: lines of `Name: value`, in quotes or as a list, `Name=value` of
- * OpenTelemetry, options of curl, `key:` (or `name:`) and `value:` of Argo Rollouts, `username:` and `password:` of
- * Prometheus, a token behind its scheme, and JSON. Masks and client both go by it: what only one of them understood would be
- * printed.
+ * Parses headers in common formats: `Name: value` lines, quoted or as a list; OpenTelemetry's `Name=value`; curl
+ * options; Argo Rollouts' `key:` (or `name:`) and `value:`; Prometheus's `username:` and `password:`; a scheme
+ * followed by a token; and JSON. Masking and the HTTP client share this parser, so that nothing is sent without being
+ * masked.
  */
 export const headerLines = (text: string): readonly HeaderLine[] => {
   const json = fromJson(text.trim());
@@ -136,12 +136,12 @@ export type Header = readonly [name: string, value: string];
 
 // https://www.rfc-editor.org/rfc/rfc9110#name-tokens
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
-// What is left of a form that is not known: the name would carry the mark with it.
+// Syntax left over from an unrecognised format, which would end up in the header name.
 const COPIED = /^(?:['"`]|-)/;
 // These belong to the connection or to the client; a user's value would break or smuggle requests.
 const OWN_HEADERS = ['host', 'connection', 'content-length', 'transfer-encoding', 'upgrade', 'te', 'trailer'];
 
-/** What is left of `Bearer ${{ secrets.TOKEN }}` where there is no such secret. */
+/** What remains of `Bearer ${{ secrets.TOKEN }}` if the secret does not exist. */
 const SCHEME_ALONE = /^(?:bearer|basic|token)$/i;
 
 /** As the header stood in a command of curl. */

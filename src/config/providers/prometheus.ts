@@ -84,7 +84,7 @@ export const prometheusOf = (reading: Reading): PrometheusSpec | null => {
   if (address.kind === 'url' && goesInClear(address.url, sent)) {
     reading.warn('credentials-over-http', 'Credentials are sent to `prometheus` unencrypted, over `http://`');
   }
-  // No mistake, as it is for other stores: workflows of the first release do so.
+  // A warning, not an error as for other providers, because the first release allowed it.
   if (address.kind === 'url' && given?.source === 'file' && headers.length > 0)
     reading.warn(
       'credentials-to-file-address',

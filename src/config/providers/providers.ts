@@ -23,7 +23,7 @@ export const readSources = (reading: Reading): SourcesSpec => ({
   ...readWeb(reading),
 });
 
-/** For a command: an address without its headers or certificates would only be refused by the store, much later. */
+/** For a command: without its headers or certificates, the URL would only fail much later, at the provider. */
 export const soundSources = (reading: Reading): SourcesSpec => {
   let isSound = ['prometheus', 'prometheus-ca'].every(
     (name) => reading.given(name) === null || soundOf(reading, name) !== null,
@@ -59,7 +59,7 @@ const parsed = <Source>(
   return source?.ok === true ? source.value : null;
 };
 
-/** Given, and not as `off`. What is wrong in its form counts: it was meant. */
+/** Set, and not to `off`. A malformed value counts as set. */
 const isEnabled = (reading: Reading, name: string): boolean =>
   reading.given(name) !== null && scalarOf(reading, name)?.text.trim() !== OFF;
 
@@ -96,7 +96,7 @@ const itemsOf = (reading: Reading): readonly MapTree[] => {
 const isOfPods = ({ entries }: MapTree): boolean =>
   entries.some(({ key, value }) => key === 'preset' && value.kind === 'scalar' && value.text === 'pods');
 
-/** Beside a store, the metrics that are not for it. */
+/** The metrics that do not use `store`. */
 const inPromql = (reading: Reading): readonly MapTree[] => {
   const all = itemsOf(reading).filter((item) => !isOfEndpoint(item));
   const isOwn = (item: MapTree): boolean =>

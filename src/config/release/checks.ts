@@ -78,7 +78,7 @@ const OWN: Readonly<Record<Kind, readonly string[]>> = {
   job: ['at'],
 };
 
-/** What the canary is asked before its users ask it: paths, and workflows and Jobs that test it. */
+/** Parses `checks`: HTTP paths, workflows and Jobs that test the canary. */
 export const readChecks = (reading: Reading): Pick<Spec, 'smoke' | 'workflows' | 'jobs'> => {
   const tree = soundOf(reading, 'checks');
   if (tree?.kind !== 'list') return { smoke: [] };

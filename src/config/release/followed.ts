@@ -5,7 +5,7 @@ import type { FollowedControlSpec } from '../../rollout/model/external-spec.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
 import { choiceOf, isRolloutNamed, type Reading } from '../text/fields.ts';
 
-/** Inputs that would be ignored where an engine releases, with what to do. */
+/** Inputs that an external controller would ignore, with advice for each. */
 const FOREIGN: readonly (readonly [advice: string, names: readonly string[]])[] = [
   [
     "Configure the steps in the controller's resource",
@@ -28,7 +28,7 @@ const FOREIGN: readonly (readonly [advice: string, names: readonly string[]])[] 
 export const readEngine = (reading: Reading): Pick<Spec, 'engine'> =>
   choiceOf(reading, 'engine', ['auto', 'none'], 'auto') === 'none' ? { engine: 'none' } : {};
 
-/** What matters only once it is known that an engine has the workload. */
+/** Settings that only apply if an external controller manages the workload. */
 export const readFollowed = (reading: Reading, manifest: Spec['manifest']): Pick<Spec, 'followed'> => {
   if (reading.follows !== true) return {};
   const foreign = FOREIGN.flatMap(([advice, names]) =>
@@ -43,7 +43,7 @@ export const readFollowed = (reading: Reading, manifest: Spec['manifest']): Pick
   return { followed: { foreign, isKindNamed, otherwise: [] } };
 };
 
-/** Untrue under an engine, which has checks of its own. */
+/** Does not apply under an external controller, which runs its own analysis. */
 export const NO_METRICS_WARNING = finding(
   'metrics-not-configured',
   'metrics',

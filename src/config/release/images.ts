@@ -6,7 +6,7 @@ import { unquoted } from '../text/quotes.ts';
 import { type Part, piecesOf, type Reports, type Tree } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
 
-/** As others name where an image comes from: skopeo, Helm, the status of a pod, and the login to Amazon's registry. */
+/** Image prefixes used by skopeo, Helm, pod status and the ECR login. */
 const SCHEME = /^(?:https?|docker|docker-pullable|oci):\/\/(?=[^/])/;
 
 /**
@@ -99,7 +99,7 @@ const twoDigests = (tree: Tree, report: Report): null => {
   return null;
 };
 
-/** Of each repository one image. Where several are left, those that the Deployment runs tell which are meant. */
+/** Keeps one image per repository. If several remain, the Deployment's current images decide. */
 const oneOfEach = (images: readonly string[], warn: Reports['warn']): readonly ImageChange[] | null => {
   const groups = Map.groupBy(images, repositoryOf);
   if (![...groups.values()].every(isOneImage)) return null;
@@ -163,7 +163,7 @@ const isOneImage = (images: readonly string[]): boolean => {
   return new Set(images.map(repositoryOf)).size === 1 && new Set(digests).size <= 1;
 };
 
-/** From what cannot be moved to what is moved by every push: a pod that starts tomorrow must get this image too. */
+/** Ordered from immutable to most mutable, because pods that start later must pull the same image. */
 const LASTING: readonly ((image: string) => boolean)[] = [
   (image) => digestOf(image) !== null,
   // A commit: `sha-860c190`, or its whole hash.

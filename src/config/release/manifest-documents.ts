@@ -187,7 +187,7 @@ const offsetOf = (document: Document, path: readonly (string | number)[]): numbe
   return document.contents?.range?.[0] ?? 0;
 };
 
-/** What is given in place of a manifest, by a key that only it has. */
+/** Files that are often passed instead of a manifest, identified by a distinctive key. */
 const OTHER_FILES: readonly { readonly keys: readonly string[]; readonly advice: string }[] = [
   {
     // https://github.com/kubernetes-sigs/kustomize/blob/master/api/types/kustomization.go

@@ -29,8 +29,8 @@ interface Given {
 }
 
 /**
- * The Deployment with `image` put into its containers, as `kustomize edit set image` does, and everything in it that can be
- * told without the cluster to be wrong.
+ * Sets `image` in the Deployment's containers, like `kustomize edit set image`, and reports the errors that can be
+ * found without a cluster.
  */
 export const templateIssues = (
   { content, at }: Found,
@@ -175,7 +175,7 @@ const checkTexts = (template: Fields, report: Report): void => {
         report(['spec', 'template', 'metadata', member, key], `${quote(key)} must be a string. Put it in quotes`);
 };
 
-/** The API server would refuse it too, but after all the rest was looked at. Expressions are left to it. */
+/** The API server would reject this too, but only after all other checks. `matchExpressions` are left to it. */
 const checkSelector = (spec: Fields, template: Fields, report: Report): void => {
   const wanted = fieldsOf(fieldsOf(spec['selector'])['matchLabels']);
   const labels = fieldsOf(fieldsOf(template['metadata'])['labels']);
@@ -229,8 +229,8 @@ const checkLevel = (fields: Fields, path: Path, own: readonly string[], report: 
 };
 
 /**
- * Fields of a pod template that are indented wrongly or are texts, and ports without their number. The API server refuses
- * them, but says neither the line nor where they belong.
+ * Reports misindented or stringified pod template fields, and ports without a number. The API server rejects them
+ * without naming the line or the fix.
  */
 const checkFields = (template: Fields, report: Report): void => {
   const path = ['spec', 'template'];

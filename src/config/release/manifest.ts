@@ -26,8 +26,8 @@ const CHART = /(?:^|\/)Chart\.yaml$/;
 const KUSTOMIZATION = /(?:^|\/)kustomization\.ya?ml$/;
 
 /**
- * Who gave a folder to `kubectl apply -f` or `helm upgrade` is told what of it is meant. `inside`: the paths of its YAML
- * files. `usual`: what is said where they tell nothing.
+ * Suggests a file to users who pass a folder, as they would to `kubectl apply -f` or `helm upgrade`. `inside` lists
+ * its YAML files. `usual` is the fallback message.
  */
 const folderProblem = (
   path: string,
@@ -72,7 +72,7 @@ const templateWarnings = (template: Fields, given: readonly string[]): readonly 
 const PLACEHOLDER =
   /\$\{\{|^(?:\$\{\w+\}|\$[A-Z_]+|#\{[\w.]+\}#|__[A-Z_]+__|<<[\w -]+>>|<(?:[A-Z_]{3,}|[A-Za-z]+(?:[-_ ][A-Za-z]+)+)>)$/;
 
-/** Kubernetes fills in `$(NAME)` alone. The app may fill in others itself, so they are no mistake. */
+/** Kubernetes only expands `$(NAME)`. The app may expand other forms, so they are not errors. */
 const unfilledVariables = (containers: readonly Fields[]): readonly string[] => {
   const names = containers
     .flatMap((container) => listOf(container['env']).map(fieldsOf))
@@ -113,7 +113,7 @@ const openReferences = (container: Fields): readonly string[] => {
   });
 };
 
-/** Which Deployment is meant, and what is put into it. */
+/** The target Deployment, and the images to set in it. */
 export interface Wanted {
   readonly deployment: string;
   /** null: not known before the cluster is. */
@@ -125,7 +125,7 @@ export interface Wanted {
   readonly follows?: boolean;
 }
 
-/** The file that `manifest` names, with the one Deployment that is meant. null: not given, or every mistake is reported. */
+/** Reads `manifest` and selects the target Deployment. null: not set, or already reported. */
 export const readManifest = (reading: Reading, wanted: Wanted | null): Manifest | null => {
   const file = readObjects(reading);
   if (file === null || wanted === null) return null;
@@ -152,7 +152,7 @@ export const onlyDeployment = (reading: Reading, images: readonly ImageChange[])
   return isDnsSubdomain(only.name) ? only.name : null;
 };
 
-/** Beside an app that is a StatefulSet the only Deployment may be its database, which must not get the app's image. */
+/** If the app is a StatefulSet, the only Deployment may be its database, which must not get the app's image. */
 const runsInstead = (objects: readonly Found[], images: readonly ImageChange[]): Found | null => {
   const repositories = images.map(({ image }) => repositoryOf(image));
   const running = objects.filter(({ content }) => {
@@ -167,7 +167,7 @@ const runsInstead = (objects: readonly Found[], images: readonly ImageChange[]):
     : (running.find(({ kind }) => kind !== 'Job') ?? null);
 };
 
-/** For the message that `deployment` is missing: why `manifest` does not tell it. null: it may, once it can be read. */
+/** Explains why `deployment` cannot be inferred from `manifest`. null: the manifest could not be read. */
 export const deploymentsHint = (reading: Reading, images: readonly ImageChange[]): string | null => {
   const file = readObjects(silent(reading));
   if (file === null) return null;
@@ -257,7 +257,7 @@ const isRollout = ({ kind, content }: Found): boolean =>
 const noDeployment = (at: Place, message: string): ConfigFinding =>
   findingAt('manifest-deployment-not-found', at, message);
 
-/** The Deployment that is meant, or why there is none. */
+/** The target Deployment, or why it was not found. */
 const pick = (
   objects: readonly Found[],
   { deployment, namespace, follows }: Wanted,
@@ -321,7 +321,7 @@ const notReleased = ({ name, kind, content }: Found): string => {
 
 const MOST_NAMES = 10;
 
-/** Nothing is kept of a Secret, or of what nobody compares. */
+/** Secrets, and objects that are never compared, are not kept. */
 const COMPARED: Readonly<Record<string, readonly string[]>> = {
   'v1 ConfigMap': ['data', 'binaryData'],
   'v1 Service': ['spec'],

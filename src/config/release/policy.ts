@@ -9,7 +9,7 @@ import { formatPercent, parseWeight } from './steps.ts';
 
 const LONGEST_HOLD: Ms = 24 * HOUR;
 
-/** What a rollout does where a person, or nobody, is in charge. */
+/** Parses the inputs for approvals, pauses, cancellation and recovery. */
 export const readRolloutPolicy = (reading: Reading): RolloutPolicy => {
   const until = soundOf(reading, 'until');
   const approvers = soundOf(reading, 'approvers');
@@ -31,7 +31,7 @@ export const readOthers = (reading: Reading): Pick<Spec, 'lockWaitMs' | 'onExpir
   onExpired: choiceOf(reading, 'on-expired', ['resume', 'rollback'], 'resume'),
 });
 
-/** The whole rollout would end first, for another reason than the one that is meant. */
+/** The rollout would time out first, with a misleading reason. */
 export const warnOfLateApproval = (
   steps: readonly Step[],
   approvalMs: Ms,
@@ -67,7 +67,7 @@ const readLogin = (part: Part, report: Report): string | null => {
   return wrong === null ? login : null;
 };
 
-/** Logins in lower case, each once; what is wrong is reported and left out. */
+/** Unique lowercase usernames. Invalid ones are reported and omitted. */
 const readLogins = (tree: Tree, report: Report): readonly string[] => {
   const parts = piecesOf(tree);
   if (parts.length === 0)

@@ -10,7 +10,7 @@ export interface Catalogue {
   readonly routeKinds: readonly RouteKind[];
   /** Words that users write for a route and that are none, each with what to write instead. */
   readonly wordsInstead: readonly WordInstead[];
-  /** Names that `preset` takes, beside `auto`. */
+  /** The values of `preset`, other than `auto`. */
   readonly presets: readonly string[];
   /** What `store` takes; absent: nothing. */
   readonly stores?: readonly ProviderKind[];
@@ -81,7 +81,7 @@ const kindOf = (word: string, name: string | undefined, catalogue: Catalogue): R
   const instead = catalogue.wordsInstead.find(({ words }) => words.includes(word));
   const kinds = kindsNamed(word, catalogue);
   const [kind, ...others] = kinds;
-  // The kind of an object is no router's own word for it: `service` is Kubernetes' before it is Knative's.
+  // A Kubernetes kind takes precedence over a router's alias: `service` means the core Service, not Knative's.
   const isOwn = kind !== undefined && (kind.aliases.includes(word) || word.includes('.'));
   if (instead !== undefined && !isOwn) return problem(`${quote(word)} is not a supported route: ${instead.advice}`);
   if (kind === undefined) return problem(unknownKind(word, catalogue));

@@ -75,7 +75,7 @@ const WEIGHTS_DEFAULT: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000, 8_000
 const REPLICAS_WEIGHTS_DEFAULT: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000];
 /** Several lists of steps on one workload are a mistake long before this. */
 const MOST_STEPS = 100;
-/** At 100 % there is nothing left to compare with: a small share is judged first. */
+/** At 100% there is no stable traffic to compare with, so a small share is analysed first. */
 const BLUE_GREEN_DEFAULT: readonly BasisPoints[] = [500];
 const KEEP_STABLE_DEFAULT_MS = 600 * SECOND;
 
@@ -101,7 +101,7 @@ export const readSteps = (reading: Reading, splitBy: 'router' | 'replicas'): rea
   return steps;
 };
 
-/** At 0 nobody meets the canary but those who ask for it. */
+/** At weight 0, only requests that opt in reach the canary. */
 const reportZeroWeight = ([first, ...others]: readonly Step[], reading: Reading): void => {
   if (first?.weight !== 0) return;
   const place = placeOfSteps(reading);
@@ -170,7 +170,7 @@ const fromWeights = (reading: Reading, splitBy: 'router' | 'replicas'): readonly
   return [...shares, { weight: ALL_TRAFFIC, intervalMs: keepMs, approval: false }];
 };
 
-/** A config file may have it for other releases, where the workflow itself asks for a canary. */
+/** A shared config file may set it for other releases, while this workflow selects `canary`. */
 const reportKept = (reading: Reading): void => {
   const kept = reading.given('keep-stable');
   const isBeaten = kept?.source === 'file' && reading.given('strategy')?.source === 'input';
@@ -201,7 +201,7 @@ const fromList = (given: Given, reading: Reading): readonly Step[] | null => {
   return falling === null && steps.length === given.tree.items.length ? steps : null;
 };
 
-/** Argo Rollouts has a step for each pause, so that one weight may stand for several. Dropping them would lose their time. */
+/** Argo Rollouts has one step per pause, so a weight may repeat. Dropping the repeats would lose their duration. */
 const repeatProblem = (steps: readonly Step[]): string | null => {
   const weights = steps.map(({ weight }) => weight);
   const repeated = new Set(weights.filter((weight, index) => weight === weights[index - 1]));

@@ -13,14 +13,14 @@ const AFTER_DEFAULT_MS: Ms = 60_000;
 const SHORTEST_AFTER_MS: Ms = 30_000;
 const DIGEST = /@sha256:[0-9a-f]{64}$/;
 
-/** What runs in the cluster with the user's rights must be what the user looked at: a tag can be moved. */
+/** The Job runs with the user's RBAC permissions, so it needs an immutable image. A tag can be moved. */
 const pinProblem = (image: string): string | null =>
   imageProblem(image) ??
   (DIGEST.test(image)
     ? null
     : `${quote(image)} must be pinned by digest. Use \`${(image.split('@')[0] ?? '').slice(0, 60)}@sha256:…\` with all 64 hex digits`);
 
-/** null: none is asked for, or it is reported. */
+/** null: not configured, or already reported. */
 export const readWatchdog = (reading: Reading): WatchdogSpec | null => {
   const imageTree = scalarOf(reading, 'watchdog-image');
   const serviceAccount = nameOf(reading, 'watchdog-service-account', 'subdomain');

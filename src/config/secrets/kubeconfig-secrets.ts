@@ -14,9 +14,9 @@ const LONGEST_NAME = 255;
 const WORD = /^(?:[a-z]{0,15}\d{0,4}|\d{0,14})$/i;
 
 /**
- * What must be masked of a kubeconfig that was given as text. Of one in plain words, be it in quotes, these are the
- * credentials, and the whole where it is one line: its names and addresses are in every report. Of one that is encoded or
- * damaged it is all that was given too.
+ * The values to mask in an inline kubeconfig. For plain text, even in quotes, these are its credentials, plus the
+ * whole value if it is one line; its names and URLs appear in every report. An encoded or damaged kubeconfig is also
+ * masked whole.
  */
 export const kubeconfigSecrets = (given: string): readonly string[] => {
   const found = kubeconfigText(given);
@@ -28,7 +28,7 @@ export const kubeconfigSecrets = (given: string): readonly string[] => {
   return [...outside, ...credentials, ...credentials.flatMap(longPieces), ...continued(found.text)];
 };
 
-/** Whether the text is a kubeconfig in plain words: then most pieces of it are names and addresses. */
+/** Whether the text is an unencoded kubeconfig, which consists mostly of names and URLs. */
 export const isPlainKubeconfig = (given: string): boolean => {
   const found = kubeconfigText(given);
   return found.kind === 'content' && isWithin(found.text, given);

@@ -15,10 +15,10 @@ const SHORTEST = 3;
 
 type Inputs = Readonly<Record<string, string>>;
 
-/** A tenant of the store is called like a team, a namespace or a Deployment, and those are in every report. */
+/** A tenant ID often equals a team, namespace or Deployment name, and those appear in every report. */
 const TENANT = /^\s*(?:X-Scope-OrgID|THANOS-TENANT)\s*:\s*[\w.|-]+\s*$/i;
 
-/** The value, and in a line that is no header, such as `-H 'Name: value'`, `Name=value` or JSON, what it would be. */
+/** The header value, or the likely value in a line such as `-H 'Name: value'`, `Name=value` or JSON. */
 const headerSecrets = (line: string): readonly string[] => {
   if (TENANT.test(line) && randomIn(line).length === 0) return [];
   const colon = line.indexOf(':');
@@ -63,7 +63,7 @@ const receiverSecrets = ({ form }: ReceiverInput, text: string): readonly string
   return [...(whole.length < LEAST_BARE ? [] : [whole]), ...keys, ...addressSecrets(whole), ...credentialsIn(text)];
 };
 
-/** Those that hold credentials by their nature, and what is secret in them. */
+/** The inputs that hold credentials, with the secret parts of each. */
 const SECRETS_OF: Readonly<Record<string, (text: string) => readonly string[]>> = {
   ...Object.fromEntries(
     RECEIVER_INPUTS.filter(({ secret }) => secret).map((one) => [
@@ -97,8 +97,8 @@ export const secretsOf = (inputs: Inputs): readonly string[] => {
 };
 
 /**
- * Those of which no piece may be shown either. A kubeconfig in one line is masked whole, but in pieces it is names and
- * addresses; its credentials are beside it. So it is with the address of a webhook.
+ * Secrets whose substrings are masked too. A one-line kubeconfig and a webhook URL are only masked whole, because they
+ * contain public names; their credentials are listed separately.
  */
 export const inPieces = (secrets: readonly string[]): readonly string[] =>
   secrets.filter((secret) => !/^(?:\{|https?:\/\/)/.test(secret) && !isPlainKubeconfig(secret));

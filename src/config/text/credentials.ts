@@ -26,7 +26,7 @@ const BY_FORM = [
 const USER_IN_URL = /:\/\/([^\s/"'`]+)@/g;
 
 /**
- * Credentials where none belong: in an input of another name, or in the config file. Only what is surely one, for it will be
+ * Finds credentials in an unrelated input or in the config file. Matches only certain cases, because the result is
  * masked everywhere.
  */
 export const credentialsIn = (text: string): readonly string[] => {

@@ -32,8 +32,8 @@ export const formatDuration = (duration: Ms): string => {
 };
 
 /**
- * `60s`, `5m`, `1h30m` in milliseconds, also as `60 s`, `1 min` or `0.5h`. The problem is a sentence. A bare number is
- * refused: whether it meant seconds, minutes or milliseconds decides how long a bad version is tried.
+ * Parses `60s`, `5m`, `1h30m`, `60 s`, `1 min` or `0.5h` to milliseconds. A bare number is rejected, because a wrong
+ * guess at its unit changes how long a bad version gets traffic.
  */
 export const parseDuration = (text: string, shortest: Ms, longest: Ms = LONGEST_DURATION): Result<Ms, string> => {
   const duration = lengthOf(text.toLowerCase());
@@ -44,7 +44,7 @@ export const parseDuration = (text: string, shortest: Ms, longest: Ms = LONGEST_
   return ok(duration);
 };
 
-/** null: something else, or units out of order, which may be a slip: `30s1h`. */
+/** null: not a duration, or units out of order, as in the likely typo `30s1h`. */
 const lengthOf = (text: string): Ms | null => {
   let [total, at, last] = [0, 0, -1];
   while (at < text.length) {

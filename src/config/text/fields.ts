@@ -21,7 +21,7 @@ export interface Reading extends Reports {
   readonly unread: (name: string) => boolean;
   readonly workspaceFile: (path: string) => WorkspaceText;
   readonly isOfJob: (path: string) => boolean;
-  /** It is read for a release that an engine carries out. */
+  /** The release is run by an external controller. */
   readonly follows?: boolean;
 }
 
@@ -56,7 +56,7 @@ export const durationOf = (
   return duration.ok ? duration.value : fallback;
 };
 
-/** Words of other tools for what is asked for here. */
+/** Other tools' names for these values. */
 const OTHER_WORDS: Readonly<Record<string, string>> = {
   'dry-run': 'plan',
   validate: 'plan',
@@ -106,14 +106,14 @@ const KINDS: Readonly<Record<string, RegExp>> = {
   'watchdog-service-account': /^(?:serviceaccounts?|sa)\//i,
 };
 
-/** What `deployment` names where another kind that is released stands before the name; null: a Deployment. */
+/** The kind prefix of `deployment`, if it names another supported workload. null: a Deployment. */
 export const releasedKind = (reading: Reading): OtherWorkload | null => {
   const [kind = '', ...rest] = (textOf(reading, 'deployment') ?? '').split('/');
   const other = rest.length === 1 ? otherWorkload(kind) : null;
   return other?.workload === undefined ? null : other;
 };
 
-/** `rollout/checkout`, where that can be meant. */
+/** Accepts `rollout/checkout` where a Rollout is allowed. */
 export const isRolloutNamed = (reading: Reading): boolean =>
   reading.follows === true && /^(?:ro|rollouts?(?:\.argoproj\.io)?)\//i.test(textOf(reading, 'deployment') ?? '');
 
@@ -127,7 +127,7 @@ const otherKind = (name: string, text: string): string | null => {
 /** `web:80`, `web.shop.svc.cluster.local`, `http://web`: its name for those who call it. */
 const ADDRESS = /^(?:https?:\/\/)?([a-z0-9-]+)(?:\.([a-z0-9-]+)(?:\.svc(?:\.[a-z0-9.-]+)?)?)?(?::\w+)?\/?$/;
 
-/** An address without what is no part of the Service's name; as it is where it may be that of another namespace. */
+/** Reduces a DNS name to the Service name, unless it may be in another namespace. */
 const serviceIn = (text: string, reading: Reading): string => {
   const namespace = textOf(reading, 'namespace');
   const [, name = text, its = namespace] = ADDRESS.exec(text) ?? [];
@@ -184,7 +184,7 @@ const withLowerCase = (text: string, form: NameForm): string => {
   return isLikely && randomIn(text).length === 0 ? lower : text;
 };
 
-/** Says that an input is missing, unless it may stand in a text that could not be read. */
+/** Reports a missing input, unless it may be in a file that could not be read. */
 export const requireInput = (reading: Reading, name: string, hint = ''): void => {
   if (reading.given(name) === null && !reading.unread(name))
     reading.report(

@@ -22,8 +22,8 @@ export const textForPath = (given: string, what: string): string | null => {
 };
 
 /**
- * Why the path of a file is refused, as a sentence; null when it stays inside the workspace by its text. Links cannot be
- * seen here: who reads the file compares the resolved path once more. `what`: as in `the config file`.
+ * Why a path is invalid, or null if it is lexically inside the workspace. Symlinks are not resolved here, so the
+ * reader checks the real path again. `what` is a noun phrase such as `the config file`.
  */
 export const pathProblem = (path: string, what = 'the config file'): string | null => {
   const parts = path.split(/[/\\]/);

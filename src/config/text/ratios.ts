@@ -26,7 +26,7 @@ export const increaseProblem = (given: string): string => {
   return `Invalid increase ${quote(given)}. Use a percentage such as \`20%\`${intended}`;
 };
 
-/** A share of requests, of which neither none nor all can be a limit. */
+/** A share of requests, strictly between 0 and 1. */
 export const isRatio = (value: number): boolean => value > 0 && value < 1;
 
 export const ratioProblem = (given: string): string => {

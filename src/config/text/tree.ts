@@ -65,7 +65,7 @@ export interface Reports {
   readonly warn: Warn;
   /** A valid gate that would let a bad version pass: an error for a release, and only a warning for a rollback. */
   readonly reportBlind: (rule: RuleId, place: Place, message: string) => void;
-  /** Whether the shape of what stands at a path is wrong, which is reported already. */
+  /** Whether a type error was already reported at this path. */
   readonly broken: (path: string) => boolean;
 }
 
@@ -101,7 +101,7 @@ export const plain = (tree: Tree): unknown => {
   return Object.fromEntries(tree.entries.map((entry) => [entry.key, plain(entry.value)]));
 };
 
-/** What stands at a path of keys and indexes; the last part that exists when the path leads nowhere. */
+/** The node at a path of keys and indexes, or its deepest existing ancestor. */
 export const treeAt = (tree: Tree, path: readonly PropertyKey[]): Tree => {
   const [head, ...rest] = path;
   if (head === undefined || tree.kind === 'scalar') return tree;
@@ -188,8 +188,8 @@ interface Reading {
 }
 
 /**
- * What is copied from a page has spaces that do not break, which are no spaces to YAML. Only where it is wrong with them are
- * they taken for some: in a text they may be meant.
+ * Text copied from a web page may contain non-breaking spaces, which YAML does not treat as spaces. They are replaced
+ * only if parsing fails, because a string may contain them on purpose.
  */
 export const withSpaces = (text: string): string =>
   text.includes('\u00a0') && text.length <= LONGEST_TEXT && parseAllDocuments(text).some(hasErrors)
@@ -239,8 +239,8 @@ const typoIn = (text: string, error: YAMLError, line: number): string => {
 const LIST_OR_MAP = /^\s*(?:- |\[|\{|[\w-]+:\s)/;
 
 /**
- * What stands behind `metrics: |`, as an input of a workflow needs it and whoever moves it into the config file leaves it.
- * Its places are those in the file. null: it is no YAML by itself.
+ * Parses the block after `metrics: |`, which users keep when they move an input to the config file. Positions refer to
+ * the file. null: the block is not valid YAML.
  */
 export const parseWithin = (scalar: ScalarTree): Tree | null => {
   if (!LIST_OR_MAP.test(scalar.text)) return null;

@@ -26,7 +26,7 @@ const expressionOfOthers = (name: string): string => {
   return /^Build\.SourceVersion$/i.test(name) ? 'github.sha' : expressionFor(name.replaceAll('.', '_'));
 };
 
-/** What is left of a variable that nobody filled in, in words; null: there is none. */
+/** Describes an unexpanded variable in the text; null if there is none. */
 export const unfilled = (text: string): string | null => {
   if (text.includes('${{'))
     return 'GitHub does not evaluate expressions in the config file. Set this input in the workflow';

@@ -18,7 +18,7 @@ import type { ProviderRead } from './vendor.ts';
 
 const LONGEST_QUERY = 10_000;
 
-/** Whether a metric is written in the language of the store, where there is one. */
+/** Whether a metric uses the query language of `store`. */
 export const isForVendor = (tree: MapTree): boolean => {
   const has = (key: string): boolean => entryOf(tree, key) !== null;
   return ['requests', 'failures', 'query'].some(has) && !['language', 'url', 'external'].some(has);
@@ -71,7 +71,7 @@ const queryOf = (key: string, text: string): ProviderQuery => ({
   isFailures: key === 'failures',
 });
 
-/** A query in the store's language, as it was written; what is wrong in it is reported. */
+/** Validates a query in the provider's language, and returns it unchanged. */
 export const readVendorQuery = ({ scalar, report, tree }: MetricFields, key: string, kind: ProviderKind): string => {
   const given = scalar(key);
   if (given === null) return '';
@@ -109,7 +109,7 @@ export const queryWarnings = (metrics: readonly AskedMetric[], kind: ProviderKin
   );
 };
 
-/** A metric as one of the store. Its cost is known only with all others: `withCost`. */
+/** Converts a metric for `store`. Its cost depends on the other metrics, and is added by `withCost`. */
 export const asVendorMetric = (metric: AskedMetric, { kind, spec }: ProviderRead, warn: Warn): AskedMetric => {
   if (metric.kind === 'measured' && !selectsByVersion(metric.query) && !hasTargetGroup(metric.query))
     warn(
@@ -120,7 +120,7 @@ export const asVendorMetric = (metric: AskedMetric, { kind, spec }: ProviderRead
   return { ...metric, store: { name, bucketMs, delayMs, requests: 0 } };
 };
 
-/** Each query is asked for both versions. */
+/** Each query runs for both versions. */
 export const withCost = (metrics: readonly AskedMetric[], { kind }: ProviderRead): readonly AskedMetric[] => {
   const requests = inRequests(kind, [...metrics, ...metrics].flatMap(queriesOf)).length;
   return metrics.map((metric) =>

@@ -106,7 +106,7 @@ const wayOf = (reading: Reading, kind: ProviderKind, settings: ProviderSettings)
   return { address, headers, ca, ...(login && { login }) };
 };
 
-/** null: none is given, or one that nobody knows. Every mistake is reported. */
+/** null: not set, or unknown. All errors are reported. */
 export const readVendor = (reading: Reading, kinds: readonly ProviderKind[]): ProviderRead | null => {
   if (reading.given('store') === null) {
     for (const { name } of VENDOR_INPUTS)
@@ -136,7 +136,7 @@ const LONGEST_BUCKET: Ms = 300_000;
 
 type Say = (message: string) => void;
 
-/** Lines, or one line with commas. No value is quoted in a message: somebody may have put a key here. */
+/** One setting per line, or comma-separated. Values are never quoted, because they may hold a key. */
 const pairsIn = (text: string, known: readonly string[], say: Say): ReadonlyMap<string, string> => {
   const pairs = new Map<string, string>();
   const bare = text
@@ -154,7 +154,7 @@ const pairsIn = (text: string, known: readonly string[], say: Say): ReadonlyMap<
   return pairs;
 };
 
-/** With the vendor's defaults, also for what is wrong and reported. */
+/** Missing and invalid settings get the vendor's defaults. */
 const readVendorSettings = (
   reading: Reading,
   kind: ProviderKind,
@@ -181,7 +181,7 @@ const readVendorSettings = (
     return read?.ok === true ? read.value : usual;
   };
   const bucketMs = duration('bucket', kind.bucketMs, kind.finestMs, LONGEST_BUCKET);
-  // Some stores count their buckets from the hour, others from the epoch.
+  // Some providers align buckets to the hour, others to the epoch.
   if (bucketMs % kind.finestMs !== 0 || HOUR % bucketMs !== 0)
     say(
       `\`bucket\` must be a multiple of \`${formatDuration(kind.finestMs)}\` that divides an hour evenly, such as \`${formatDuration(kind.bucketMs)}\``,

@@ -3,13 +3,13 @@ import { listOf } from '../../util/shape.ts';
 /** Deeper than any kubeconfig. */
 const DEEPEST = 20;
 const SECRET_NAME = /token|secret|passw|passphrase|key-data|credential/i;
-/** Names of fields in somebody else's output. */
+/** Field names in the output of other tools. */
 const NAMES_ONLY = /^(?:token-key|expiry-key)$/;
 const FILES = /^(?:tokenFile|token-file|client-key)$/;
 const PATH = /^(?:\/[^/]|[.~$]|[a-z]:[\\/]|.{0,19}$)/i;
 /**
- * Hiding `true`, `default` or the name of a project would tear holes into every report, and the API server's refusals name
- * the role or client that lacks a right.
+ * Masking `true`, `default` or a project name would garble every report, and the API server's 403 responses name the
+ * role or client.
  */
 const HARMLESS_VARIABLE =
   /PROFILE|REGION|ENDPOINTS|CLUSTER|PROJECT|ROLE|(?:CLIENT|TENANT|ACCOUNT|SUBSCRIPTION)_ID$|(?:^|_)(?:PATH|HOME|DEBUG)$/i;
@@ -18,13 +18,13 @@ const SECRET_VARIABLE = /SECRET|TOKEN|PASS|KEY(?!CLOAK)|CREDENTIAL|AUTH(?!ORITY|
 const FILE_VARIABLE = /_(?:FILE|PATH|DIR)$/i;
 /** `--token-cache-dir`, `--client-secret-file`: no secrets themselves. */
 const HARMLESS_ARGUMENT = /cache|file|path|dir|type|url/i;
-/** Of an `auth-provider`: who is asked, not who asks. */
+/** Fields of an `auth-provider` that identify the issuer, not the user. */
 const PROVIDER_FACTS =
   /^(?:client-id|idp-issuer-url|idp-certificate-authority.*|(?:extra-)?scopes|expir.*|apiserver-id|tenant-id|environment|config-mode|cmd-.*|.*-key)$/;
 
 /**
- * Everything in a kubeconfig, or in a part of one, that lets somebody in, in every form in which it can be printed. A
- * credential in the wrong place is one too: a token in `tokenFile`, a key in `client-key`.
+ * Every credential in a kubeconfig or part of one, in each form in which it could be printed. Includes misplaced ones,
+ * such as a token in `tokenFile` or a key in `client-key`.
  */
 export const credentialsIn = (value: unknown): readonly string[] => inValue(value, 0, new Set());
 
@@ -95,7 +95,7 @@ const basicOf = (value: object): readonly string[] => {
   return [Buffer.from(`${username ?? ''}:${password}`).toString('base64')];
 };
 
-/** A JWT, a private key or a long random word, wherever it stands: nobody calls a cluster so. */
+/** A JWT, private key or long random string is a credential wherever it appears. */
 const looksSecret = (text: string): boolean =>
   /^eyJ[\w-]+\.[\w-]+\./.test(text.trim()) ||
   /-----BEGIN [A-Z ]*PRIVATE KEY/.test(text) ||

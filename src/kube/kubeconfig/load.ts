@@ -23,7 +23,7 @@ export interface LoadedKubeconfig {
   readonly own: OwnCredential | null;
   /** Sent with every request, beside what client-node sends. */
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
-  /** Why the API server may refuse these credentials, by their kind; null: nothing is known. */
+  /** A likely reason for the API server to reject this kind of credentials; null if there is none. */
   readonly authHint: string | null;
   readonly warnings: readonly Finding[];
   /** For redaction. */
@@ -38,7 +38,7 @@ export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubecon
   const found = findKubeconfig(options);
   if (!found.ok) return found;
   const { document, origin } = found.value;
-  // One that nobody has given for this release must say by itself that it is meant.
+  // The home kubeconfig was not provided for this release, so it must set its current context explicitly.
   const only = document.currentContext === null && origin !== HOME_CONFIG ? onlyContext(document) : null;
   const chosen = chooseContext(document, options.context ?? only);
   if (!chosen.ok && document.hasMore === true)
@@ -150,7 +150,7 @@ interface ChosenContext {
   readonly user: Fields;
   readonly namespace: string;
   readonly server: URL;
-  /** Of what is in the kubeconfig, and is passed over. */
+  /** Warnings about ignored entries. */
   readonly warnings: readonly Finding[];
 }
 
@@ -166,7 +166,7 @@ const NO_CONTEXT =
 const endsInItsCluster = ({ clusters, contexts, users }: KubeconfigDocument): boolean =>
   contexts.length + users.length === 0 && !clusters.some((entry) => 'server' in fields(entry['cluster']));
 
-/** The context that was asked for, or the current one, with all that it leads to. */
+/** Resolves the requested or current context to its cluster and user. */
 const chooseContext = (document: KubeconfigDocument, wanted: string | null): Result<ChosenContext, Problem> => {
   const name = wanted ?? document.currentContext ?? (isNameless(document) ? '' : null);
   const known = knownNames(document);
@@ -241,7 +241,7 @@ const hiding = (list: readonly Fields[], first: Fields | undefined, what: string
 const isNameless = ({ clusters, contexts }: KubeconfigDocument): boolean =>
   contexts.length === 0 && named(clusters, '') !== undefined;
 
-/** Of one context that leads to the only cluster, no other can be meant; kubectl would ask for it. */
+/** A single context with a single cluster is unambiguous, although kubectl would require selecting it. */
 const onlyContext = ({ clusters, contexts }: KubeconfigDocument): string | null => {
   const [only, ...others] = contexts;
   return only !== undefined && others.length === 0 && clusters.length === 1 && isWhole(only)

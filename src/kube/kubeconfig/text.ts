@@ -1,6 +1,6 @@
 /**
- * What somebody gave as a kubeconfig. Masks and loader must agree on it: what one takes for a path and the other for
- * credentials is printed.
+ * Classifies the kubeconfig input. Masking and the loader must agree, or credentials that one of them treats as a path
+ * would be printed.
  */
 export type KubeconfigText =
   | { readonly kind: 'path'; readonly path: string }
@@ -25,12 +25,12 @@ const KEY =
 export const kubeconfigText = (given: string): KubeconfigText => read(given, 0);
 
 /**
- * Text that somebody's program wrote; null: no text. PowerShell writes UTF-16, with a byte-order mark or without. A letter
- * in an older encoding is replaced: it stands in a comment or in the name of somebody's folder.
+ * Decodes a text file; null if it is binary. PowerShell writes UTF-16, with or without a byte-order mark. Characters
+ * in legacy encodings are replaced, since they only occur in comments and folder names.
  */
 export const decodedText = (bytes: Uint8Array): string | null => {
   const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
-  // Other control characters than white space tell that it is none.
+  // Control characters other than whitespace indicate binary data.
   return /[^\P{Cc}\s]/u.test(text) ? null : text;
 };
 

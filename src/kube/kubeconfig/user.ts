@@ -17,7 +17,7 @@ export interface Plugin {
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly apiVersion: string;
-  /** What it is told of the cluster; null: nothing. */
+  /** The cluster information passed to the plugin; null if none. */
   readonly cluster: Fields | null;
   /** How to get it, in the words of whoever wrote the kubeconfig. */
   readonly installHint: string;

@@ -5,7 +5,7 @@ import type { Limits } from '../metrics/prometheus.ts';
 
 const VALUE = String.raw`result(?:\[0\]|(?:\.\w+)+)?`;
 const NUMBER = String.raw`-?\d*\.?\d+(?:e-?\d+)?`;
-/** They ask whether there is data. */
+/** These conditions only check that there is data. */
 const GUARD = new RegExp(
   String.raw`^(?:(?:!|not)?is(?:NaN|Inf|Nil)\(${VALUE}\)|len\(result\)[=!<>]+[01]|${VALUE}[=!]=nil)$`,
 );
@@ -32,7 +32,7 @@ const bare = (condition: string): string =>
 
 export interface Condition {
   readonly limits: Limits;
-  /** What is compared, behind `result`: `.data.rate`. */
+  /** The compared field after `result`, such as `.data.rate`. */
   readonly path: string;
   /** It says what no data means. */
   readonly isGuarded: boolean;
@@ -40,7 +40,7 @@ export interface Condition {
   readonly series?: 'all' | 'any';
 }
 
-/** Small beside the limit, and large enough to survive in 15 digits. */
+/** Small relative to the threshold, but representable in 15 digits. */
 const hairOf = (than: number): number =>
   than === 0 ? 1e-9 : Math.max(Math.min(1e-9, Math.abs(than) * 1e-6), Math.abs(than) * 1e-13);
 

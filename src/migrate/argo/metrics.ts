@@ -378,7 +378,7 @@ const rowsOf = (measuring: Measuring, analysisInput: AnalysisInput): readonly Ro
   ];
 };
 
-/** Of all analyses of a Rollout; `experiments` judged it too, and do not come over. */
+/** Converts all analyses of a Rollout. `experiments` also analysed it, but are not converted. */
 export const metricRows = (
   analyses: readonly Field[],
   experiments: readonly Field[],
@@ -417,7 +417,10 @@ const lateRows = (analysis: Field): readonly Row[] => {
 
 const HOUR = 60 * MINUTE;
 
-/** The keys for how many bad measurements roll back, and what that means beside Argo's `failureLimit`. */
+/**
+ * The keys for the number of failed measurements that trigger a rollback, and how they differ from Argo's
+ * `failureLimit`.
+ */
 const toleranceOf = (measuring: Measuring): readonly [Keys, string] => {
   const numberOf = (key: string): number | null => numberIn(settingOf(measuring, key));
   const limit = numberOf('failureLimit') ?? 0;

@@ -23,7 +23,7 @@ const ROUTES: Readonly<Record<string, string>> = {
 /** With these the route is the user's own, and a field names it. */
 const NAMED_BY: Readonly<Record<string, string>> = { nginx: 'ingressRef', skipper: 'ingressRef', apisix: 'routeRef' };
 
-/** A setting of the controller itself, from its Deployment or its HelmRelease; '' where none tells, or they disagree. */
+/** A controller setting from its Deployment or HelmRelease; '' if it is absent or they disagree. */
 const settingOf = (sources: readonly Source[], flag: string, key: string): string => {
   const found = sources.flatMap((source) => {
     const spec = specOf(source);
@@ -33,7 +33,7 @@ const settingOf = (sources: readonly Source[], flag: string, key: string): strin
           .flatMap((container) => [...itemsOf(at(container, 'command')), ...itemsOf(at(container, 'args'))])
           .map((word) => new RegExp(`^--?${flag}=(.*)`).exec(textAt(word))?.[1] ?? '')
       : [source.type.startsWith('HelmRelease.') && source.name === 'flagger' ? textAt(spec, 'values', key) : ''];
-    // A host without dots is a Service beside the controller.
+    // A host without dots is a Service in the controller's namespace.
     const suffix = source.namespace === null ? '' : `.${source.namespace}.svc`;
     return given
       .filter(Boolean)
@@ -45,7 +45,7 @@ const settingOf = (sources: readonly Source[], flag: string, key: string): strin
 export const metricsServerOf = (spec: Field, sources: readonly Source[]): string =>
   textAt(spec, 'metricsServer') || settingOf(sources, 'metrics-server', 'metricsServer');
 
-/** Without its version; '': nothing tells. */
+/** Without its version; '' if unknown. */
 export const providerOf = (spec: Field, sources: readonly Source[]): string => {
   const said = textAt(spec, 'provider') || settingOf(sources, 'mesh-provider', 'meshProvider');
   if (said !== '') return said.split(':')[0] ?? '';
@@ -62,7 +62,7 @@ export const providerOf = (spec: Field, sources: readonly Source[]): string => {
 /** The Service that callers know: pkg/apis/flagger/v1beta1/canary.go, `GetServiceNames`. */
 export const apexOf = (spec: Field): string => textAt(spec, 'service', 'name') || textAt(spec, 'targetRef', 'name');
 
-/** A TrafficSplit needs a backend beside the Service that it splits. */
+/** A TrafficSplit needs a backend other than the Service that it splits. */
 export const stableServiceOf = (spec: Field, provider: string): string =>
   entryIn(ROUTES, provider) === 'trafficsplit' ? `${apexOf(spec)}-primary` : apexOf(spec);
 

@@ -5,7 +5,7 @@ import { numberAt, type Source, specOf, textAt, titleOf, wholeOf } from '../read
 import { isA } from '../read/sources.ts';
 
 export interface Move {
-  /** Ours, with no text of the cluster: it stands in the script. */
+  /** Must not contain text from the cluster, because it is written into the script. */
   readonly why: string;
   readonly commands: readonly string[];
 }
@@ -84,7 +84,7 @@ export const free = (scaler: Source, like: Source = scaler): readonly string[] =
   return [patch(scaler, { spec }), ...(isKeda ? [kubectl('annotate', scaler, `${PAUSED}-`)] : [])];
 };
 
-/** A tool that applies the manifests would bring the engine back half way. */
+/** A GitOps tool would recreate the controller's resource during the cutover. */
 export const ownerNotes = (sources: readonly Source[]): readonly string[] => {
   const owners = sources.flatMap((source) => {
     const owner = ownerOf(source.content as KubeObject, []);

@@ -2,11 +2,11 @@ import { selectsByVersion } from '../../config/metrics/syntax.ts';
 import { nodesOf, readable } from '../../promql/tree.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
-/** Stand for the hashes of the pod templates, which an engine knows only during a release. */
+/** Placeholders for the pod template hashes, which the controller only knows during a rollout. */
 export const CANARY_HASH = 'HASH_OF_CANARY';
 export const STABLE_HASH = 'HASH_OF_STABLE';
 
-/** The names by which a query of an engine may find the canary. */
+/** The names by which a controller's query may select the canary. */
 export interface Names {
   readonly deployment: string;
   /** Of stable and of the canary. */
@@ -94,7 +94,7 @@ const byService = (matcher: Matcher, metric: string, names: Names): string | nul
   return `${matcherText({ ...matcher, value })}, ${matcherText(others)}`;
 };
 
-/** The matcher for whichever version is asked about; null: it says nothing of versions. */
+/** The matcher rewritten for either version; null if it does not select a version. */
 const forEachArm = (matcher: Matcher, metric: string, names: Names): string | null => {
   const { label, operator, value } = matcher;
   if (operator.startsWith('!')) return null;
@@ -162,7 +162,7 @@ const readsStable = (all: readonly Rewritten[], { deployment, services }: Names)
   );
 };
 
-/** A query for the engine's canary as one for either version. */
+/** Rewrites a query for the controller's canary so that it works for either version. */
 export const forArms = (written: string, names: Names): Result<ForArms, string> => {
   const text = compact(written);
   const all = matcherNodes(readable(text).top).map((node): Rewritten => {

@@ -55,7 +55,7 @@ const combined = (left: Term, operator: string, right: Term): Term | null => {
   return null;
 };
 
-/** What stands in where there is no data or no traffic. */
+/** A fallback value for missing data or no traffic. */
 const GUARD = /^(?:or(?:on\(\))?vector\([\d.]+\)|>0)$/i;
 
 const termOf = (node: Node | null, query: string): Term | null => {
@@ -104,7 +104,7 @@ export const asCounted = (query: string, { min, max }: Limits): Keys | null => {
     failures: selectorText(all.metric, failures),
     ceiling: percentText(100 * ceiling),
   });
-  // Which end is limited tells whether the part is the failures or the successes.
+  // The direction of the threshold shows whether the numerator counts failures or successes.
   if (least <= 0 && most > 0 && most < 1) return counted(part.matchers, most);
   if (!(most >= 1 && least > 0 && least < 1) || more.length > 0) return null;
   return counted([...all.matchers, { ...telling, operator: OPPOSITE[telling.operator] ?? '' }], 1 - least);
@@ -143,7 +143,7 @@ const isSingle = (node: Node, query: string, gone: readonly string[] = []): bool
 /** Whether the query gives at most one series, however many pods there are. */
 export const givesOneSeries = (query: string): boolean => {
   const root = rootOf(query);
-  // A range is no number at all, which the check of the metric reports.
+  // A range vector is not a number, which metric validation reports.
   return root === null || isRange(root) || isSingle(root, query);
 };
 
@@ -173,15 +173,15 @@ const dependsOnRange = (query: string): boolean =>
 /** The rows of a metric, or why it is left out. */
 export type Translated = Result<readonly Row[], string>;
 
-/** One number against limits, as both engines judge. */
+/** One value checked against thresholds, as in both controllers. */
 export interface Limited {
   readonly name: string;
   /** Where its query stands. */
   readonly field: Field;
-  /** With the engine's variables put in. */
+  /** With the controller's variables substituted. */
   readonly query: string;
   readonly limits: Limits;
-  /** How often it is asked and may fail, where it stays a number against limits. */
+  /** The interval and failure limit, if it remains a `query` metric. */
   readonly pace: Keys;
   readonly isDry: boolean;
   /** The fixed range that `{{window}}` stands for in the query. */
@@ -202,7 +202,7 @@ export const ON_EVIDENCE =
 
 export const dryKeys = ({ isDry }: Pick<Limited, 'isDry'>): Keys => (isDry ? { 'dry-run': true } : {});
 
-/** Each metric is checked by itself, so that one that is refused takes no other with it. */
+/** Each metric is validated separately, so that an invalid one does not discard the others. */
 export const accepted = (rows: readonly Row[], { world, names }: AnalysisInput): Translated => {
   const { config, inputs } = keysOf(rows);
   const around = { deployment: names.deployment, prometheus: 'https://example.com' };
@@ -275,7 +275,10 @@ const IN_CLUSTER = /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-
 /** `prometheus.monitoring` is a Service, `example.com` is not. */
 const TOP_LEVEL = /^(?:com|net|org|io|local|internal|cloud|[a-z]{2})$/;
 
-/** An address within the cluster as the runner reaches it; null: it is none, lacks its namespace, or has a login or parameters. */
+/**
+ * Converts an in-cluster URL to one that the runner can reach. null: it is external, has no namespace, or has
+ * credentials or parameters.
+ */
 export const reachable = (address: string): string | null => {
   const [, scheme, name, namespace = '', svc, port, path = ''] = IN_CLUSTER.exec(address) ?? [];
   if (name === undefined || (svc === undefined && TOP_LEVEL.test(namespace)))
@@ -304,7 +307,10 @@ export const headersRow = (field: Field): Row => ({
 
 export const UNVERIFIED = 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.';
 
-/** A release that was judged must not come over as one that is not. `address`: of the Prometheus to use where no row has one. */
+/**
+ * A release that had analysis must not lose it in conversion. `address` is the Prometheus URL to use if no row sets
+ * one.
+ */
 export const withFallbackPreset = (field: Field, rows: readonly Row[], address = ''): readonly Row[] => {
   const { config, inputs } = keysOf(rows);
   if ('metrics' in config || 'checks' in config) return rows;

@@ -15,9 +15,9 @@ import {
   WIDER,
 } from './prometheus.ts';
 
-/** Where an engine asks a store. */
+/** A controller's query to a metrics provider. */
 export interface Asking {
-  /** The engine's word for it. */
+  /** The controller's name for the provider. */
   readonly type: string;
   readonly field: Field;
   readonly address: string;
@@ -34,7 +34,7 @@ interface Vendor {
 const secret = (name: string): string => expression(`secrets.${name}`);
 const urlOf = ({ address }: Asking): string => reachable(address) ?? secret('STORE_URL');
 
-/** Those that are asked in the same language here. */
+/** Providers whose query language is the same here. */
 const VENDORS: Readonly<Record<string, Vendor>> = {
   datadog: {
     inputs: ({ address }) => ({
@@ -87,7 +87,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
   job: 'a Job may contain secrets and is not printed. Save it as a Job manifest, use `{{service}}` for the canary Service, and add `- job: FILE` to `checks`',
 };
 
-/** Why what is asked of this store does not come over; null: it can. */
+/** Why this provider's queries cannot be converted; null if they can. */
 export const whyNotOf = (type: string): string | null =>
   entryIn(VENDORS, type.toLowerCase()) === undefined
     ? (entryIn(INSTEAD, type.toLowerCase()) ??

@@ -31,7 +31,7 @@ const hasController = ({ tool, files }: Migration): boolean =>
 const whereOf = ({ field }: Row): string =>
   `${markdownCode(placeOf(field))} ${markdownCode(pathText(field).replace(/^spec\./, ''))}`;
 
-/** In the order of the files. What is said of several fields is said once. */
+/** In file order. Fields with the same note share one row. */
 const groupsOf = (
   rows: readonly Row[],
   fate: Fate,
@@ -98,7 +98,7 @@ export const headlineOf = ({ migrations }: Translation): string => {
   return `${some}${counted(migrations.length, 'release')} converted, with ${counted(tasks, 'manual step')}. Nothing was changed`;
 };
 
-/** No field that is meant for credentials is quoted; this is for those that stand where none belongs. */
+/** Credential fields are never quoted. This masks credentials that appear in other fields. */
 const withoutSecrets = (block: string): string => pieceRedactor(credentialsIn(block))(block);
 
 const blocksOf = (translation: Translation, isForLog: boolean): readonly string[] => {

@@ -19,7 +19,7 @@ const keysIn = (row: Row): Keys => ({ ...row.config, ...row.inputs });
 
 const refusedRow = (row: Row, text: string): Row => ({ ...row, ...byHand(row.field, text), inputs: {} });
 
-/** Where an engine has a value for each metric or step and we have one for all, the first counts. */
+/** If the controller has one value per metric or step and we have one in total, the first wins. */
 const withoutRivals = (rows: readonly Row[]): readonly Row[] => {
   const first = new Map<string, Json>();
   return rows.map((row) => {
@@ -35,7 +35,7 @@ const withoutRivals = (rows: readonly Row[]): readonly Row[] => {
   });
 };
 
-/** An engine may split at several kinds of router at once. */
+/** A controller may split traffic on several kinds of router at once. */
 const withOneRouter = (rows: readonly Row[], { routeKinds }: Catalogue): readonly Row[] => {
   const routerOf = ({ config = {} }: Row): string | undefined =>
     routeKinds.find(({ aliases }) => aliases.includes(String(config['route']).split('/')[0] ?? ''))?.router;
@@ -67,7 +67,7 @@ const merged = (all: readonly Keys[]): Keys => {
   return Object.fromEntries(keys.map((key) => [key, joined(valuesOf(key))]));
 };
 
-/** A metric has to say its language only beside a `store`. */
+/** `language` is only needed when `store` is set. */
 const withoutLanguage = (config: Keys): Keys =>
   'metrics' in config
     ? { ...config, metrics: (config['metrics'] as readonly Keys[]).map(({ language: _, ...metric }) => metric) }
@@ -89,7 +89,7 @@ const keyOf = ({ at: { file, path } }: ConfigFinding): string =>
 /** Left out, these would release something else, or with less care than today. */
 const NEEDED = ['deployment', 'image', 'metrics', 'steps', 'strategy', 'keep-stable'];
 
-/** The keys of the rows, as far as our own checks accept them. A row whose key is refused says so instead. */
+/** The rows' keys that pass validation. A row with an invalid key reports the error instead. */
 export const settle = (given: readonly Row[], catalogue: Catalogue): Settled => {
   const rows = withOneRouter(withoutRivals(given), catalogue);
   const keys = keysOf(rows);

@@ -42,7 +42,7 @@ type List = (kinds: readonly ResourceKind[], namespace: string, labels?: string)
 const AROUND = [DEPLOYMENT, SERVICE, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT, DESTINATION_RULE];
 const OF_FLAGGER = [METRIC_TEMPLATE, ALERT_PROVIDER];
 
-/** Each kind in a version that the cluster serves; one that it does not have is not asked for. */
+/** Lists each kind in a version that the cluster serves, and skips kinds that are not installed. */
 const listOf =
   (cluster: Lister, served: ReadonlyMap<string, readonly string[]>, signal: AbortSignal): List =>
   (kinds, namespace, labels = '') =>
@@ -98,7 +98,7 @@ const readAround = async (releases: readonly Source[], routes: readonly Resource
     if (hasRollout) templates.push(...(await list([ANALYSIS_TEMPLATE], namespace)));
     around.push(...(await list([...AROUND, ...routes, ...(hasRollout ? [POD] : [])], namespace)));
   }
-  // Its flags are the defaults of every Canary. Few accounts may see it, and rows ask for what is missing then.
+  // Its flags are the defaults of every Canary. If RBAC hides it, the report lists the missing values as manual steps.
   const controller = canaries.length > 0 ? await list([DEPLOYMENT], '', 'app.kubernetes.io/name=flagger') : [];
   const failed = Map.groupBy(
     around.filter(({ problem }) => problem !== null),

@@ -76,6 +76,6 @@ export const pathText = ({ path }: Field): string => path.reduce<string>(below, 
 export const titleOf = ({ type, namespace, name }: Source): string =>
   `${type.split('.')[0]} ${namespace === null ? '' : `${namespace}/`}${name}`;
 
-/** `k8s/canary.yaml:14`; what is of the cluster has no lines. */
+/** `k8s/canary.yaml:14`. Objects from the cluster have no line numbers. */
 export const placeOf = ({ source, path }: Field): string =>
   source.file === null ? titleOf(source) : `${source.file}:${source.lineOf(path) ?? 1}`;

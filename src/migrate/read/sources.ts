@@ -50,9 +50,9 @@ export interface Read {
 
 const OF_A_CONTROLLER =
   /\bkind["']?\s*:\s*["']?(?:Canary|MetricTemplate|AlertProvider|Rollout|(?:Cluster)?AnalysisTemplate|Experiment)\b|azure\/k8s-deploy@/i;
-/** What tells the image, and the settings of Flagger itself. */
+/** The kinds that provide the image and Flagger's own settings. */
 const SUPPORTING_KINDS = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
-/** The engines' own definitions are long, and name their kinds. */
+/** The controllers' CRDs are long, and mention their kinds. */
 const DEFINITION = /^kind: *CustomResourceDefinition/m;
 /** Queries and annotations have braces too. */
 const OF_HELM = /\{\{[^{}\n]*\.(?:Values|Release|Chart)\b|\{\{-? *include /;
@@ -114,7 +114,7 @@ export const together = (all: readonly Read[]): Read => ({
   skipped: all.flatMap(({ skipped }) => skipped),
 });
 
-/** Document by document: a slip in one that is nobody's business here must not hide the others. */
+/** Parse each document separately, so that an error in an unrelated one does not hide the others. */
 export const readSources = ({ path, text }: ConfigFile): Read => {
   let before = 0;
   return together(
@@ -136,8 +136,8 @@ const nearness = ({ file: one }: Source, { file: other }: Source): number => {
 };
 
 /**
- * What `from` names. Files often leave the namespace to kustomize, and have the same name once for each environment: the one
- * that says the namespace counts, then the one in the nearest folder.
+ * The objects in `from`. Files often omit the namespace and repeat a name per environment. An explicit namespace wins,
+ * then the nearest folder.
  */
 export const named = (
   sources: readonly Source[],
