@@ -22,7 +22,7 @@ describe('settings of Consul for stable’s service', () => {
   test.each([
     [defaults('checkout'), 'ServiceDefaults/checkout', /consul-config-mismatch .*protocol/],
     [intentions('checkout', 'web'), 'ServiceIntentions/to-checkout', /consul-config-mismatch .*rules/],
-    [consul('ServiceResolver', 'checkout'), 'ServiceResolver/checkout', /consul-config-mismatch .*timeouts/],
+    [consul('ServiceResolver', 'checkout'), 'ServiceResolver/checkout', /consul-config-mismatch .*timeout, failover/],
   ])('are refused where the canary’s has none, unless it is allowed: %#', (one, allow, consequence) => {
     const found = find({ others: [one] });
 

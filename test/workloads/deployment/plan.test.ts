@@ -84,7 +84,7 @@ describe('creating the canary', () => {
 
     for (const stage of [{ kind: 'canary', replicas: 9 }, { kind: 'canary-service' }] as const) {
       const planned = plan(foreign, stage);
-      expect(planned.ok ? planned.value : planned.problem).toMatch(/checkout-canary does not carry this run's mark/);
+      expect(planned.ok ? planned.value : planned.problem).toMatch(/checkout-canary is not locked by this run/);
     }
   });
 
