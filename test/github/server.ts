@@ -82,6 +82,7 @@ export const aContext = (changes: Partial<RunContext> = {}): RunContext => ({
   workspace: null,
   temporary: null,
   summaryPath: null,
+  actionUrl: null,
   ...changes,
 });
 

@@ -28,13 +28,13 @@ test.each([
 
 test.each([
   ['slack-token', 'https://hook.invalid/plain', /`slack-webhook`/],
-  ['slack-token', 'xoxb-alone', /needs `slack-channel`/],
+  ['slack-token', 'xoxb-alone', /requires `slack-channel`/],
   ['slack-webhook', 'xoxb-plain', /`slack-token`/],
-  ['slack-mention', '@mona', /by ID/],
-  ['teams-webhook', 'teams.invalid/plain', /not one address/],
+  ['slack-mention', '@mona', /need IDs/],
+  ['teams-webhook', 'teams.invalid/plain', /one full URL/],
   ['events-headers', 'plain words', /not a header/],
   ['pagerduty-key', 'u+plain', /32 characters/],
-  ['grafana-token', 'two words', /not one token/],
+  ['grafana-token', 'two words', /only the token/],
 ])('%s: %j is refused, and not quoted', (name, text, message) => {
   const { messages } = read({ [name]: text });
 
