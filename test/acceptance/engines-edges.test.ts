@@ -45,7 +45,7 @@ describe('before anything is written', () => {
       expectFinding(blind, 'rbac-missing', 'warning', 'Argo Rollouts');
       expect(blind.summary).toContain('rollouts/status');
       const reader = await shop.start(as(['*'], ['get', 'list'])).ended;
-      expectFinding(reader, 'rbac-missing', 'error', 'patch rollouts; patch rollouts/status ');
+      expectFinding(reader, 'rbac-missing', 'error', 'rollouts: patch; rollouts/status: patch.');
     }),
   );
 
