@@ -120,7 +120,7 @@ describe.concurrent('somebody else', () => {
         'reason-code': 'route-changed',
         'final-weight': '0',
       });
-      expect(release.outputs['reason']).toMatch(/ changed our entries of the route: /);
+      expect(release.outputs['reason']).toMatch(/^The route was changed by .* during the rollout: /);
       const after = shop.cluster.writes().slice(changed.writes).flatMap(weightsIn);
       expect(after.filter(({ value }) => value === 20 || value === 50)).toEqual([]);
       expect(rulesOf(shop)[0]?.backendRefs.map(({ name }) => name)).toEqual(['checkout']);

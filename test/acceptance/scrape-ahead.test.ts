@@ -51,9 +51,9 @@ describe('pods that say where their metrics are', () => {
     'are named in the plan, unless the right is missing or `scrape` is off',
     withSlowStore(async (shop) => {
       const plan = { ...INPUTS, command: 'plan' };
-      expect((await shop.release({ ...plan, scrape: 'off' })).summary).not.toContain('beside the store');
+      expect((await shop.release({ ...plan, scrape: 'off' })).summary).not.toContain('scraped directly');
       expect((await shop.release({ ...plan, ...withoutRight(shop) })).summary).toContain(
-        'The pods are not read beside the store: it needs `get` on `pods/proxy`',
+        'Pods are not scraped directly: it needs `get` on `pods/proxy`',
       );
       expect(readsOf(shop)).toEqual([]);
       expect((await shop.release({ ...plan, metrics: '- preset: http' })).summary).toContain(

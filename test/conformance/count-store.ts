@@ -147,11 +147,11 @@ export const SHAPES: readonly Shape[] = [
       assert.equal(totals(store, (await store.counts(3))[0]), '0/0 100/0 113/3 123/3');
     },
   },
-  troubled('partial', 'takes nothing of an answer that is not whole', /only in part|timed out|is not one of Graphite/),
+  troubled('partial', 'takes nothing of an answer that is not whole', /partial response|timed out|is not from the Graphite/),
   troubled(
     'refused',
     'says that the credentials were refused, without them',
-    /refused the credentials \(403\): not valid: \(\*{3}\)/,
+    /rejected the credentials \(403\): not valid: \(\*{3}\)/,
   ),
   troubled('invalid', 'gives the words of the store about a query', /rejected the query \(400\): unexpected token/),
   troubled('broken', 'takes a page for no answer', /is not from the|did not finish/),

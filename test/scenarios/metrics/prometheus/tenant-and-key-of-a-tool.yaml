@@ -10,5 +10,5 @@ users: httproute/web
 login: Basic MTIzNDU2OmFiY2RlZjEyMzQ1
 ends: rejected metrics-unreachable
 rules: [metrics-provider-unreachable]
-shows: ["(401)", Basic]
+shows: [HTTP 401, "username: "]
 hides: [abcdef12345]
