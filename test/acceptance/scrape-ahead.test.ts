@@ -57,7 +57,7 @@ describe('pods that say where their metrics are', () => {
       );
       expect(readsOf(shop)).toEqual([]);
       expect((await shop.release({ ...plan, metrics: '- preset: http' })).summary).toContain(
-        'For `http: failures`, `http: latency` the pods are read every second beside the store, at `:9102/metrics`',
+        'For `http: failures`, `http: latency` the pods are also scraped directly every second, at `:9102/metrics`',
       );
     }),
   );

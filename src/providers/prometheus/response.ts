@@ -41,7 +41,7 @@ export const readAnswer = (status: number, body: string, retryAfterMs: Ms | null
     case 403:
       return problem({
         code: 'metrics-unreachable',
-        message: `the credentials were rejected (HTTP ${status})${reason}`,
+        message: `the server rejected the credentials (HTTP ${status})${reason}`,
         retryAfterMs: null,
         isUnauthorised: true,
       });
@@ -53,7 +53,7 @@ export const readAnswer = (status: number, body: string, retryAfterMs: Ms | null
       return unreachable('HTTP 429, too many requests', retryAfterMs);
     default:
       return status >= 300 && status < 400
-        ? unreachable(`HTTP ${status}. Redirects are not followed with credentials`)
+        ? unreachable(`HTTP ${status}: redirects are not followed with credentials`)
         : unreachable(`HTTP ${status}${reason}`, retryAfterMs);
   }
 };

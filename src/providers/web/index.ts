@@ -304,7 +304,7 @@ const refused = (name: string, trouble: CallProblem): Reading => {
   if (trouble.kind === 'invalid') return invalid(`the External Metrics API rejected the request: ${words}`);
   if (trouble.kind === 'forbidden' || trouble.kind === 'unauthorised')
     return unreachable(
-      `the API server denied access, which needs \`list\` on \`${name}\` in the API group ${EXTERNAL_GROUP}: ${words}`,
+      `the API server rejected the credentials, which need \`list\` on \`${name}\` in the API group ${EXTERNAL_GROUP}: ${words}`,
     );
   return unreachable(
     `the External Metrics API did not respond: ${words}`,

@@ -42,7 +42,9 @@ test.each([
   ['google', 'monitoring.googleapis.com.other.test'],
   ['azure', 'a.westeurope.cloudapp.azure.com'],
 ])('only the workflow may send the credentials of %s to %s', (cloud, host) => {
-  expect(read({ 'prometheus-login': cloud }, `prometheus: https://${host}`)).toContain('as an input of the step');
+  expect(read({ 'prometheus-login': cloud }, `prometheus: https://${host}`)).toContain(
+    'set `prometheus` in the workflow',
+  );
   expect(loginOf(cloud, `https://${host}`).origin).toBe(`https://${host}`);
 });
 
@@ -51,17 +53,17 @@ test('the config file cannot ask for a login', () => {
 });
 
 test.each([
-  ['asw', STORE, /begins with its cloud/],
-  ['aws rol=hunter2 region=hunter2 role=', STORE, /did you mean `role`.*`region` must be.*`role` is empty/s],
-  ['azure client-secret=hunter2 hunter2', STORE, /holds no key.*NAME=VALUE/s],
+  ['asw', STORE, /start with a cloud provider/],
+  ['aws rol=hunter2 region=hunter2 role=', STORE, /Did you mean `role`.*`region` must be.*`role` is empty/s],
+  ['azure client-secret=hunter2 hunter2', STORE, /must not contain keys.*NAME=VALUE/s],
   ['aws endpoint=http://sts.test', STORE, /must be `https/],
-  ['google service-account=a@b.test', STORE, /needs `provider`/],
-  ['google', AMAZON, /is a store of `aws`/],
-  ['aws', 'http://127.0.0.1.other.test', /plain `http/],
-  ['aws', 'https://a:hunter2@store.test', /has credentials already/],
-  ['aws', 'service://a/b:80', /ends at the API server/],
-  ['aws', '', /no `prometheus`/],
-  ['', AMAZON, /add `prometheus-login: aws`/],
+  ['google service-account=a@b.test', STORE, /requires `provider`/],
+  ['google', AMAZON, /is hosted by `aws`/],
+  ['aws', 'http://127.0.0.1.other.test', /never sent over `http/],
+  ['aws', 'https://a:hunter2@store.test', /already has credentials/],
+  ['aws', 'service://a/b:80', /API server does not forward/],
+  ['aws', '', /requires `prometheus`/],
+  ['', AMAZON, /Add `prometheus-login: aws`/],
 ])('what is wrong with %j for %j is told, without its values', (text, prometheus, words) => {
   const said = read({ prometheus, 'prometheus-login': text });
 

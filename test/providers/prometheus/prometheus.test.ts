@@ -184,7 +184,7 @@ describe('parameters in the address', () => {
       ['query', 'up'],
       ['time', '10.000'],
     ]);
-    expect(sample).toMatchObject({ kind: 'error', message: expect.stringContaining('it answered 500: false: ***') });
+    expect(sample).toMatchObject({ kind: 'error', message: expect.stringContaining('HTTP 500: false: ***') });
     expect(JSON.stringify(sample)).not.toContain('t0ps3cret');
   });
 });
@@ -348,7 +348,7 @@ describe('a store behind a Service', () => {
     expect(sample).toMatchObject({
       kind: 'error',
       code: 'metrics-unreachable',
-      message: 'through the API server: cannot get resource "services/proxy"',
+      message: 'API server proxy: cannot get resource "services/proxy"',
     });
   });
 });

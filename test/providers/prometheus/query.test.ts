@@ -64,19 +64,19 @@ describe('VictoriaMetrics', () => {
 
 describe('a refusal', () => {
   test.each([
-    [401, 'no org id\n', 'the credentials were rejected (HTTP 401): no org id'],
+    [401, 'no org id\n', 'the server rejected the credentials (HTTP 401): no org id'],
     [
       403,
       '{"message":"Missing Authentication Token"}',
-      'the credentials were rejected (HTTP 403): Missing Authentication Token',
+      'the server rejected the credentials (HTTP 403): Missing Authentication Token',
     ],
     [
       401,
       '{"status":"error","error":"invalid\\n::error::token"}',
-      'the credentials were rejected (HTTP 401): invalid ::error::token',
+      'the server rejected the credentials (HTTP 401): invalid ::error::token',
     ],
-    [403, '<html><title>403 Forbidden</title>…', 'the credentials were rejected (HTTP 403): 403 Forbidden'],
-    [401, '', 'the credentials were rejected (HTTP 401)'],
+    [403, '<html><title>403 Forbidden</title>…', 'the server rejected the credentials (HTTP 403): 403 Forbidden'],
+    [401, '', 'the server rejected the credentials (HTTP 401)'],
   ])('%i says why in the words of the store: %s', async (status, body, message) => {
     const { ask } = await asking(status, body);
 
@@ -89,7 +89,7 @@ describe('a refusal', () => {
     });
 
     expect(await ask('up', null, signal)).toMatchObject({
-      problem: { message: 'the credentials were rejected (HTTP 401): wrong password ***' },
+      problem: { message: 'the server rejected the credentials (HTTP 401): wrong password ***' },
     });
   });
 });

@@ -59,8 +59,8 @@ describe('`failures` of a metrics provider', () => {
   });
 
   test.each([
-    ['loki', '{pod=~"{{pod}}"} | line_format "{{.path}}"', 'did you mean `pods`'],
-    ['loki', '{pod=~"{{pods}}"} | line_format "{{.path}}" | a="{{nmespace}}"', 'did you mean `namespace`'],
+    ['loki', '{pod=~"{{pod}}"} | line_format "{{.path}}"', 'Did you mean `pods`'],
+    ['loki', '{pod=~"{{pods}}"} | line_format "{{.path}}" | a="{{nmespace}}"', 'Did you mean `namespace`'],
     ['loki', '{pod="{{pods}}"}', 'is a regular expression'],
     ['opensearch', 'pod:/{{pods}}/ AND status >= 500', 'status:>=500'],
     ['azure', 'AppRequests | where AppRoleName == "{{deployment}}" | summarize count()', 'raw rows'],
@@ -113,6 +113,6 @@ describe('`store-settings`', () => {
 test("another cloud's login gets a warning at a proxy, and is refused at the provider's own address", () => {
   const inputs = { 'store-headers': '', 'store-login': 'aws region=eu-west-1' };
 
-  expect(read('google', inputs)).toEqual({ errors: [], warnings: [expect.stringContaining('usually needs')] });
+  expect(read('google', inputs)).toEqual({ errors: [], warnings: [expect.stringContaining('usually requires')] });
   expect(read('google', { ...inputs, 'store-url': '' }).errors).toHaveLength(1);
 });

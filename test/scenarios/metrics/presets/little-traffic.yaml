@@ -13,5 +13,5 @@ users: httproute/web
 rps: 1
 ends: rolled-back metric-no-data
 result: { steps: [{ weight: 5 }, { weight: 50, metrics: [{ name: errors, verdict: pending }] }] }
-shows: ["| ⚪ | **50 %** |", "With little traffic, use longer intervals"]
+shows: ["| ⚪ | **50%** |", "With little traffic, use longer intervals"]
 hides: ["❌"]

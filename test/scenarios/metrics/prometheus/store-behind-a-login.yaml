@@ -6,5 +6,5 @@ with:
 login: Bearer reader
 ends: rejected metrics-unreachable
 rules: [metrics-provider-unreachable]
-shows: ["(401)", prometheus-headers, prometheus-login]
+shows: [HTTP 401, prometheus-headers, prometheus-login]
 hides: [address of the metrics is right]

@@ -8,4 +8,4 @@ with:
   interval: 180s
 users: service/web
 ends: planned planned
-shows: [41 pods]
+shows: [41 canary and stable pods]
