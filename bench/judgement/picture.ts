@@ -72,7 +72,7 @@ const axes = (): readonly string[] => [
   ...[0, 60, 120, 180, 240, 300].map((seconds) =>
     text(x(seconds), PLOT.bottom + 20, `${seconds} s`, ' text-anchor="middle"'),
   ),
-  text(PLOT.left - 48, PLOT.top - 28, 'times likelier if the canary is worse', ' font-weight="600"'),
+  text(PLOT.left - 48, PLOT.top - 28, 'Evidence score', ' font-weight="600"'),
   text(PLOT.right, PLOT.top - 28, 'weight', ' text-anchor="end" font-weight="600"'),
 ];
 

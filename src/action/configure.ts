@@ -67,7 +67,9 @@ const readFile = ({
     return { file: { path, text: read.text }, issue: null, ...(spareFile === undefined ? {} : { spareFile }) };
   const message =
     read.kind === 'missing'
-      ? missingFile(path, 'is there a checkout step before this one?', (one) => readWorkspaceFile(workspace, one))
+      ? missingFile(path, 'Check that the repository is checked out before this step', (one) =>
+          readWorkspaceFile(workspace, one),
+        )
       : read.why;
   return { file: null, issue: findingAt('invalid-config-file', atInput('config'), message) };
 };

@@ -350,7 +350,7 @@ export const discoverWhenStable = async (
     const now = clock.now();
     if (passing === null || now >= until) return discovered;
     const text = `${passing.message.replace(/\.$/, '')}. Waiting up to ${LONGEST_MS / 1000}s`;
-    if (!isLogged) log({ at: now, group: 'prepare', level: 'info', text });
+    if (!isLogged) log({ at: now, group: 'Prepare', level: 'info', text });
     await clock.sleepUntil(now + PACE_MS, signal).catch(() => undefined);
     discovered = await read();
   }

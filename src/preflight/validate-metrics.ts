@@ -254,7 +254,7 @@ export const whenScraped = async <Checked extends { readonly findings: readonly 
     const until = isOnceScraped(checked.findings) ? start + SECOND_SCRAPE_MS : (bornAt ?? 0) + YOUNG_MS;
     if (now >= until || !isMissing(checked.findings)) return checked;
     const text = `Waiting up to ${Math.ceil((until - now) / 1000)}s for the metrics provider to scrape stable's new pods`;
-    if (!isLogged) log({ at: now, group: 'prepare', level: 'info', text });
+    if (!isLogged) log({ at: now, group: 'Prepare', level: 'info', text });
     await clock.sleepUntil(now + PACE_MS, signal).catch(() => undefined);
     checked = await check(clock.now());
   }

@@ -273,7 +273,7 @@ describe.concurrent('the cluster', () => {
       const release = await shop.release({ kubeconfig: shop.cluster.kubeconfig(token) });
 
       expectRejected(shop, release, 'forbidden');
-      expectFinding(release, 'rbac-missing', 'error', 'patch, delete configmaps', 'namespace shop');
+      expectFinding(release, 'rbac-missing', 'error', 'configmaps: patch, delete', 'namespace shop');
       expect(release.summary).toContain('kind: Role');
       expect(release.summary).toContain('resources: ["httproutes"], verbs: [patch] }');
     }),

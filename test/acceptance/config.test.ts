@@ -71,7 +71,7 @@ describe.concurrent('configuration errors', () => {
         ]);
         for (const text of [
           '`.github/canary.yml:8:5` in `metrics[0].max-incerase`',
-          'did you mean',
+          'Did you mean',
           'max-increase',
           '{{pods}}',
           '`image` is missing',
@@ -97,21 +97,21 @@ describe.concurrent('configuration errors', () => {
         deployment: 'Check_Out',
       },
       [
-        /rise|rising/,
+        /must increase/,
         /`60s`/,
         /`metrics`|empty/,
         /httproute/,
-        /known: `auto`, `true`, `false`/,
-        /known: `100`, `last-step`|did you mean `last-step`/,
-        /no spaces/,
-        /`Check_Out` is not a name/,
+        /Valid values: `auto`, `true`, `false`/,
+        /Valid values: `100`, `last-step`|Did you mean `last-step`/,
+        /cannot contain spaces/,
+        /`Check_Out` is not a valid name/,
       ],
     ],
-    [{ weights: '0', command: 'pln' }, [/above 0/, /did you mean `plan`/]],
+    [{ weights: '0', command: 'pln' }, [/above 0/, /Did you mean `plan`/]],
     [{ weights: 'abc', command: 'promote' }, [/`abc`/]],
     [
       { weights: '100.5', metrics: '- name: a\n  name: b\n  query: sum(up{pod=~"{{nope}}"})\n  max: 1\n' },
-      [/at most 100|100\s?%/, /twice|duplicate/, /unknown placeholder `{{nope}}`/],
+      [/at most 100|100\s?%/, /Duplicate key/, /Unknown placeholder `{{nope}}`/],
     ],
   ])('in the inputs %j are told with what is allowed', async (inputs, expected) => {
     await inShop({}, async (shop) => {
@@ -145,7 +145,7 @@ describe.concurrent('the config file', () => {
           const release = await shop.release({ config, deployment: '' }, { workspace });
 
           expectInvalid(shop, release);
-          expect(messages(release).join('\n')).toMatch(/inside the workspace|file of the workspace/);
+          expect(messages(release).join('\n')).toMatch(/(?:inside|in|relative to) the workspace/);
           expect(release.everything).not.toContain('stolen-name');
         }),
       )();

@@ -179,7 +179,7 @@ describe('a Job that tests the canary', () => {
 
       expect(summary).toContain('The Job `k8s/smoke.yaml` is started before the canary gets traffic');
       expect(summary).toContain('resources: ["jobs"]');
-      expect(stdout).toContain('did you mean `{{service}}`?');
+      expect(stdout).toContain('Did you mean `{{service}}`?');
       expectUntouched(shop);
     }),
   );
@@ -188,14 +188,10 @@ describe('a Job that tests the canary', () => {
     ['app: smoke', 'app: checkout', '[check-job-labels]'],
     ['name: smoke', 'name: smoke, namespace: other', '[check-job-namespace]'],
     ['{{ weight }}', '{{preview}}', 'has no value in this release'],
-    ['kind: Job', 'kind: CronJob', 'expected a `Job`'],
-    ['containers:', 'container:', 'the Job runs nothing'],
-    ['  template:', '  completions: 0\n  template:', 'passes without a test'],
-    [
-      'apiVersion',
-      '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }\n---\napiVersion',
-      'would not be created',
-    ],
+    ['kind: Job', 'kind: CronJob', 'Expected a `batch/v1` Job'],
+    ['containers:', 'container:', 'no `spec.template.spec.containers`'],
+    ['  template:', '  completions: 0\n  template:', 'without running a test'],
+    ['apiVersion', '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }\n---\napiVersion', 'would be ignored'],
   ])('is refused before any write where %j is %j', (from, to, words) =>
     inShop({}, async (shop) => {
       const release = await shop.release({ checks }, withFile(JOB.replace(from, to)));

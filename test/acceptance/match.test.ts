@@ -144,9 +144,9 @@ describe.concurrent('a cohort', () => {
   );
 
   test.each([
-    [{ preview: 'header x-canary' }, 'invalid-config', /`match` and `preview` are both given/],
-    [{ match: '' }, 'invalid-config', /`match-for` is the time of `match`/],
-    [{ 'match-for': '6h' }, 'invalid-config', /the `timeout` is/],
+    [{ preview: 'header x-canary' }, 'invalid-config', /`match` and `preview` cannot be combined/],
+    [{ match: '' }, 'invalid-config', /`match-for` requires `match`/],
+    [{ 'match-for': '6h' }, 'invalid-config', /but `timeout` is/],
     [{ route: 'replicas' }, 'route-unsupported', /cannot match requests by header x-plan.*Supported routers: /s],
   ])('is refused with %j', (inputs, code, message) =>
     inShop({ rps: 50 }, async (shop) => {

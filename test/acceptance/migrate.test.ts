@@ -35,9 +35,9 @@ test('the whole workspace is translated without a word to the cluster or to GitH
   const run = await migrate({});
 
   expect([run.code, run.outputs['status'], run.outputs['reason-code']]).toEqual([0, 'accepted', 'translated']);
-  expect(run.outputs['reason']).toMatch(/^10 releases translated/);
+  expect(run.outputs['reason']).toMatch(/^10 releases converted/);
   expect(run.report).toBe(run.summary);
-  expect(run.stdout).toContain('shapes/chart.yaml:2: a template');
+  expect(run.stdout).toContain('shapes/chart.yaml:2: This is a template');
   expect([shop.cluster.calls, shop.github.requests]).toEqual([[], []]);
 });
 
@@ -51,7 +51,7 @@ test('every path that cannot be read is named at once', async () => {
   const run = await migrate({ from: 'nowhere, ../acceptance\ncluster' });
 
   expect([run.code, run.outputs['reason']]).toEqual([1, '3 configuration errors']);
-  expect(run.summary).toMatch(/checkout step.*inside the workspace.*stands alone/s);
+  expect(run.summary).toMatch(/checked out.*inside the workspace.*cannot be combined/s);
 });
 
 test('to find nothing is no success', async () => {
@@ -72,7 +72,7 @@ test('the cluster is only listed, and none of its Secrets', async () => {
 test('an account that sees only the Rollout gets the files, and no order', async () => {
   const { summary } = await migrate({ from: 'cluster', namespace: 'shop', kubeconfig: withRight(['rollouts']) });
 
-  expect(summary).toMatch(/deployment: checkout.*No order is printed.*`services`/s);
+  expect(summary).toMatch(/deployment: checkout.*No cutover script.*`services`/s);
 });
 
 test('an account that may not see it is told the right', async () => {

@@ -66,7 +66,7 @@ describe.concurrent('after a runner that died', () => {
       const next = await shop.release({ image: OTHER });
 
       expectStatus(next, 'promoted', 'completed', 0);
-      expect(next.everything).toContain(`a release of ${OTHER} takes its place`);
+      expect(next.everything).toContain(`Replaced by a release of ${OTHER}`);
       expect(canaryWeights(shop, writes).slice(0, 2)).toEqual([0, 50]);
       expect(imageOfStable(shop)).toBe(OTHER);
       expectNobodyLost(shop);

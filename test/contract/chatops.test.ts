@@ -4,8 +4,7 @@ import { textOf } from '../../scripts/sources.ts';
 import { COMMENT_COMMANDS } from '../../src/github/chatops.ts';
 import { examples, isOurs, listOf, mapOf, usesIn, workflows } from './examples.ts';
 
-const OPEN = `$${'{{'}`;
-const FILE = '.github/workflows/chatops.yml';
+const FILE = 'examples/chatops/workflows/chatops.yml';
 const workflow = mapOf(parse(textOf(FILE)));
 const jobs = Object.entries(mapOf(workflow['jobs'])).map(([name, job]) => [name, mapOf(job)] as const);
 
@@ -107,15 +106,13 @@ describe('the ready workflow for comments', () => {
     expect(scopes.filter((scope) => 'concurrency' in scope)).toEqual([]);
   });
 
-  test('is started by new comments and by hand alone, and reads only the default branch', () => {
+  test('is started by new comments and by hand alone, and checks out nothing', () => {
     expect(Object.keys(mapOf(workflow['on']))).toEqual(['issue_comment', 'workflow_dispatch']);
     expect(mapOf(mapOf(workflow['on'])['issue_comment'])['types']).toEqual(['created']);
     const checkouts = usesIn({ where: FILE, document: workflow }).filter((use) =>
       use.uses.startsWith('actions/checkout@'),
     );
-    expect(checkouts.map((use) => use.with['ref'])).toEqual(
-      jobs.map(() => `${OPEN} github.event.repository.default_branch }}`),
-    );
+    expect(checkouts).toEqual([]);
   });
 
   test('runs no shell and needs no rights but those to answer', () => {

@@ -62,7 +62,7 @@ describe('the reader of examples', () => {
 
 describe('workflows', () => {
   test('are all there', () => {
-    const names = ['chatops', 'check-dist', 'ci', 'codeql', 'example-release', 'manual-release', 'nightly', 'release'];
+    const names = ['check-dist', 'ci', 'codeql', 'example-release', 'manual-release', 'nightly', 'release'];
 
     expect(workflowFiles).toEqual(names.map((name) => `.github/workflows/${name}.yml`));
   });

@@ -19,4 +19,4 @@ files:
           containers:
             - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
 ends: promoted completed
-hides: [back to the version before]
+hides: [rollback to the previous version]
