@@ -30,7 +30,7 @@ import { type Chosen, findRoute, refusedMesh, refusedSameName, servedOf, type Wa
 /** The adapter that a choice names, before anything is read; null when it has to be found, also by `ingress/NAME`. */
 export const routerNamed = (routers: readonly TrafficRouter[], choice: RouteChoice | null): TrafficRouter | null => {
   if (choice === null) return null;
-  if (choice.kind === 'replicas') return routers.find(({ name }) => name === 'replicas') ?? null;
+  if (choice.kind !== 'objects') return routers.find(({ name }) => name === choice.kind) ?? null;
   const first = choice.routes[0]?.kind;
   return (
     routers.find(({ kinds }) => kinds.some(({ aliases }) => first !== undefined && aliases.includes(first))) ?? null

@@ -167,6 +167,8 @@ const targetFields = z.object({
   pair: pair.nullable(),
   /** The Service has the pods of others too, and routes distinguish them. Absent: it is stable's alone. */
   subsets: subsets.exactOptional(),
+  /** `route: selector`: the selectors that point the user's Service at each version. Absent: its selector is never written. */
+  selectors: z.object({ stable: strings, canary: strings }).exactOptional(),
   /** The canary is the next stable: nothing is updated, and no traffic returns. Absent: stable is a Deployment that is updated. */
   succeeds: revisionStrategy.exactOptional(),
   /** Run URL and commit, as annotations of what is created. */

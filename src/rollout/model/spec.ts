@@ -31,6 +31,8 @@ export interface Spec extends FollowedSpec {
   readonly route: RouteChoice | null;
   /** At least one, weights rising. */
   readonly steps: readonly Step[];
+  /** Blue-green with default weights and no `route`: if no route points to the Service, `route: selector` is used. */
+  readonly fallsBackToSelector?: true;
   readonly metrics: readonly AskedMetric[];
   readonly sources: SourcesSpec;
   readonly judgement: AnalysisSpec;
@@ -174,6 +176,7 @@ export interface ImageChange {
 
 export type RouteChoice =
   | { readonly kind: 'replicas' }
+  | { readonly kind: 'selector' }
   /** `KIND/NAME` as written, the kind in lower case: `httproute/checkout`. */
   | { readonly kind: 'objects'; readonly routes: readonly { readonly kind: string; readonly name: string }[] };
 
