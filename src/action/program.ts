@@ -1,131 +1,35 @@
 import { systemClock } from '../adapters/clock.ts';
-import { finishRun, runControl, runRelease } from '../commands/dispatch.ts';
+import { finishRun } from '../commands/dispatch.ts';
 import { hasPosition } from '../findings/position.ts';
-import { findActor, mayNotRelease } from '../github/actor.ts';
-import { fitsRollout } from '../github/chatops.ts';
-import { openThread, type Thread } from '../github/command-reply.ts';
-import { withPullRequest } from '../github/comment.ts';
-import { resolveContext } from '../github/context.ts';
+import { adaptersOf, connectTo, hostOf, type Reporting, reportingOf } from '../frontend/compose.ts';
+import { askedIn } from '../frontend/configure.ts';
+import { execute } from '../frontend/execute.ts';
 import { loadUnsent, saveUnsent, type Unsent } from '../github/outbox.ts';
 import { resend } from '../github/resend.ts';
-import { patient } from '../github/retrying-client.ts';
 import type { SavedRun } from '../ports/host.ts';
-import { sourceNotices, sourcePermissions } from '../providers/index.ts';
-import { endpointPermissions } from '../providers/web/index.ts';
 import { renderSummary } from '../report/comment.ts';
 import { statusDescription } from '../report/headline.ts';
 import { plainText } from '../report/plain-text.ts';
 import { exitCode, outputsOf } from '../report/result.ts';
 import type { Outcome } from '../rollout/model/outcome.ts';
-import { misconfigured, rejection, unconnected } from '../rollout/model/rejection.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
-import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import type { Released } from '../rollout/reconciler/run-to-end.ts';
 import { errorText } from '../util/format.ts';
-import { adaptersOf, connectTo, hostOf, type Ids, type Reporting, reportingOf, token } from './compose.ts';
-import { askedIn, configure, configureAgain, isMigration, withInputs } from './configure.ts';
 import { annotate } from './runner/annotations.ts';
 import { attempt, printLine } from './runner/log.ts';
 import { writeOutputs } from './runner/outputs.ts';
 import { loadRun, saveRun } from './runner/state.ts';
+import { mask } from './runner/toolkit.ts';
 import type { Process } from './start.ts';
-
-const newIds = (): Ids => ({ holder: token(), rolloutId: token() });
+import { configureAgain, isMigration, type Step, withInputs } from './step-inputs.ts';
 
 // --- main ---------------------------------------------------------------------
 
-const runMain = async (run: Process): Promise<number> => {
+const runMain = async (run: Step): Promise<number> => {
   // Loaded only here: a release does not wait for it.
   if (isMigration(run)) return (await import('./migrate.ts')).migrate(run);
-  const read = configure(run);
-  const asked = askedIn(read);
-  const reporting = reportingOf(run, read.settings, asked, read.allow);
-  // That one is true only once it is known that no controller analyses the canary.
-  reporting.early.warn(read.warnings.filter(({ rule }) => rule !== 'metrics-not-configured'));
-  if ('control' in read) return conclude(run, reporting, await command(run, reporting, read.control), read.control);
-  const ended =
-    'spec' in read
-      ? await releaseOrReject(run, reporting, read.spec)
-      : await answered(run, reporting, run.inputs.values['command'] ?? 'run', misconfigured(read.issues));
+  const { reporting, ended, asked } = await execute(run);
   return conclude(run, reporting, ended, asked);
-};
-
-const releaseOrReject = async (run: Process, reporting: Reporting, spec: Spec): Promise<Released> => {
-  const { github, waits } = reporting;
-  if (spec.command === 'rollback') {
-    const actor = await findActor(run.context, github, spec.command);
-    if (!('ok' in actor))
-      return answered(run, reporting, spec.command, rejection(actor.refused.code, actor.refused.text));
-  }
-  const context = await waits.during(async () => withPullRequest(github, await resolveContext(github, run.context)));
-  const stranger = spec.command === 'run' ? await mayNotRelease(context, github) : null;
-  if (stranger !== null) return released(rejection(stranger.code, stranger.text));
-  const ids = newIds();
-  const cluster = connectTo(run, reporting, ids.holder);
-  if (!cluster.ok && spec.followed?.isKindNamed === false) return released(misconfigured(spec.followed.otherwise));
-  if (!cluster.ok) return released(unconnected(cluster.problem));
-  const namespace = spec.namespace ?? cluster.value.defaultNamespace;
-  const host = hostOf({ ...run, context }, reporting, spec, cluster.value, ids);
-  return runRelease(host, adaptersOf(run, reporting, spec, cluster.value), {
-    spec,
-    sourcePermissions: [...sourcePermissions(spec.sources), ...endpointPermissions(spec, namespace)],
-    sourceNotices: sourceNotices(spec.sources, namespace),
-  });
-};
-
-const threadOf = (run: Process, reporting: Reporting, word: string): Thread => {
-  const warn = (text: string): void => run.log.warning(text);
-  return openThread({
-    ...reporting.named,
-    client: reporting.outbox.replyClient,
-    context: run.context,
-    command: word,
-    now: systemClock.now,
-    warn,
-  });
-};
-
-/** What was refused before anything was proven is answered too, where a comment asked for it. */
-const answered = async (run: Process, reporting: Reporting, word: string, outcome: Outcome): Promise<Released> => {
-  if (word !== 'run' && word !== 'plan')
-    await reporting.waits.during(() => threadOf(run, reporting, word).conclude(outcome));
-  return released(outcome);
-};
-
-// --- commands -----------------------------------------------------------------
-
-/** A command on open rollouts: proven first, when it came by a comment, and answered there. */
-const command = async (run: Process, reporting: Reporting, spec: ControlSpec): Promise<Released> => {
-  const thread = threadOf(run, reporting, spec.command);
-  const ended = await commanded(run, reporting, spec, () => thread.seen());
-  await reporting.waits.during(() => thread.conclude(ended.outcome));
-  return { ...ended, outcome: await reporting.fleet.page(spec, ended.outcome) };
-};
-
-const commanded = async (
-  run: Process,
-  reporting: Reporting,
-  spec: ControlSpec,
-  proven: () => void,
-): Promise<Released> => {
-  const github = reporting.github && patient(reporting.github, run.cancelled, run.log.headline);
-  const actor = await findActor(run.context, github, spec.command);
-  if (!('ok' in actor)) return released(rejection(actor.refused.code, actor.refused.text));
-  proven();
-  const ids = newIds();
-  const cluster = connectTo(run, reporting, ids.holder);
-  if (!cluster.ok) return released(unconnected(cluster.problem));
-  const { by, comment } = actor.ok;
-  return runControl(
-    hostOf(run, reporting, spec, cluster.value, ids),
-    adaptersOf(run, reporting, spec, cluster.value),
-    spec,
-    {
-      by,
-      commandId: comment?.id ?? ids.rolloutId,
-      rolloutId: comment?.rolloutId ?? null,
-      mayNotSteer: (rollout) => (comment === null ? null : fitsRollout(comment, rollout)),
-    },
-  );
 };
 
 // --- the end ------------------------------------------------------------------
@@ -134,7 +38,7 @@ const WORTH_TELLING_MS = 1_000;
 
 /** Reports, outputs and exit code. Nothing here can change what happened. */
 const conclude = async (
-  run: Process,
+  run: Step,
   reporting: Reporting,
   { outcome, pods }: Released,
   asked: Pick<Spec | ControlSpec, 'failOnRollback'> | null,
@@ -164,7 +68,7 @@ const conclude = async (
 };
 
 /** What has no story to tell line by line is on the console as a whole: the plan, and why a rollout was refused. */
-const showText = ({ log }: Process, outcome: Outcome, { named }: Reporting): void => {
+const showText = ({ log }: Step, outcome: Outcome, { named }: Reporting): void => {
   if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.every(hasPosition))) return;
   log.block(
     outcome.kind === 'planned' ? 'Plan' : 'Pre-flight findings',
@@ -189,7 +93,7 @@ const loadRunOfThis = (outcome: Outcome): SavedRun | null => {
 const POST_MS = 4 * 60_000;
 
 /** Never fails the job. */
-const retryReports = async (run: Process, unsent: () => Unsent | null): Promise<void> => {
+const retryReports = async (run: Step, unsent: () => Unsent | null): Promise<void> => {
   try {
     const reports = unsent();
     const token = reports === null ? null : configureAgain(run).settings.githubToken;
@@ -199,14 +103,14 @@ const retryReports = async (run: Process, unsent: () => Unsent | null): Promise<
   }
 };
 
-const runPost = async (run: Process): Promise<number> => {
+const runPost = async (run: Step): Promise<number> => {
   const code = await finishRollout(run);
   await retryReports(run, loadUnsent);
   return code;
 };
 
 /** Finishes what main was not given the time for: same holder, the state from the cluster, driven to its end. */
-const finishRollout = async (run: Process): Promise<number> => {
+const finishRollout = async (run: Step): Promise<number> => {
   const saved = loadRun();
   if (saved === null || saved.finished) return 0;
   run.log.headline('canary-rollout: The main step did not finish this rollout. Finishing it now');
@@ -243,7 +147,10 @@ const crashed = (run: Process, error: unknown): number => {
   return 1;
 };
 
-const step = async (run: Process): Promise<number> => (run.isPost ? runPost : runMain)(withInputs(run));
+const step = async (run: Process): Promise<number> => {
+  const post = { saveRun, saveUnsent: (unsent: Unsent | null) => saveUnsent(unsent, run.context.temporary) };
+  return (run.isPost ? runPost : runMain)(withInputs({ ...run, mask, post }));
+};
 
 /** All that a process does, to its exit. */
 export const program = async (run: Process): Promise<void> => {

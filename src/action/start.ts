@@ -1,10 +1,11 @@
 import { basename } from 'node:path';
 import { INPUTS } from '../config/inputs/inputs.ts';
 import { inPieces, secretsOf } from '../config/secrets/secrets.ts';
+import type { Inputs } from '../frontend/invocation.ts';
 import { type RunContext, readContext } from '../github/context.ts';
 import type { Environment } from '../ports/host.ts';
 import { pieceRedactor } from '../util/redact.ts';
-import { type Inputs, maskSecrets, scanInputs } from './runner/inputs.ts';
+import { maskSecrets, scanInputs } from './runner/inputs.ts';
 import { type ActionLog, createLog, outliveReaders, printLine } from './runner/log.ts';
 import { onCancel } from './runner/signals.ts';
 

@@ -20,7 +20,7 @@ import { sweep } from './sweep.ts';
 
 /** The implementations of the ports, as the front end chose them. */
 export interface Adapters
-  extends Omit<Dependencies, 'holder' | 'cancelled' | 'log' | 'locked' | 'progress' | 'notifier'>,
+  extends Omit<Dependencies, 'holder' | 'cancelled' | 'log' | 'locked' | 'progress' | 'watch' | 'notifier'>,
     Pick<Control, 'storeOf' | 'listOpen'> {
   readonly controllers: readonly ExternalController[];
 }
@@ -42,6 +42,7 @@ const dependenciesOf = (
   began: (namespace, { deployment, id }) =>
     files.saveRun({ target: { namespace, deployment }, rolloutId: id, holder: FOLLOWS, finished: false }),
   progress: reporters.progress,
+  watch: reporters.watch,
   reportOther: reporters.reportOther,
   notifier: reporters.notifier,
 });

@@ -17,6 +17,7 @@ export interface Following
     | 'cancelled'
     | 'log'
     | 'progress'
+    | 'watch'
     | 'notifier'
     | 'readsLogs'
   > {

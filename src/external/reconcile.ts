@@ -175,7 +175,7 @@ const heartbeatText = (rollout: Rollout, now: Ms): string => {
 };
 
 /** Logs changes and one heartbeat a minute, and reports each transition. */
-const narrator = ({ log, progress, clock }: Following): ((rollout: Rollout) => void) => {
+const narrator = ({ log, progress, watch, clock }: Following): ((rollout: Rollout) => void) => {
   let last: Rollout | null = null;
   let logged: Entry | null = null;
   let shown = { turn: '', details: '', at: 0 };
@@ -187,6 +187,7 @@ const narrator = ({ log, progress, clock }: Following): ((rollout: Rollout) => v
     for (const entry of entries) log(entry);
     logged = entries.at(-1) ?? logged;
     last = rollout;
+    watch?.(rollout);
     const verdicts = rollout.steps.at(-1)?.metrics.map(({ verdict }) => verdict);
     const details = JSON.stringify([rollout.followed?.standing.doing, verdicts, rollout.warnings]);
     const next = { turn: turnOf(rollout), details, at: now };

@@ -50,6 +50,8 @@ export interface Host {
   readonly reporters: {
     /** After each step and transition. Never awaited. */
     readonly progress: (rollout: Rollout) => void;
+    /** Receives every state, for a live view. */
+    readonly watch?: (rollout: Rollout) => void;
     /** Reports a release that another process started, where that one would have. false: not all of it arrived. */
     readonly reportOther: (rollout: Rollout) => Promise<boolean>;
     readonly notifier: Notifier | null;

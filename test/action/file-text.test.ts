@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { fileText } from '../../src/action/runner/workspace-file.ts';
+import { fileText } from '../../src/frontend/files/workspace-file.ts';
 
 const TEXT = 'kind: Deployment\nenv: Café\n';
 const utf16 = Buffer.concat([Buffer.from([0xff, 0xfe]), Buffer.from(TEXT, 'utf16le')]);

@@ -2,14 +2,16 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { askedIn, configure, configureAgain } from '../../src/action/configure.ts';
-import type { Process } from '../../src/action/start.ts';
+import { configureAgain } from '../../src/action/step-inputs.ts';
+import { askedIn, configure } from '../../src/frontend/configure.ts';
+import type { Invocation } from '../../src/frontend/invocation.ts';
 
-const processWith = (values: Readonly<Record<string, string>>): Process =>
+const processWith = (values: Readonly<Record<string, string>>): Invocation =>
   ({
     context: { workspace: mkdtempSync(join(tmpdir(), 'post-')) },
     inputs: { values, unknown: [] },
-  }) as unknown as Process;
+    mask: () => undefined,
+  }) as unknown as Invocation;
 
 const INPUTS = {
   command: 'run',

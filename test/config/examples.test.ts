@@ -1,9 +1,9 @@
 import { rootCertificates } from 'node:tls';
 import { describe, expect, test } from 'vitest';
-import { CATALOGUE } from '../../src/action/configure.ts';
 import { INPUT_GROUPS, INPUTS, inputNamed } from '../../src/config/inputs/inputs.ts';
 import { readSpec } from '../../src/config/read.ts';
 import { renderFinding } from '../../src/findings/position.ts';
+import { CATALOGUE } from '../../src/frontend/configure.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 

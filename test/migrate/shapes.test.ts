@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { isMap, parseAllDocuments, visit } from 'yaml';
-import { CATALOGUE } from '../../src/action/configure.ts';
 import { readSpec } from '../../src/config/read.ts';
+import { CATALOGUE } from '../../src/frontend/configure.ts';
 import { summaryOf } from '../../src/migrate/print/report.ts';
 import { configOf, fromText, inputsOf, rowsOf } from './translated.ts';
 

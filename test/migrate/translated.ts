@@ -1,5 +1,5 @@
 import { parse, stringify } from 'yaml';
-import { CATALOGUE } from '../../src/action/configure.ts';
+import { CATALOGUE } from '../../src/frontend/configure.ts';
 import { pathText, placeOf } from '../../src/migrate/read/field.ts';
 import { readSources } from '../../src/migrate/read/sources.ts';
 import type { Fate } from '../../src/migrate/row.ts';

@@ -1,13 +1,7 @@
 // For the first bundle, which masks secrets before @actions/core is loaded. The rest uses toolkit.ts.
+import type { Inputs } from '../../frontend/invocation.ts';
 import type { Environment } from '../../ports/host.ts';
 import { command, type Sink } from './workflow-commands.ts';
-
-export interface Inputs {
-  /** What was given, trimmed, by input name; an input that is empty or absent is not in it. */
-  readonly values: Readonly<Record<string, string>>;
-  /** Names that this action does not have, in lower case: keys of `with:`, or variables of the job. */
-  readonly unknown: readonly string[];
-}
 
 const PREFIX = 'INPUT_';
 

@@ -61,6 +61,8 @@ export interface Dependencies extends Routing {
   readonly locked: (target: { readonly namespace: string; readonly deployment: string }) => void;
   /** A snapshot after each step and turn. */
   readonly progress: (rollout: Rollout) => void;
+  /** Receives every state. */
+  readonly watch?: ((rollout: Rollout) => void) | undefined;
   readonly notifier?: Notifier | null;
 }
 

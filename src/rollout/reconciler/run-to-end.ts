@@ -21,7 +21,7 @@ export const released = (outcome: Outcome): Released => ({ outcome, pods: [] });
 
 /** Drives, reports each turn, takes the pods' last words when it turns back, and gives the lock back at the end. */
 export const reconcileToEnd = async (
-  input: Pick<Dependencies, 'progress' | 'notifier'> & { readonly store: StateStore },
+  input: Pick<Dependencies, 'progress' | 'watch' | 'notifier'> & { readonly store: StateStore },
   context: ReconcileContext,
   start: Rollout,
   first: readonly Event[] = [],
@@ -35,6 +35,7 @@ export const reconcileToEnd = async (
     if (rollout.phase === 'progressing' && ['promoting', 'left'].includes(next.phase))
       afterSteps ??= notePods(context, next);
     rollout = next;
+    input.watch?.(next);
     input.notifier?.turned(next);
     if (next.phase === 'rolling-back') notes ??= notePods(context, next);
     const milestone = milestoneOf(next);

@@ -2,7 +2,7 @@
 import { withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, warningText } from '../findings/finding.ts';
 import { renderFinding } from '../findings/position.ts';
-import type { Process } from './start.ts';
+import type { Invocation } from './invocation.ts';
 
 export interface EarlyWarnings {
   readonly warn: (findings: readonly Finding[]) => void;
@@ -10,7 +10,7 @@ export interface EarlyWarnings {
   readonly logged: readonly Finding[];
 }
 
-export const earlyWarnings = ({ log }: Process, allow: readonly string[] = []): EarlyWarnings => {
+export const earlyWarnings = ({ log }: Invocation, allow: readonly string[] = []): EarlyWarnings => {
   const logged: Finding[] = [];
   const warn = (findings: readonly Finding[]): void => {
     for (const one of withoutAcknowledged(findings, allow)) {

@@ -30,8 +30,8 @@ import { errorText } from '../../util/format.ts';
 import { listOf } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { type Deployment, deploymentOf, isRolledOut } from '../../workloads/deployment/read/shape.ts';
+import { readWorkspaceFile } from '../files/workspace-file.ts';
 import { stableFinder } from '../records/find-stable.ts';
-import { readWorkspaceFile } from '../runner/workspace-file.ts';
 
 const SNAPSHOT_FILE = /^cluster-[0-9a-f]{10}\.json$/;
 const SNAPSHOT_KIB = 16 * 1024;

@@ -10,7 +10,7 @@ import { isDnsSubdomain } from '../config/text/names.ts';
 import { CONTROLLERS } from '../external/controllers/index.ts';
 import { createClient, type GitHubClient, isEnterpriseServer } from '../github/client.ts';
 import { type RunContext, runOf } from '../github/context.ts';
-import { createOutbox, type Outbox, saveUnsent } from '../github/outbox.ts';
+import { createOutbox, type Outbox } from '../github/outbox.ts';
 import { buildReporters, type Reporters, type ReportSettings } from '../github/reporters.ts';
 import { createWaits, type Waits } from '../github/time-budget.ts';
 import { createWorkflows, ownRef } from '../github/workflows.ts';
@@ -45,13 +45,10 @@ import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';
 import { knativeWorkload } from '../workloads/knative/knative.ts';
 import { askedIn, configureAs } from './configure.ts';
 import { type EarlyWarnings, earlyWarnings } from './early-warnings.ts';
+import { readJobFile } from './files/job-file.ts';
+import type { FrontEndLog, Invocation } from './invocation.ts';
 import { writePage } from './page/write.ts';
 import { createRecordReporter } from './records/deployment-records.ts';
-import { readJobFile } from './runner/job-file.ts';
-import type { ActionLog } from './runner/log.ts';
-import { saveRun } from './runner/state.ts';
-import { mask } from './runner/toolkit.ts';
-import type { Process } from './start.ts';
 
 interface Named {
   readonly cluster?: string;
@@ -80,7 +77,7 @@ export interface Reporting {
 type Asked = Pick<Spec | ControlSpec, 'namespace' | 'deployment' | 'podLogs' | 'sources'> &
   Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs'>>;
 
-const reportSettingsOf = (run: Process, settings: Settings, asked: Asked | null, named: Named): ReportSettings => {
+const reportSettingsOf = (run: Invocation, settings: Settings, asked: Asked | null, named: Named): ReportSettings => {
   // What was refused as a name is still in the inputs as it was written.
   const written = (name: string): string | null => {
     const value = run.inputs.values[name];
@@ -100,8 +97,10 @@ const reportSettingsOf = (run: Process, settings: Settings, asked: Asked | null,
   };
 };
 
+const noReporters = (): Reporters => ({ all: [], commentUrl: () => null, reportPath: () => null });
+
 export const reportingOf = (
-  run: Process,
+  run: Invocation,
   settings: Settings,
   asked: Asked | null,
   allow: readonly string[] = [],
@@ -118,9 +117,9 @@ export const reportingOf = (
     client: github,
     settings: reportSettings,
     clusterMark: clusterMark.of,
-    sending: (unsent) => saveUnsent(unsent, context.temporary),
+    sending: (unsent) => run.post?.saveUnsent(unsent),
   });
-  const reporters = buildReporters({
+  const reporters = (run.skipsGitHub === true ? noReporters : buildReporters)({
     client: outbox.client,
     context,
     settings: reportSettings,
@@ -152,7 +151,7 @@ export const reportingOf = (
   };
 };
 
-const receiversOf = ({ environment, context, cancelled, log }: Process, { receivers }: Settings, named: Named) =>
+const receiversOf = ({ environment, context, cancelled, log }: Invocation, { receivers }: Settings, named: Named) =>
   openReceivers({
     ...(receivers ?? { values: {}, headers: {} }),
     environment,
@@ -165,16 +164,16 @@ const receiversOf = ({ environment, context, cancelled, log }: Process, { receiv
 
 export const token = (): string => randomBytes(12).toString('hex');
 
-const hideWritten = ({ inputs }: Process) =>
+const hideWritten = ({ inputs }: Invocation) =>
   hiderOf({ inputs: inputs.values, unknownInputs: inputs.unknown, file: null });
 
 export const connectTo = (
-  run: Process,
+  run: Invocation,
   { settings, early }: Pick<Reporting, 'settings' | 'early'>,
   holder: string,
 ): ReturnType<typeof connect> => {
   const { environment, log } = run;
-  const connected = connect({
+  const connected = (run.connect ?? connect)({
     kubeconfig: settings.kubeconfig,
     context: settings.context,
     environment,
@@ -196,13 +195,13 @@ export interface Ids {
 
 /** By reporters of its own: those of the job drop a snapshot for a newer one, and nobody waits for them. */
 const reportOther = async (
-  run: Process,
+  run: Invocation,
   settings: Settings,
   asked: Asked,
   cluster: Cluster,
   rollout: Rollout,
 ): Promise<boolean> => {
-  let isComplete = true;
+  let isComplete = run.skipsGitHub !== true;
   const warning = (text: string): void => {
     isComplete = false;
     run.log.warning(text);
@@ -222,8 +221,8 @@ const reportOther = async (
   return isComplete;
 };
 
-/** The runner, as the commands see it. */
-export const hostOf = (run: Process, reporting: Reporting, asked: Asked, cluster: Cluster, ids: Ids): Host => {
+/** The front end, as the commands see it. */
+export const hostOf = (run: Invocation, reporting: Reporting, asked: Asked, cluster: Cluster, ids: Ids): Host => {
   reporting.connected(cluster);
   return {
     log: {
@@ -234,7 +233,10 @@ export const hostOf = (run: Process, reporting: Reporting, asked: Asked, cluster
       warning: run.log.warning,
     },
     cancelled: run.cancelled,
-    files: { readForController: () => askedIn(configureAs(run, 'followed')), saveRun },
+    files: {
+      readForController: () => askedIn(configureAs(run, 'followed')),
+      saveRun: (saved) => run.post?.saveRun(saved),
+    },
     identity: {
       run: { ...runOf(run.context), ...reporting.fleet.kept },
       holder: { id: ids.holder, runUrl: run.context.runUrl },
@@ -244,11 +246,12 @@ export const hostOf = (run: Process, reporting: Reporting, asked: Asked, cluster
       progress: (rollout) => reporting.reports.report(rollout, reporting.journal.entries()),
       reportOther: (rollout) => reportOther(run, reporting.settings, asked, cluster, rollout),
       notifier: reporting.notifier,
+      ...(run.watch && { watch: run.watch }),
     },
   };
 };
 
-export const adaptersOf = (run: Process, reporting: Reporting, asked: Asked, cluster: Cluster): Adapters => ({
+export const adaptersOf = (run: Invocation, reporting: Reporting, asked: Asked, cluster: Cluster): Adapters => ({
   cluster,
   routers,
   refused: REFUSED_ROUTES,
@@ -268,7 +271,7 @@ export const adaptersOf = (run: Process, reporting: Reporting, asked: Asked, clu
   listOpen: (namespace, signal) => listOpen(cluster, namespace, signal),
 });
 
-const workflowsOf = ({ context, environment }: Process, { github }: Reporting): Pick<Dependencies, 'workflows'> => {
+const workflowsOf = ({ context, environment }: Invocation, { github }: Reporting): Pick<Dependencies, 'workflows'> => {
   const { apiUrl, repository } = context;
   if (github === null || repository === null) return {};
   const serverUrl = environment['GITHUB_SERVER_URL'] ?? 'https://github.com';
@@ -278,7 +281,7 @@ const workflowsOf = ({ context, environment }: Process, { github }: Reporting): 
   };
 };
 
-const sourceOf = ({ environment }: Process, { sources }: Asked, cluster: Cluster): Dependencies['source'] => {
+const sourceOf = ({ environment, mask }: Invocation, { sources }: Asked, cluster: Cluster): Dependencies['source'] => {
   const { credentialEnds, ...ways } = createAuthenticators({
     http: createHttp({ environment }),
     clock: systemClock,
@@ -313,7 +316,7 @@ export interface Fleet {
 
 interface Parts {
   readonly context: RunContext;
-  readonly log: ActionLog;
+  readonly log: FrontEndLog;
   readonly client: GitHubClient | null;
   readonly settings: Settings;
   readonly workload: Spec['workload'];
