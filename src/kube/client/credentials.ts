@@ -1,5 +1,5 @@
 // Reads and renews credentials from exec plugins and token files.
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { RequestOptions } from 'node:https';
@@ -44,15 +44,18 @@ export const credentialReader = (
   own: OwnCredential,
   environment: Environment,
   now: () => number = Date.now,
+  first: Credential | null = null,
 ): (() => Promise<Credential>) => {
   let current: { readonly credential: Credential; readonly renewAt: number } | null = null;
   let reading: Promise<Credential> | null = null;
-  const read = async (): Promise<Credential> => {
-    const credential = own.kind === 'exec' ? await runPlugin(own, environment) : readTokenFile(own);
+  const keep = (credential: Credential): Credential => {
     const renewAt = own.kind === 'exec' ? (credential.expiresAt ?? Number.POSITIVE_INFINITY) - RENEW_EARLY_MS : 0;
     current = { credential, renewAt: Math.max(renewAt, now() + TOKEN_FILE_READ_EVERY_MS) };
     return credential;
   };
+  if (first !== null) keep(first);
+  const read = async (): Promise<Credential> =>
+    keep(own.kind === 'exec' ? await runPlugin(own, environment) : readTokenFile(own));
   const renew = (): Promise<Credential> => {
     reading ??= read().finally(() => {
       reading = null;
@@ -107,11 +110,34 @@ type Exec = OwnCredential & { readonly kind: 'exec' };
  * https://kubernetes.io/docs/reference/access-authn-authz/authentication/#input-and-output-formats. The variable comes last
  * and the cluster only when asked for: client-go v0.36.3, plugin/pkg/client/auth/exec/exec.go, `refreshCredsLocked`.
  */
-const runPlugin = async (exec: Exec, environment: Environment): Promise<Credential> => {
-  const spec = { interactive: false, ...(exec.cluster === null ? {} : { cluster: exec.cluster }) };
+const pluginEnvironment = (exec: Exec, environment: Environment, interactive: boolean): NodeJS.ProcessEnv => {
+  const spec = { interactive, ...(exec.cluster === null ? {} : { cluster: exec.cluster }) };
   const info = { apiVersion: exec.apiVersion, kind: 'ExecCredential', spec };
-  const env = { ...environment, ...exec.env, KUBERNETES_EXEC_INFO: JSON.stringify(info) };
-  const output = await outputOf(exec, env);
+  return { ...environment, ...exec.env, KUBERNETES_EXEC_INFO: JSON.stringify(info) };
+};
+
+const runPlugin = async (exec: Exec, environment: Environment): Promise<Credential> =>
+  credentialIn(await outputOf(exec, pluginEnvironment(exec, environment, false)), exec);
+
+/**
+ * Runs the plugin with the terminal and without a time limit, so that it can ask for a code or wait for a browser login.
+ * It blocks, which is safe before the first request. null: it failed, and the first request reports why.
+ */
+export const loginAtTerminal = (exec: Exec, environment: Environment): Credential | null => {
+  const interactive = exec.refusesInput !== true;
+  const { status, stdout } = spawnSync(exec.command, [...exec.args], {
+    env: pluginEnvironment(exec, environment, interactive),
+    stdio: [interactive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
+    encoding: 'utf8',
+  });
+  try {
+    return status === 0 ? credentialIn(stdout, exec) : null;
+  } catch {
+    return null;
+  }
+};
+
+const credentialIn = (output: string, exec: Exec): Credential => {
   try {
     const { status } = JSON.parse(output);
     const end = Date.parse(String(status.expirationTimestamp ?? ''));

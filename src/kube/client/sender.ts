@@ -8,7 +8,13 @@ import { ok, type Result } from '../../util/units.ts';
 import { credentialsIn } from '../kubeconfig/credentials.ts';
 import type { Problem } from '../kubeconfig/document.ts';
 import { type KubeconfigOptions, type LoadedKubeconfig, loadKubeconfig } from '../kubeconfig/load.ts';
-import { CredentialError, certificateExpiresAt, credentialReader, useCredential } from './credentials.ts';
+import {
+  CredentialError,
+  certificateExpiresAt,
+  credentialReader,
+  loginAtTerminal,
+  useCredential,
+} from './credentials.ts';
 
 // Sends API requests with retries, and reloads the kubeconfig when credentials expire.
 
@@ -28,6 +34,8 @@ export interface ClusterOptions extends KubeconfigOptions {
   readonly onRequest?: (kind: 'api' | 'proxied') => void;
   /** Of each attempt; 10 s when left out. */
   readonly deadlineMs?: number;
+  /** A person is at the terminal, so the first run of a credential plugin may prompt. Renewals never do. */
+  readonly isInteractive?: boolean;
 }
 
 export type Outcome =
@@ -54,7 +62,7 @@ export interface Sender {
 }
 
 export const createSender = (options: ClusterOptions): Result<Sender, Problem> => {
-  const first = openSession(options);
+  const first = openSession(options, options.isInteractive);
   if (!first.ok) return first;
   let session = first.value;
   let reloadAt = 0;
@@ -90,13 +98,14 @@ export const createSender = (options: ClusterOptions): Result<Sender, Problem> =
  * When credentials end is known of static tokens and client certificates. A plugin or a token file gives new ones: the
  * end of what they gave last is not the end.
  */
-const openSession = (options: ClusterOptions): Result<Session, Problem> => {
+const openSession = (options: ClusterOptions, mayPrompt = false): Result<Session, Problem> => {
   const result = loadKubeconfig(options);
   if (!result.ok) return result;
   const loaded = result.value;
   const secrets = new Set(loaded.secrets);
   if (loaded.own !== null) {
-    const read = credentialReader(loaded.own, options.environment);
+    const first = mayPrompt && loaded.own.kind === 'exec' ? loginAtTerminal(loaded.own, options.environment) : null;
+    const read = credentialReader(loaded.own, options.environment, Date.now, first);
     useCredential(loaded, async () => {
       const credential = await read();
       for (const secret of credentialsIn({ token: credential.token, key: credential.key })) secrets.add(secret);

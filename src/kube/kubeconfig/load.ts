@@ -10,6 +10,8 @@ import { impersonation, type OwnCredential, ownCredential, tokenOf } from './use
 export interface KubeconfigOptions extends Sources {
   /** The proxy for the API server's URL; null: none. A `proxy-url` in the file wins. */
   readonly proxyFor: (url: URL) => string | null;
+  /** kubectl's `--as`, `--as-group` and `--as-uid`, by the user fields that they override. */
+  readonly impersonate?: { readonly as?: string; readonly 'as-groups'?: readonly string[]; readonly 'as-uid'?: string };
 }
 
 export interface LoadedKubeconfig {
@@ -52,7 +54,8 @@ export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubecon
       "The kubeconfig's token is still base64-encoded, as in its Secret. Decode it with `base64 --decode`",
     );
   try {
-    return ok({ ...toLoaded(chosen.value, options), origin });
+    const user = { ...chosen.value.user, ...options.impersonate };
+    return ok({ ...toLoaded({ ...chosen.value, user }, options), origin });
   } catch {
     return invalid('kubeconfig-wrong-content', "The kubeconfig's cluster or user entry is malformed");
   }

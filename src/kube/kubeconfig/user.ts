@@ -23,6 +23,8 @@ export interface Plugin {
   readonly installHint: string;
   /** It says that it cannot do without a person at a terminal. */
   readonly needsPerson: boolean;
+  /** `interactiveMode: Never`: it does not get stdin, even at a terminal. */
+  readonly refusesInput?: true;
 }
 
 /** People copy it from a header, with the scheme before it. No token has a space. */
@@ -48,6 +50,7 @@ export const ownCredential = (user: Fields, cluster: Fields, server: string): Ow
     cluster: exec['provideClusterInfo'] === true ? clusterInfo(cluster, server) : null,
     installHint: textOf(exec['installHint']),
     needsPerson: exec['interactiveMode'] === 'Always',
+    ...(exec['interactiveMode'] === 'Never' && { refusesInput: true }),
   };
 };
 
