@@ -6,10 +6,8 @@ updates:
       interval: weekly
     # dist/ is committed: one pull request for all means one rebuild.
     groups:
-      runtime:
-        dependency-type: production
-      development:
-        dependency-type: development
+      npm:
+        patterns: ["*"]
     commit-message:
       prefix: build
       include: scope

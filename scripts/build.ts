@@ -1,9 +1,10 @@
-// Builds dist/: `tsc` to lib/, then two minified bundles: what says the first line, and all the rest. Tests run the bundle
-// in lib/ and leave dist/ alone. Skipped while the sources are those of the last build.
+// Builds dist/: `tsc` to lib/, then three minified bundles: the action's first line, the rest of the action, and the CLI.
+// Tests run the bundles in lib/ and leave dist/ alone. Skipped while the sources are those of the last build.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, globSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { licencesOf } from './licences.ts';
 
 const root = join(import.meta.dirname, '..');
 const stamp = join(root, 'lib/.built');
@@ -11,7 +12,14 @@ const stamp = join(root, 'lib/.built');
 const sourceHash = (): string => {
   const hash = createHash('sha256');
   const sources = globSync('src/**/*.ts', { cwd: root }).sort();
-  for (const file of [...sources, 'scripts/build.ts', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json']) {
+  for (const file of [
+    ...sources,
+    'scripts/build.ts',
+    'scripts/licences.ts',
+    'package-lock.json',
+    'tsconfig.json',
+    'tsconfig.build.json',
+  ]) {
     hash.update(file).update(readFileSync(join(root, file)));
   }
   return hash.digest('hex');
@@ -19,38 +27,6 @@ const sourceHash = (): string => {
 
 const run = (script: string, ...args: readonly string[]): void => {
   execFileSync(process.execPath, [join(root, 'node_modules', script), ...args], { cwd: root, stdio: 'inherit' });
-};
-
-interface Locked {
-  readonly packages: Readonly<
-    Record<
-      string,
-      { readonly version?: string; readonly license?: string; readonly dev?: boolean; readonly devOptional?: boolean }
-    >
-  >;
-}
-
-/** The licence of every package that may be in the bundle, by the lock file: ncc's own list leaves most of them out. */
-const licences = (): string => {
-  const lock = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as Locked;
-  const shipped = Object.entries(lock.packages).filter(
-    ([path, { dev, devOptional }]) => path !== '' && !dev && !devOptional,
-  );
-  return shipped
-    .filter(([path]) => existsSync(join(root, path)))
-    .map(([path, { version = '', license = 'see the package' }]) => {
-      const file = readdirSync(join(root, path))
-        .sort()
-        .find((name) => /^(licen[cs]e|copying)/i.test(name));
-      const text =
-        file === undefined
-          ? ''
-          : readFileSync(join(root, path, file), 'utf8')
-              .replaceAll('\r\n', '\n')
-              .trim();
-      return `${path.slice(path.lastIndexOf('node_modules/') + 'node_modules/'.length)} ${version}\n${license}\n\n${text}\n`;
-    })
-    .join(`\n${'-'.repeat(80)}\n\n`);
 };
 
 const CLIENT = 'node_modules/@kubernetes/client-node';
@@ -74,7 +50,7 @@ const leaveOutGenerated = (): void => {
 const bundle = (entry: string, out: string): void =>
   run('@vercel/ncc/dist/ncc/cli.js', 'build', entry, '--minify', '--out', out);
 
-/** The folder with the bundle of the sources as they are now. */
+/** The folder with the action's bundle of the sources as they are now. */
 export const build = (): string => {
   const hash = sourceHash();
   const built = join(root, 'lib/bundle');
@@ -86,9 +62,19 @@ export const build = (): string => {
   // Where main.ts imports it.
   bundle('lib/action/program.js', 'lib/bundle/action');
   renameSync(join(built, 'action/index.js'), join(built, 'action/program.js'));
-  writeFileSync(join(built, 'licenses.txt'), licences());
+  writeFileSync(join(built, 'licenses.txt'), licencesOf('src/main.ts'));
   writeFileSync(join(built, 'post.js'), "import './index.js';\n");
   writeFileSync(stamp, hash);
+  return built;
+};
+
+/** The same folder with the CLI in `cli/`. It shares no file with the action, which never loads it. */
+export const buildWithCli = (): string => {
+  const built = build();
+  const licences = join(built, 'cli/licenses.txt');
+  if (existsSync(licences)) return built;
+  bundle('lib/cli/main.js', 'lib/bundle/cli');
+  writeFileSync(licences, licencesOf('src/cli/main.ts'));
   return built;
 };
 
@@ -101,4 +87,4 @@ const release = (built: string): void => {
   renameSync(ready, join(root, 'dist'));
 };
 
-if (import.meta.main) release(build());
+if (import.meta.main) release(process.argv.includes('--action-only') ? build() : buildWithCli());

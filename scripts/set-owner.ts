@@ -44,7 +44,7 @@ if (import.meta.main) {
   try {
     const { changed, toReview } = setOwner(join(import.meta.dirname, '..'), process.argv[2] ?? '');
     console.log(`Replaced ${PLACEHOLDER} in ${changed.length} files.`);
-    if (changed.length > 0) console.log('Run `npm run format && npm run build`, then commit.');
+    if (changed.length > 0) console.log('Run `npm run format && npm run bundle`, then commit.');
     if (toReview.length > 0) console.log(`These pages still mention OWNER: ${toReview.join(', ')}`);
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);

@@ -20,7 +20,7 @@ jobs:
         with:
           node-version: 24
       - run: npm ci
-      - run: npm run build
+      - run: npm run bundle
       - name: compare, new files included
         run: |
           git diff --stat -- dist

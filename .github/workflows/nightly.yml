@@ -48,7 +48,7 @@ jobs:
           path: ~/.cache/canary-rollout-stack
           key: stack-${{ runner.os }}-${{ hashFiles('e2e/stack/build.sh') }}
       - run: npm ci
-      - run: npm run build
+      - run: npm run bundle
       - run: sudo --preserve-env=PATH,HOME e2e/stack/build.sh
       - run: sudo --preserve-env=PATH,HOME npm run e2e -- --full
       - if: always()

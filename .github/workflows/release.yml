@@ -34,7 +34,7 @@ jobs:
           node-version: 24
       - run: npm ci
       - run: npm run check
-      - run: npm run build
+      - run: npm run bundle
       - run: test -z "$(git status --porcelain -- dist)"
       - run: npm test
       - run: npm run test:slow

@@ -5,7 +5,7 @@ import { BUNDLE } from './action.ts';
 
 /** One bundle for the whole run, whatever is built meanwhile: for the processes that this one starts, until it ends. */
 export const keepBundle = (): void => {
-  if (!fs.existsSync(BUNDLE)) throw new Error(`there is no ${BUNDLE}: run npm run build first`);
+  if (!fs.existsSync(BUNDLE)) throw new Error(`there is no ${BUNDLE}: run npm run bundle first`);
   const copy = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-bundle-'));
   fs.cpSync(dirname(BUNDLE), join(copy, 'dist'), { recursive: true });
   fs.copyFileSync(join(BUNDLE, '../../action.yml'), join(copy, 'action.yml'));

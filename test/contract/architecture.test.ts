@@ -19,7 +19,8 @@ const LAYERS: readonly (readonly string[])[] = [
   ['preflight'],
   ['external'],
   ['commands'],
-  ['action'],
+  ['frontend'],
+  ['action', 'cli'],
   ['main.ts'],
 ];
 
@@ -34,7 +35,7 @@ const ADAPTERS = [
   'adapters',
   'rollout/state',
 ];
-const FRONT_ENDS = ['action'];
+const FRONT_ENDS = ['frontend', 'action', 'cli'];
 
 // Between the subfolders of one folder: the key never imports from these.
 const NEVER: Readonly<Record<string, RegExp>> = {
@@ -55,10 +56,13 @@ const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   hpagent: ['adapters'],
   // Reads only; writes are repeated by the reconciler, from a fresh read.
   'p-retry': ['adapters', 'kube/client'],
-  yaml: ['config', 'migrate', 'kube/kubeconfig'],
+  yaml: ['config', 'migrate', 'kube/kubeconfig', 'cli'],
   zod: ['rollout/model', 'rollout/state', 'config', 'report', 'providers', 'external'],
   '@prometheus-io/lezer-promql': ['promql'],
   'fastest-levenshtein': ['util', 'providers', 'preflight'],
+  commander: ['cli'],
+  '@clack/prompts': ['cli'],
+  'log-update': ['cli'],
   re2js: ['promql'],
   'markdown-table': ['migrate', 'report'],
 };

@@ -1,0 +1,9 @@
+// Checks the Node version, then loads the bundle. Old versions must be able to parse this file.
+const needed = Number(require('../package.json').engines.node.replace(/\D/g, ''));
+
+if (Number(process.versions.node.split('.')[0]) < needed) {
+  console.error(
+    `canary-rollout needs Node.js ${needed} or later, but this is ${process.version}. Install a current version from https://nodejs.org`,
+  );
+  process.exitCode = 2;
+} else import('../dist/cli/index.js');

@@ -1,0 +1,45 @@
+// Runs the commands that can change a rollout.
+import { confirm } from '@clack/prompts';
+import type { Ids } from '../frontend/compose.ts';
+import { execute, newIds } from '../frontend/execute.ts';
+import { reasonOf, statusOf } from '../report/result.ts';
+import { EXIT, exitCodeOf } from './exit-codes.ts';
+import { withValues } from './invocation.ts';
+import { printOutcome, reportText } from './print.ts';
+import type { Cli } from './subcommand.ts';
+
+export const runCommand = async (cli: Cli, ids: Ids = newIds()): Promise<number> => {
+  const { reporting, ended, asked } = await execute(cli.run, ids);
+  printOutcome(cli, ended, reporting);
+  await reporting.waits.during(() =>
+    reporting.reports.conclude(ended.outcome, reporting.journal.entries(), ended.pods),
+  );
+  // An aborted rollout is what `abort` asked for.
+  return exitCodeOf(ended.outcome, asked?.command !== 'abort' && (asked?.failOnRollback ?? true));
+};
+
+export const confirmAndRun = async (cli: Cli): Promise<number> => {
+  const { run, terminal, name } = cli;
+  if (cli.options['yes'] === true) return runCommand(cli);
+  if (!terminal.isInteractive) {
+    terminal.err(`Error: There is no terminal to confirm the release. Add --yes, or use \`${name} plan\``, 'red');
+    return EXIT.rejected;
+  }
+  const ids = newIds();
+  const { ended, reporting } = await execute(withValues(run, { command: 'plan' }), ids);
+  // `plan` stops at an open rollout. `run` waits for it, resumes it or rolls it back.
+  if (statusOf(ended.outcome) !== 'planned' && reasonOf(ended.outcome).code !== 'lock-held') {
+    printOutcome(cli, ended, reporting);
+    return exitCodeOf(ended.outcome, true);
+  }
+  terminal.err(reportText(cli, ended, reporting));
+  const answer = await confirm({
+    message: 'Start the rollout?',
+    initialValue: false,
+    output: process.stderr,
+    signal: run.cancelled,
+  });
+  if (answer === true) return runCommand(cli, ids);
+  terminal.err('Nothing was changed');
+  return answer === false ? EXIT.rejected : EXIT.interrupted;
+};
