@@ -231,12 +231,12 @@ const reportSameCounts = (reading: Reading, metrics: NonNullable<Parts['metrics'
   );
 };
 
-const reportBetween = (reading: Reading, { steps, metrics, splitBy, timeoutMs, conduct }: Parts): void => {
+const reportBetween = (reading: Reading, { steps, metrics, timeoutMs, conduct }: Parts): void => {
   if (steps === null) return;
   reportTooLong(steps, timeoutMs, reading);
   warnOfRare(metrics ?? [], Math.min(...steps.map((step) => step.intervalMs)), reading.warn);
   warnOfTolerance(metrics ?? [], Math.max(...steps.map((step) => step.intervalMs)), reading.warn);
   warnOfLateApproval(steps, conduct.approval.timeoutMs, timeoutMs, reading.warn);
   const place = reading.given('until')?.tree.place ?? atInput('until');
-  if (conduct.until !== null) reportUnreachable(conduct.until, steps, splitBy, { place, report: reading.report });
+  if (conduct.until !== null) reportUnreachable(conduct.until, steps, { place, report: reading.report });
 };

@@ -101,25 +101,14 @@ const wordProblem = (text: string): string => {
 export const reportUnreachable = (
   until: Until,
   steps: readonly Step[],
-  splitBy: 'router' | 'replicas',
   at: { readonly place: Place; readonly report: Report },
 ): void => {
   const weights = steps.map(({ weight }) => weight);
   const named = listed(weights.map(formatPercent));
-  const isPod = splitBy === 'replicas';
-  if (until.kind === 'promotion') {
-    if (isPod)
-      at.report(
-        at.place,
-        `\`until: promotion\` is never reached with \`route: replicas\`, because the canary never gets all traffic. Use one of the weights ${named}`,
-      );
-    return;
-  }
-  if (weights.includes(until.weight)) return;
-  const also = isPod ? '' : ', or `promotion`';
+  if (until.kind === 'promotion' || weights.includes(until.weight)) return;
   at.report(
     at.place,
-    `No step has weight \`${formatPercent(until.weight)}\`. Did you mean \`${formatPercent(closest(until.weight, weights))}\`? Valid values: ${named}${also}`,
+    `No step has weight \`${formatPercent(until.weight)}\`. Did you mean \`${formatPercent(closest(until.weight, weights))}\`? Valid values: ${named}, or \`promotion\``,
   );
 };
 
