@@ -77,7 +77,7 @@ const shapeOf = (random: Random, app: App): Shape => {
     metrics: metricsFor(random, app),
     intervalMs: Math.ceil(4 * random()) * 1000,
     ...(isByPods
-      ? { weights: [25, 50], ...(special.promoteAt === undefined && special.until === undefined && special) }
+      ? { weights: [25, 50], ...(special.promoteAt === undefined && special.until !== 'first weight' && special) }
       : { weights, ...special }),
   };
 };

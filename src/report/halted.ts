@@ -1,6 +1,6 @@
 import { groupOf, type ObjectRef } from '../kube/objects/objects.ts';
 import { stateName } from '../kube/objects/state-name.ts';
-import { isDeployedByUser, isInPlace } from '../rollout/machine/phases/in-place.ts';
+import { isDeployedByUser, updatesUnderTraffic } from '../rollout/machine/phases/in-place.ts';
 import { isStableGone } from '../rollout/machine/transitions.ts';
 import type { CommandName } from '../rollout/model/command.ts';
 import type { Autoscaler, ContainerImage, Pair, RevisionStrategy, Target } from '../rollout/model/plan.ts';
@@ -99,13 +99,13 @@ const deploymentsState = (rollout: Rollout): Inline =>
       : knownWeight(rollout) === 0
         ? say`Stable has all traffic.`
         : isShared(rollout)
-          ? say`The canary has ${formatWeight(knownWeight(rollout) ?? 0)} of the traffic. Stable serves the rest with the pods of its unfinished rolling update. Do not delete the canary's Deployment, Service or route backend.`
+          ? say`The canary has ${formatWeight(knownWeight(rollout) ?? 0)} of the traffic. Stable serves the rest${isOldStable(rollout) ? '' : ' with the pods of its unfinished rolling update'}. Do not delete the canary's Deployment, Service or route backend.`
           : say`The canary is serving users. Do not delete its Deployment, Service or route backend until stable is ready and has the traffic.`;
 
 /** Stable was to be updated in place, and still has users. */
 const isShared = (rollout: Rollout): boolean => {
   const weight = knownWeight(rollout);
-  return isInPlace(rollout.plan) && weight !== null && weight < ALL_TRAFFIC;
+  return updatesUnderTraffic(rollout.plan) && weight !== null && weight < ALL_TRAFFIC;
 };
 
 const beforeCommit = (rollout: Rollout): readonly Inline[] => [

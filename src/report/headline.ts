@@ -3,7 +3,7 @@ import { hasPosition } from '../findings/position.ts';
 import { rollbackRiskOf } from '../findings/rollback-risk.ts';
 import { allTrafficOf } from '../rollout/machine/bypass-traffic.ts';
 import { startTrouble } from '../rollout/machine/describe-pods.ts';
-import { isInPlace } from '../rollout/machine/phases/in-place.ts';
+import { updatesUnderTraffic } from '../rollout/machine/phases/in-place.ts';
 import { isKeeping } from '../rollout/machine/phases/promoting.ts';
 import { countsCohort } from '../rollout/model/cohort.ts';
 import type { FirstRelease, Outcome, PlanDetails } from '../rollout/model/outcome.ts';
@@ -333,7 +333,7 @@ const whereTraffic = (rollout: Rollout): Inline => {
 
 /** What stable serves to those who stay on it: in the middle of an update in place it is of both versions. */
 const restOf = (rollout: Rollout): Inline => {
-  if (rollout.committedAt === null || !isInPlace(rollout.plan) || isOldStable(rollout))
+  if (rollout.committedAt === null || !updatesUnderTraffic(rollout.plan) || isOldStable(rollout))
     return versions(rollout.plan).from;
   return isNewStable(rollout) ? say`the updated stable` : say`the partly updated stable`;
 };

@@ -408,7 +408,7 @@ const policyLines = (plan: Plan): readonly string[] => {
       ? say`The job ends as ${code('paused')} after the step at ${formatWeight(until.weight)}. ${hold}, the next sweep or run rolls it back.`
       : null,
     until?.kind === 'promotion'
-      ? say`The job ends as ${code('paused')} with ${allOfPlan(plan)} on the canary, and your deploy step updates stable. ${hold}, the next sweep or run finishes, rolls back or halts it, depending on the state of stable.`
+      ? say`The job ends as ${code('paused')} with ${plan.abilities.allTraffic ? allOfPlan(plan) : formatWeight(steps.at(-1)?.weight ?? 0)} on the canary, and your deploy step updates stable. ${hold}, the next sweep or run finishes, rolls back or halts it, depending on the state of stable.`
       : null,
     steps.some((step) => step.approval)
       ? say`Approvers: ${who}. Without approval within ${formatDuration(approval.timeoutMs)}, the release is rolled back.`

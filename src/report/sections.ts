@@ -112,7 +112,10 @@ const deployLine = (rollout: Rollout): Inline => {
   );
   const analysed = target.template === null ? images : say`the whole pod template, with ${images}`;
   if (isNewStable(rollout)) return say`Stable already runs the analysed image. ${code('resume')} finishes the rollout.`;
-  return say`${strong(say`Now update the Deployment ${target.deployment} with your own deploy step`)} (Helm, Kustomize, a GitOps commit) to exactly what was analysed: ${analysed}. Stable gets no traffic meanwhile. The canary serves all users, so keep its Deployment, its Service and its backend in the route. Then ${code('resume')} waits for stable, shifts traffic back to it in analysed steps and ${canaryEnds(target, 'one')}.`;
+  const meanwhile = rollout.plan.abilities.allTraffic
+    ? say`Stable gets no traffic meanwhile. The canary serves all users, so keep its Deployment, its Service and its backend in the route. Then ${code('resume')} waits for stable, shifts traffic back to it in analysed steps`
+    : say`The canary's pods keep their share of the traffic during stable's rolling update. Then ${code('resume')} waits for stable`;
+  return say`${strong(say`Now update the Deployment ${target.deployment} with your own deploy step`)} (Helm, Kustomize, a GitOps commit) to exactly what was analysed: ${analysed}. ${meanwhile} and ${canaryEnds(target, 'one')}.`;
 };
 
 const stableFirstLine = (rollout: Rollout, since: Ms, now: Ms): Inline =>

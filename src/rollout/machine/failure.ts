@@ -65,7 +65,11 @@ const worldChanged = (rollout: Rollout): Reason | null => {
   const { target } = rollout.plan;
   if (observed.stable === null) return reason('stable-changed', `${stableText(target)} was deleted during the rollout`);
   if (!isOldVersion(rollout.plan, observed.stable)) {
-    return reason('stable-changed', `The pod template of ${stableText(target)} was changed during the rollout`);
+    const early =
+      observed.stable.isReleased === true && kindOf(target).updatesStable
+        ? '. Stable now runs the new version, and keeps it. To update stable from a deploy step, use `until: promotion`'
+        : '';
+    return reason('stable-changed', `The pod template of ${stableText(target)} was changed during the rollout${early}`);
   }
   const { stableReplicas } = rollout.plan;
   if (observed.stable.replicas < stableReplicas && !isToBeHeld(rollout)) {

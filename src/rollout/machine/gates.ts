@@ -3,7 +3,7 @@
 import { formatWeight } from '../../util/format.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { Until } from '../model/spec.ts';
-import { isDeployedByUser, isInPlace } from './phases/in-place.ts';
+import { isDeployedByUser, isInPlace, updatesUnderTraffic } from './phases/in-place.ts';
 
 export const untilText = (until: Until): string =>
   `until: ${until.kind === 'promotion' ? 'promotion' : formatWeight(until.weight)}`;
@@ -16,16 +16,14 @@ export const isAtGate = (rollout: Rollout): boolean =>
 const anded = (names: readonly string[]): string =>
   names.length < 2 ? (names[0] ?? 'nothing') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 
-const noPromotionWait = (plan: Rollout['plan']): string | null => {
-  if (!plan.abilities.allTraffic) return '`until: promotion` is not available when traffic is split by replica count';
-  return isInPlace(plan) ? '`until: promotion` is not available with `promote-at: last-step`' : null;
-};
+const noPromotionWait = (plan: Rollout['plan']): string | null =>
+  isInPlace(plan) ? '`until: promotion` is not available with `promote-at: last-step`' : null;
 
 /** Why a resumed rollout cannot end where a job's `until` says: null when it can, or when nothing was said. */
 export const cannotEndThere = (until: Until | null, { plan, step, committedAt }: Rollout): string | null => {
   if (until === null) return null;
   if (committedAt !== null)
-    return `it is too late for \`until\`, because ${isInPlace(plan) ? 'stable is already being updated' : 'the canary already has all traffic'}`;
+    return `it is too late for \`until\`, because ${updatesUnderTraffic(plan) ? 'stable is already being updated' : 'the canary already has all traffic'}`;
   if (until.kind === 'promotion') return noPromotionWait(plan);
   const ahead = plan.steps.slice(step + 1).map(({ asked }) => asked);
   if (ahead.includes(until.weight)) return null;

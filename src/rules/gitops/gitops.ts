@@ -12,6 +12,7 @@ import {
 } from '../../kube/objects/objects.ts';
 import { type Owner, ownerOf, ownerText, routeOwners } from '../../kube/objects/owner.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
+import { isInPlace } from '../../rollout/machine/phases/in-place.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { kindOf } from '../../rollout/model/workload-kind.ts';
 import { formatDuration } from '../../util/format.ts';
@@ -322,10 +323,9 @@ const stableFindings = ({ spec, target, plan }: Situation, cache: ObjectCache): 
   if (spec.conduct.until?.kind === 'promotion') return [];
   const what = target.template === null ? 'image' : 'pod template';
   const text = `its ${what} is managed by ${ownerText(owner)}, which would revert the promotion ${RETURNS[owner.tool]}.`;
-  const canLeave =
-    own === undefined && (plan === null || (plan.abilities.allTraffic && plan.promoteAt === 'all-traffic'));
+  const canLeave = own === undefined && (plan === null || !isInPlace(plan));
   const leave =
-    'Set `until: promotion` to end the job with all traffic on the canary. Then commit the new version to git, and finish with `command: resume` (docs/guides/gitops.md).';
+    'Set `until: promotion` to end the job when the canary has passed. Then commit the new version to git, and finish with `command: resume` (docs/guides/gitops.md).';
   const first = 'Release through git instead of this step, and let the GitOps controller update stable.';
   return [
     finding('gitops-owns-stable', refText(ref), `${refText(ref)}: ${text}`, canLeave ? leave : first, {

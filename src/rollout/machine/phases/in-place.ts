@@ -7,7 +7,10 @@ import { loadReplicas } from '../sizing.ts';
 /** `promote-at: last-step` with a router: stable is updated while both arms have users. */
 export const isInPlace = ({ abilities, promoteAt }: Plan): boolean => abilities.allTraffic && promoteAt === 'last-step';
 
-/** `until: promotion`: everything is on the canary, and stable is the user's to update. */
+/** Stable serves users during its rolling update: with `promote-at: last-step`, and always with `route: replicas`. */
+export const updatesUnderTraffic = (plan: Plan): boolean => !plan.abilities.allTraffic || isInPlace(plan);
+
+/** `until: promotion`: the canary has all traffic (with `route: replicas`, its last share), and stable is the user's to update. */
 export const leavesAtPromotion = ({ plan, untilReached, stage }: Rollout): boolean =>
   plan.conduct.until?.kind === 'promotion' && !untilReached && stage.name === 'commit';
 

@@ -1,0 +1,127 @@
+import { describe, expect, test } from 'vitest';
+import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import type { Shop, ShopOptions } from './shop.ts';
+import { BAD, expectClean, expectRejected, GOOD, inShop, of, operationsOf, STABLE } from './shop.ts';
+import { deploy, expectStatus, give, imageOfStable, stateOf } from './steering.ts';
+
+const [deployment, service] = shopObjects({ route: null }) as [{ readonly metadata: object }, object];
+const annotations = { 'argocd.argoproj.io/tracking-id': 'checkout:apps/Deployment:shop/checkout' };
+/** Argo CD manages stable, and nothing in front of its Service has weights. */
+const GITOPS: ShopOptions = {
+  objects: [{ ...deployment, metadata: { ...deployment.metadata, annotations } }, service],
+};
+const SPLIT = { route: 'replicas', weights: '25, 50' } as const;
+const AT_PROMOTION = { ...SPLIT, until: 'promotion' } as const;
+
+const withUsers = (body: (shop: Shop) => Promise<void>): (() => Promise<void>) =>
+  inShop(GITOPS, async (shop) => {
+    await shop.ready('shop', 'checkout');
+    await shop.until('endpoints', () => shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length === 3);
+    shop.traffic.start({ rps: 100, target: 'service/checkout' });
+    await shop.measured();
+    await body(shop);
+  });
+
+const expectStableNeverWritten = (shop: Shop): void => {
+  const patches = of(shop.cluster.writes(), 'patch', 'deployments').filter(({ name }) => name === 'checkout');
+  expect(patches.flatMap(operationsOf).filter(({ op, path }) => op !== 'test' && path.startsWith('/spec'))).toEqual([]);
+};
+
+const handOver = async (shop: Shop, inputs: Readonly<Record<string, string>> = {}): Promise<void> => {
+  const release = await shop.release({ ...AT_PROMOTION, ...inputs });
+  expectStatus(release, 'paused', 'paused', 0);
+  expect(release.outputs['final-weight']).toBe('50');
+  expect(release.summary).not.toMatch(/serves all users|no traffic meanwhile/);
+  expect(shop.object('Deployment', 'checkout-canary').spec).toMatchObject({ replicas: 3 });
+  expect(imageOfStable(shop)).toBe(STABLE);
+};
+
+describe.concurrent('`until: promotion` with `route: replicas`', () => {
+  test(
+    'keeps the canary pods while a commit updates stable, and `resume` removes them',
+    withUsers(async (shop) => {
+      await handOver(shop, { metrics: ERRORS_METRIC, interval: '2s' });
+      await deploy(shop, GOOD);
+
+      const resume = await give(shop, 'resume');
+      expectStatus(resume, 'promoted', 'completed', 0);
+      expectStableNeverWritten(shop);
+      expect(shop.traffic.report().lostBy).toEqual({});
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'rolls a bad canary back before the commit',
+    withUsers(async (shop) => {
+      const release = await shop.release({ ...AT_PROMOTION, image: BAD, metrics: ERRORS_METRIC, interval: '5s' });
+
+      expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back' });
+      expectStableNeverWritten(shop);
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'removes the canary on `abort` when the commit never came',
+    withUsers(async (shop) => {
+      await handOver(shop);
+
+      expectStatus(await give(shop, 'abort'), 'aborted', 'aborted-by-user', 1);
+      expect(imageOfStable(shop)).toBe(STABLE);
+      expectStableNeverWritten(shop);
+      expect(shop.traffic.report().lostBy).toEqual({});
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'halts when stable is not updated in time, and a later `resume` finishes',
+    withUsers(async (shop) => {
+      await handOver(shop, { 'ready-timeout': '20s' });
+      const early = await give(shop, 'resume');
+      expectStatus(early, 'halted', 'stable-not-updated', 1);
+      await deploy(shop, GOOD);
+
+      expectStatus(await give(shop, 'resume'), 'promoted', 'completed', 0);
+      expect(stateOf(shop)).toBeNull();
+      expectStableNeverWritten(shop);
+      expect(shop.traffic.report().lostBy).toEqual({});
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'can be set by the `resume` of a rollout that was paused at a weight',
+    withUsers(async (shop) => {
+      expectStatus(await shop.release({ ...SPLIT, until: '25', allow: 'drift' }), 'paused', 'paused', 0);
+      const resume = await give(shop, 'resume', { until: 'promotion' });
+
+      expectStatus(resume, 'paused', 'paused', 0);
+      expect(resume.outputs['final-weight']).toBe('50');
+      expectStableNeverWritten(shop);
+    }),
+  );
+
+  test(
+    'is the advice when Argo CD manages stable',
+    withUsers(async (shop) => {
+      const release = await shop.release(SPLIT);
+
+      expectRejected(shop, release, 'owned-by-controller');
+      expect(release.summary).toContain('until: promotion');
+    }),
+  );
+
+  test(
+    'is the advice when stable was updated while the rollout was paused at a weight',
+    withUsers(async (shop) => {
+      await shop.release({ ...SPLIT, until: '50', allow: 'drift' });
+      await deploy(shop, GOOD);
+      const resume = await give(shop, 'resume');
+
+      expect(resume.outputs['reason-code']).toBe('stable-changed');
+      expect(resume.result.reason).toContain('until: promotion');
+    }),
+  );
+});
