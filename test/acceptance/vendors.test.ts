@@ -52,13 +52,13 @@ describe.concurrent('with a store that is late', () => {
       const run = await release(inputs);
 
       expect(endOf(run), run.stdout).toBe('promoted completed');
-      expect(summary).toContain("15 s; with the store's delay 35 s to 45 s");
+      expect(summary).toContain("15s (35s to 45s with the provider's delay)");
       for (const { startedAt, endedAt } of run.result.steps) {
         expect(Date.parse(endedAt) - Date.parse(startedAt)).toBeGreaterThan(35_000);
         expect(Date.parse(endedAt) - Date.parse(startedAt)).toBeLessThan(47_000);
       }
       expect(store.asked.length - before).toBeLessThanOrEqual(
-        Number(/1 request every 10 s: about (\d+)/.exec(summary)?.[1]),
+        Number(/1 request every 10s: about (\d+)/.exec(summary)?.[1]),
       );
       expect(run.everything).not.toMatch(new RegExp(`not analysed|${STORE_KEY}`));
       await shop.until('the end of the canary', () => shop.remains().length === 0);

@@ -11,5 +11,5 @@ with:
   no-data-timeout: "30s"
 users: httproute/web
 ends: rolled-back metric-no-data
-shows: ["for stable; add `max`", lets a version pass that the metric cannot judge]
+shows: ["for stable; add `max`", promotes a version that the metric could not analyse]
 hides: ["or set `on-no-data: ignore`"]
