@@ -5,7 +5,7 @@ import { type Expression, parseQuery } from '../promql/expression.ts';
 import { comparesRanges, isAmount, isAverage, isCounted, type Ranged, rangedIn } from '../promql/ranges.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Cut, Sample } from '../rollout/model/sample.ts';
-import type { MeasuredSpec } from '../rollout/model/spec.ts';
+import { isRelative, type MeasuredSpec } from '../rollout/model/spec.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
 import { subjectOf } from './metric-state.ts';
 
@@ -23,7 +23,7 @@ const countsSince = (
   if (comparesRanges(expression)) return null;
   if (arm === 'canary') return rollout.startedAt;
   if (subjectOf(rollout) === 'stable') return ranged.every(isCounted) ? rollout.stage.since : null;
-  return spec.maxIncrease !== null && isAverage(expression, ranged) ? rollout.startedAt : null;
+  return isRelative(spec) && isAverage(expression, ranged) ? rollout.startedAt : null;
 };
 
 /** An arm's query with ranges that end where what is judged began, placeholders and all; null: none reaches further. */

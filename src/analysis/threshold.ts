@@ -13,7 +13,7 @@ export type Measured =
   | { readonly kind: 'failed'; readonly why: string }
   | { readonly kind: 'unknown' };
 
-/** Limits are inclusive: a value equal to one is fine. `max-increase` needs stable above zero. */
+/** Thresholds are inclusive. `max-increase` and `max-decrease` need stable above zero. */
 export const measure = (
   spec: MeasuredSpec,
   canary: number,
@@ -33,15 +33,37 @@ export const measure = (
       why: `${formatNumber(canary, unit)} is below the minimum of ${formatNumber(spec.min, unit)}`,
     };
   }
-  if (spec.maxIncrease === null) return { kind: 'fine' };
-  // Not above stable is no increase, also where neither has any.
-  if (stable !== null && stable >= 0 && canary <= stable) return { kind: 'fine' };
-  if (stable === null || stable <= 0) return { kind: 'unknown' };
-  const limit = stable * (1 + spec.maxIncrease);
-  if (canary <= limit) return { kind: 'fine' };
   const reference = subject === 'canary' ? 'stable' : 'the canary';
-  const allowed = `${reference}'s ${formatNumber(stable, unit)} plus ${formatNumber(spec.maxIncrease * 100, '%')}`;
-  return { kind: 'failed', why: `${formatNumber(canary, unit)} exceeds ${formatNumber(limit, unit)} (${allowed})` };
+  const relative = [increase(spec, canary, stable, reference), decrease(spec, canary, stable, reference)];
+  return relative.find(({ kind }) => kind === 'failed') ?? relative.find(({ kind }) => kind === 'unknown') ?? FINE;
+};
+
+const FINE: Measured = { kind: 'fine' };
+
+type Relative = (spec: MeasuredSpec, value: number, baseline: number | null, reference: string) => Measured;
+
+const increase: Relative = ({ maxIncrease, unit }, value, baseline, reference) => {
+  if (maxIncrease === null) return FINE;
+  // Not above stable is no increase, also where neither has any.
+  if (baseline !== null && baseline >= 0 && value <= baseline) return FINE;
+  if (baseline === null || baseline <= 0) return { kind: 'unknown' };
+  const limit = baseline * (1 + maxIncrease);
+  if (value <= limit) return FINE;
+  const text = (number: number): string => formatNumber(number, unit ?? '');
+  const allowed = `${reference}'s ${text(baseline)} plus ${formatNumber(maxIncrease * 100, '%')}`;
+  return { kind: 'failed', why: `${text(value)} exceeds ${text(limit)} (${allowed})` };
+};
+
+/** Zero in both versions is no data: nothing was sold, so nothing shows that the canary can sell. */
+const decrease: Relative = ({ maxDecrease, unit }, value, baseline, reference) => {
+  if (maxDecrease === undefined) return FINE;
+  if (baseline !== null && value > 0 && value >= baseline) return FINE;
+  if (baseline === null || baseline <= 0) return { kind: 'unknown' };
+  const limit = baseline * (1 - maxDecrease);
+  if (value >= limit) return FINE;
+  const text = (number: number): string => formatNumber(number, unit ?? '');
+  const allowed = `${reference}'s ${text(baseline)} minus ${formatNumber(maxDecrease * 100, '%')}`;
+  return { kind: 'failed', why: `${text(value)} is below ${text(limit)} (${allowed})` };
 };
 
 export interface Measurements {

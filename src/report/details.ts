@@ -117,6 +117,7 @@ const metricTitle = (spec: MetricSpec, judgement: PlannedAnalysis): Inline => {
     ...(spec.min === null ? [] : [`at least ${formatNumber(spec.min, spec.unit ?? '')}`]),
     ...(spec.max === null ? [] : [`at most ${formatNumber(spec.max, spec.unit ?? '')}`]),
     ...(spec.maxIncrease === null ? [] : [`at most ${formatNumber(spec.maxIncrease * 100, '%')} above stable`]),
+    ...(spec.maxDecrease === undefined ? [] : [`at most ${formatNumber(spec.maxDecrease * 100, '%')} below stable`]),
   ].join(', ');
   const tolerated =
     spec.failedChecks === null

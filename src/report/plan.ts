@@ -282,7 +282,7 @@ const percent = (ratio: number): string => `${rounded(100 * ratio)}%`;
 
 /** Not rounded for display: this is the number that is compared. */
 const measuredLimits = (metric: MeasuredSpec): readonly Inline[] => {
-  const { maxIncrease, written } = metric;
+  const { maxIncrease, maxDecrease, written } = metric;
   const limit = (key: 'min' | 'max', words: string): readonly Inline[] => {
     const [value, text] = [metric[key], written?.[key]];
     if (value === null) return [];
@@ -292,6 +292,7 @@ const measuredLimits = (metric: MeasuredSpec): readonly Inline[] => {
     ...limit('min', 'at least'),
     ...limit('max', 'at most'),
     ...(maxIncrease === null ? [] : [say`at most ${percent(maxIncrease)} above stable`]),
+    ...(maxDecrease === undefined ? [] : [say`at most ${percent(maxDecrease)} below stable`]),
   ];
 };
 

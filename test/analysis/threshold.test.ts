@@ -15,6 +15,13 @@ describe('a measurement', () => {
     ['with stable at zero cannot be told', { maxIncrease: 0.5 }, 1, 0, 'unknown'],
     ['with stable below zero cannot be told', { maxIncrease: 0.5 }, 1, -1, 'unknown'],
     ['without stable cannot be told', { maxIncrease: 0.5 }, 1, null, 'unknown'],
+    ['at the decrease is fine', { maxDecrease: 0.5 }, 0.5, 1, 'fine'],
+    ['below the decrease fails', { maxDecrease: 0.5 }, 0.49, 1, 'failed'],
+    ['of zero fails where stable has some', { maxDecrease: 0.5 }, 0, 1, 'failed'],
+    ['above a stable of zero is no decrease', { maxDecrease: 0.5 }, 1, 0, 'fine'],
+    ['of zero in both versions is not a pass', { maxDecrease: 0.5 }, 0, 0, 'unknown'],
+    ['without stable shows no decrease', { maxDecrease: 0.5 }, 1, null, 'unknown'],
+    ['within the increase fails on the decrease', { maxIncrease: 0.5, maxDecrease: 0.1 }, 0.8, 1, 'failed'],
     ['above the maximum fails whatever stable has', { max: 0.5, maxIncrease: 0.5 }, 1, null, 'failed'],
   ])('%s', (_, change, canary, stable, kind) => {
     expect(measure({ ...limits, ...change }, canary, stable).kind).toBe(kind);

@@ -1,7 +1,7 @@
 import type { Endpoint } from '../../rollout/model/endpoint.ts';
 import { bindText, bindUrl } from '../../rollout/model/endpoint-placeholders.ts';
 import { placeholdersIn, unclosedPlaceholders } from '../../rollout/model/placeholders.ts';
-import { type AskedMetric, PLACEHOLDERS } from '../../rollout/model/spec.ts';
+import { type AskedMetric, isRelative, PLACEHOLDERS } from '../../rollout/model/spec.ts';
 import { parseJsonPath } from '../../util/json-path.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
 import { entryOf, type MapTree, type Reports } from '../text/tree.ts';
@@ -110,7 +110,7 @@ export const atEndpoint = (
 ): AskedMetric => {
   const where = endpoint.kind === 'web' ? endpoint.url : endpoint.labels;
   const compared = metric.kind === 'counted' ? [metric.requests, metric.failures] : [];
-  if (metric.kind === 'measured' && metric.maxIncrease !== null) compared.push(metric.query);
+  if (metric.kind === 'measured' && isRelative(metric)) compared.push(metric.query);
   if (compared.some((text) => !uses(`${where} ${text}`, OF_ARM)))
     reportBlind(
       'metric-compares-with-itself',

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { type ConfigFinding, findingAt } from '../../findings/position.ts';
 import { withoutUnit } from '../text/durations.ts';
-import { increaseProblem, objectiveProblem, ratioProblem } from '../text/ratios.ts';
+import { decreaseProblem, increaseProblem, objectiveProblem, ratioProblem } from '../text/ratios.ts';
 import { type MapTree, plain, type Tree, treeAt } from '../text/tree.ts';
 import { below, quote, suggestion } from '../text/words.ts';
 import type { InputDefinition } from './input-definition.ts';
@@ -165,6 +165,9 @@ const METRIC = z
       'max-increase': percentage('an increase such as `20%`', increaseProblem)
         .describe("How far the canary's value may exceed stable's, such as `20%`.")
         .optional(),
+      'max-decrease': percentage('a decrease such as `10%`', decreaseProblem)
+        .describe("How far the canary's value may fall below stable's, such as `10%`.")
+        .optional(),
       unit: text().describe('The unit of the query or histogram.').optional(),
       'failure-limit': whole(0)
         .describe('The number of failed measurements tolerated per step. Default: 0.')
@@ -264,7 +267,7 @@ const shapeOf = ({ name, type, allowed }: InputDefinition): z.ZodType => {
   if (type === 'list') return lines();
   if (type === 'duration') return duration();
   if (name === 'require-evidence') return multiple();
-  if (name === 'min-requests') return count();
+  if (['min-requests', 'canary-replicas', 'min-canary-replicas'].includes(name)) return count();
   if (name === 'scrape') return scrape();
   if (allowed === null) return text();
   const [first, ...more] = allowed;

@@ -62,7 +62,7 @@ const EVIDENCE = ['ceiling', 'floor', 'slo', 'burn-rate'];
 const LIMITS: Readonly<Record<Kind, readonly string[]>> = {
   counted: EVIDENCE,
   latency: [...EVIDENCE, 'bound', 'unit'],
-  measured: ['min', 'max', 'max-increase', 'unit', 'failure-limit', 'failed-checks', 'every'],
+  measured: ['min', 'max', 'max-increase', 'max-decrease', 'unit', 'failure-limit', 'failed-checks', 'every'],
   preset: [...EVIDENCE, 'bound', ...SIGNALS],
 };
 const ALL_OWN = KINDS.flatMap((kind) => OWN[kind]);
@@ -103,7 +103,7 @@ export const kindOf = (tree: MapTree, report: Report): Kind | null => {
 const limitInstead = (key: string, kind: Kind): string => {
   if (kind === 'measured')
     return ['ceiling', 'slo', 'bound'].includes(key) ? '. Use `min` and `max` for its thresholds' : '';
-  if (!['min', 'max', 'max-increase'].includes(key)) return '';
+  if (!['min', 'max', 'max-increase', 'max-decrease'].includes(key)) return '';
   const times = kind === 'counted' ? '' : ', or `bound` for a latency threshold';
   return `, so it is compared with stable and needs no threshold. Use \`ceiling: 1%\` for a maximum error rate${times}`;
 };

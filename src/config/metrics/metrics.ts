@@ -13,6 +13,7 @@ import { formatDuration, parseDuration } from '../text/durations.ts';
 import {
   burnRateLimit,
   ceilingOf,
+  decreaseProblem,
   formatPercentage,
   increaseProblem,
   isRatio,
@@ -70,9 +71,12 @@ const presetNamed = (text: string): string => {
 
 const EVERY_DEFAULT_MS = 10_000;
 const SHORTEST_EVERY_MS = 1_000;
-const LIMITS = ['min', 'max', 'max-increase'];
+const LIMITS = ['min', 'max', 'max-increase', 'max-decrease'];
 
-type Limits = Pick<MeasuredSpec, 'min' | 'max' | 'maxIncrease' | 'failureLimit' | 'failedChecks' | 'everyMs'>;
+type Limits = Pick<
+  MeasuredSpec,
+  'min' | 'max' | 'maxIncrease' | 'maxDecrease' | 'failureLimit' | 'failedChecks' | 'everyMs'
+>;
 
 /** Reads a query's thresholds. Invalid values are reported and replaced by defaults. */
 const readMeasuredLimits = (fields: MetricFields): Limits => {
@@ -95,6 +99,7 @@ const readMeasuredLimits = (fields: MetricFields): Limits => {
     min,
     max,
     maxIncrease: readIncrease(fields),
+    ...readDecrease(fields),
     failureLimit: number('failure-limit') ?? 0,
     failedChecks: number('failed-checks'),
     everyMs: readEvery(fields),
@@ -124,6 +129,16 @@ const readIncrease = ({ scalar, report }: MetricFields): number | null => {
   const increase = parsePercentage(tree.text.trim());
   if (increase === null) report(tree.place, increaseProblem(tree.text.trim()));
   return increase;
+};
+
+/** A decrease of 100% or more could never fail. */
+const readDecrease = ({ scalar, report }: MetricFields): Pick<MeasuredSpec, 'maxDecrease'> => {
+  const tree = scalar('max-decrease');
+  if (tree === null) return {};
+  const maxDecrease = parsePercentage(tree.text.trim());
+  if (maxDecrease !== null && maxDecrease < 1) return { maxDecrease };
+  report(tree.place, decreaseProblem(tree.text.trim()));
+  return {};
 };
 
 /** What burns the budget of 30 days in 50 hours: https://sre.google/workbook/alerting-on-slos/ */

@@ -14,7 +14,7 @@ import {
 import type { Matcher } from '../../promql/matcher.ts';
 import { patternInstead } from '../../promql/statuses.ts';
 import { placeholdersIn } from '../../rollout/model/placeholders.ts';
-import type { AskedMetric, MeasuredSpec, StableCheck } from '../../rollout/model/spec.ts';
+import { type AskedMetric, isRelative, type MeasuredSpec, type StableCheck } from '../../rollout/model/spec.ts';
 import { unitNamed } from '../hints/numbers.ts';
 import type { Reports, Warn } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
@@ -23,7 +23,10 @@ import { scaleOf } from './query-scale.ts';
 import { risesWith, type Share, shareOf, wholeOf } from './shares.ts';
 import { metricNameOf, selectsByVersion } from './syntax.ts';
 
-type Limited = Pick<MeasuredSpec, 'query' | 'min' | 'max' | 'maxIncrease' | 'unit' | 'onNoData' | 'written'>;
+type Limited = Pick<
+  MeasuredSpec,
+  'query' | 'min' | 'max' | 'maxIncrease' | 'maxDecrease' | 'unit' | 'onNoData' | 'written'
+>;
 
 interface UnreachableThreshold {
   readonly key: 'min' | 'max';
@@ -83,8 +86,9 @@ const notInPercent = ({ min, unit, written }: Limited, share: Share): Unreachabl
 };
 
 /** `sum(rate(r{code=~"5.."}[1m])) / sum(rate(r[1m]))` is never above 1; Flagger's own queries give percentages. */
-const inPercent = ({ min, max, maxIncrease }: Limited): UnreachableThreshold | null => {
-  const isAlone = min === null && maxIncrease === null;
+const inPercent = (limits: Limited): UnreachableThreshold | null => {
+  const { min, max } = limits;
+  const isAlone = min === null && !isRelative(limits);
   const limit = min !== null && min > 1 ? min : isAlone && max !== null && max >= 1 ? max : null;
   if (limit === null) return null;
   const key = limit === min ? 'min' : 'max';
@@ -95,12 +99,13 @@ const inPercent = ({ min, max, maxIncrease }: Limited): UnreachableThreshold | n
 };
 
 /** `1 - successes / all * 100` is between -99 and 1. */
-const ofEnds = ({ min, max, maxIncrease }: Limited, share: Share): UnreachableThreshold | null => {
+const ofEnds = (limits: Limited, share: Share): UnreachableThreshold | null => {
+  const { min, max } = limits;
   const { ends } = share;
   if (!ends.every(Number.isFinite) || (min ?? max) === null) return null;
   const [least, most] = [Math.min(...ends), Math.max(...ends)];
   const [lower, upper] = [min ?? Number.NEGATIVE_INFINITY, max ?? Number.POSITIVE_INFINITY];
-  const passesAlways = maxIncrease === null && lower <= least && most <= upper;
+  const passesAlways = !isRelative(limits) && lower <= least && most <= upper;
   if (!passesAlways && most >= lower && least <= upper) return null;
   const key = max === null || most < lower ? 'min' : 'max';
   const message = `The query returns values from ${least} to ${most}, so with \`${key}: ${key === 'min' ? min : max}\` no version can ${passesAlways ? 'fail' : 'pass'}. Check the threshold and the parentheses. An error percentage is \`(1 - successes / all) * 100\``;

@@ -26,6 +26,11 @@ export const increaseProblem = (given: string): string => {
   return `Invalid increase ${quote(given)}. Use a percentage such as \`20%\`${intended}`;
 };
 
+export const decreaseProblem = (given: string): string => {
+  const intended = Number(given) > 0 && Number(given) < 100 ? `. Did you mean \`${asPercentage(given)}\`?` : '';
+  return `Invalid decrease ${quote(given)}. Use a percentage below 100%, such as \`10%\`${intended}`;
+};
+
 /** A share of requests, strictly between 0 and 1. */
 export const isRatio = (value: number): boolean => value > 0 && value < 1;
 

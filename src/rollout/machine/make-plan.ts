@@ -16,7 +16,7 @@ import type {
   Timings,
 } from '../model/plan.ts';
 import { expressibleSteps, POD_WEIGHTS } from '../model/pod-share.ts';
-import type { AnalysisSpec, MetricSpec, Spec, Step } from '../model/spec.ts';
+import { type AnalysisSpec, isRelative, type MetricSpec, type Spec, type Step } from '../model/spec.ts';
 import type { Capabilities } from '../model/traffic.ts';
 
 /** What was seen of the cluster before the first write, as far as the plan needs it. */
@@ -107,10 +107,10 @@ const tooLate = (plan: Plan): Finding | null => {
 const comparedWithNobody = (steps: readonly Step[], metrics: readonly MetricSpec[]): Finding | null => {
   const uncompared = (message: string, advice: string): Finding =>
     finding('weights-without-baseline', 'weights', message, advice);
-  const relative = metrics.find((one) => one.kind === 'measured' && one.maxIncrease !== null && !one.dryRun);
+  const relative = metrics.find((one) => one.kind === 'measured' && isRelative(one) && !one.dryRun);
   if (relative !== undefined && steps.some(({ weight }) => weight === ALL_TRAFFIC)) {
     return uncompared(
-      `Metric ${relative.name} uses \`max-increase\` to compare with stable, but stable gets no traffic at 100%`,
+      `Metric ${relative.name} has a threshold relative to stable, but stable gets no traffic at 100%`,
       'Keep the weights below 100, or use `max`',
     );
   }

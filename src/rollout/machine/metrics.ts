@@ -198,7 +198,9 @@ const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec,
     return noData(
       rollout,
       { ...metric, value },
-      `\`max-increase\` needs a value above zero for ${other(subject)}; add \`max\``,
+      spec.maxDecrease === undefined
+        ? `\`max-increase\` needs a value above zero for ${other(subject)}; add \`max\``
+        : `\`max-decrease\` needs a value above zero for ${other(subject)}`,
       now,
     );
   const isFailed = result.kind === 'failed';

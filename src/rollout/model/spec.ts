@@ -251,6 +251,8 @@ const measured = commonMetric.extend({
   max: z.number().nullable(),
   /** 0.2 is "20 % above stable". */
   maxIncrease: z.number().nullable(),
+  /** 0.2 is "20% below stable". */
+  maxDecrease: z.number().exactOptional(),
   unit: text.nullable(),
   /** Failed measurements tolerated in a step. */
   failureLimit: count,
@@ -279,6 +281,10 @@ export interface MeasuredSpec extends Infer<typeof measured> {
   /** Preflight runs and removes them. */
   readonly stableChecks?: readonly StableCheck[];
 }
+
+/** Whether the query has a threshold relative to stable. */
+export const isRelative = ({ maxIncrease, maxDecrease }: Pick<MeasuredSpec, 'maxIncrease' | 'maxDecrease'>): boolean =>
+  maxIncrease !== null || maxDecrease !== undefined;
 
 /** A suspicion about a query or its limits that only stable's data can confirm. */
 export interface StableCheck {

@@ -1,0 +1,10 @@
+scenario: a good version is promoted by a success rate that may be 10% below that of stable
+source: docs/guides/business-metrics.md
+base: [deployment, service, httproute]
+with:
+  metrics: |
+    - name: conversion
+      query: sum(rate(http_requests_total{pod=~"{{pods}}", code="200"}[{{window}}])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))
+      max-decrease: 10%
+users: httproute/web
+ends: promoted completed
