@@ -73,11 +73,20 @@ inputs:
   mirror:
     description: The share of requests to mirror to the canary (shadow traffic) before it gets users.
     required: false
+  min-canary-replicas:
+    description: The minimum number of canary pods at every weight.
+    required: false
+  canary-replicas:
+    description: A fixed number of canary pods for all weights below 100.
+    required: false
   promote-at:
     description: The point at which stable is updated.
     required: false
   mode:
     description: Whether metrics can trigger a rollback or are only reported.
+    required: false
+  skip-analysis:
+    description: Whether to shift all traffic as soon as the pods are ready, for a fast rollback or a hotfix.
     required: false
   odds:
     description: How much evidence a rollback needs.
@@ -152,7 +161,7 @@ inputs:
     description: The weight, or `promotion`, at which the job ends as `paused` for a later job to `resume`.
     required: false
   hold:
-    description: How long a rollout may stay paused before it is rolled back.
+    description: How long a rollout may stay paused before it is rolled back, and how long a failed canary is kept.
     required: false
   timeout:
     description: The time limit for the whole rollout.
@@ -168,6 +177,9 @@ inputs:
     required: false
   lock-wait:
     description: How long to wait for another rollout of the same Deployment to finish.
+    required: false
+  on-failure:
+    description: Whether a failed canary is deleted, or kept without traffic for debugging until `hold` expires.
     required: false
   on-cancel:
     description: Whether cancelling the workflow run rolls back or leaves the rollout paused.

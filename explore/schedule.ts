@@ -56,6 +56,8 @@ export interface Shape {
   /** The first step needs somebody's word. */
   readonly approval: boolean;
   readonly onCancel: 'rollback' | 'keep';
+  /** `on-failure: hold`. */
+  readonly holdsFailed?: true;
   /** How the new version is met before the first weight. */
   readonly ahead: 'preview' | 'match' | 'mirror' | null;
 }

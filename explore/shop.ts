@@ -136,6 +136,7 @@ export const inputsOf = (shape: Shape, store: string): Readonly<Record<string, s
   'promote-at': shape.promoteAt,
   until: shape.until === 'first weight' ? String(shape.weights[0]) : (shape.until ?? ''),
   'on-cancel': shape.onCancel,
+  ...(shape.holdsFailed && { 'on-failure': 'hold' }),
   drain: '1s',
   hold: '20s',
   'approval-timeout': '20s',

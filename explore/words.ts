@@ -32,6 +32,7 @@ const shapeText = ({ route, metrics, weights, intervalMs, ...special }: Shape): 
     ...(ahead === null ? [] : [`with ${ahead}`]),
     ...(promoteAt === '100' ? [] : [`promote-at: ${promoteAt}`]),
     ...(until === null ? [] : [`until: ${until}`]),
+    ...(special.holdsFailed ? ['on-failure: hold'] : []),
     ...(approval ? ['the first step needs an approval'] : []),
     ...(onCancel === 'rollback' ? [] : [`on-cancel: ${onCancel}`]),
   ].join('; ');

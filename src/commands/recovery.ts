@@ -5,6 +5,7 @@ import { manifestHash, requestedImages } from '../kube/objects/manifest.ts';
 import type { SavedRollout, StateStore } from '../ports/state-store.ts';
 import { canBeUndone, isAtDeploy } from '../rollout/machine/commands.ts';
 import { cannotEndThere, isAtGate, untilText } from '../rollout/machine/gates.ts';
+import { heldUntil } from '../rollout/machine/held-canary.ts';
 import type { Command } from '../rollout/model/command.ts';
 import type { Outcome, Subject } from '../rollout/model/outcome.ts';
 import type { Run } from '../rollout/model/plan.ts';
@@ -115,7 +116,10 @@ const settleOnce = async (
       refused([problemFinding(found.problem, 'the state of an earlier rollout', input.cluster.server)], subject),
     );
   if (found.kind === 'open' && input.spec.command === 'plan') {
-    const text = 'An earlier rollout is unfinished. `command: run` resumes or rolls it back first';
+    const text =
+      found.saved.kind === 'rollout' && heldUntil(found.saved.rollout) !== null
+        ? 'A failed canary is kept for debugging. `command: abort` or the next release deletes it'
+        : 'An earlier rollout is unfinished. `command: run` resumes or rolls it back first';
     return ended(found.lock === null ? rejection('lock-held', text, subject) : lockHeld(found.lock, subject));
   }
   const refusal = found.kind === 'open' ? refusalBy(input, found.saved, subject) : null;
@@ -136,7 +140,7 @@ const settleOnce = async (
 
 const refusalBy = (input: Recovery, saved: SavedRollout, subject: Subject): Outcome | null => {
   if (saved.kind !== 'rollout' || isSame(input.spec, saved.rollout)) return null;
-  return input.spec.command === 'rollback'
+  return input.spec.command === 'rollback' && heldUntil(saved.rollout) === null
     ? rejection('command-refused', openText(saved.rollout), subject)
     : overtaken(input, saved.rollout.plan.run, subject);
 };

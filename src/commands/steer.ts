@@ -3,6 +3,7 @@ import type { Sender } from '../ports/host.ts';
 import type { ListOpen, OpenRollout, SavedRollout, StateStore } from '../ports/state-store.ts';
 import { refusal, refusalText } from '../rollout/machine/commands.ts';
 import { cannotEndThere } from '../rollout/machine/gates.ts';
+import { heldUntil } from '../rollout/machine/held-canary.ts';
 import { reopen } from '../rollout/machine/reopen.ts';
 import { type Command, type CommandName, stepCommandId, wasGiven } from '../rollout/model/command.ts';
 import type { RolloutEntry, Subject } from '../rollout/model/outcome.ts';
@@ -165,6 +166,8 @@ const whyNotReconcile = (steering: Steer, rollout: Rollout): string | null => {
     input.mayNotSteer(rollout) ??
     (isRepeat ? null : cannotEndThere(input.spec.until, rollout));
   if (mayNot !== null) return mayNot;
+  if (heldUntil(rollout) !== null && name !== 'abort')
+    return 'the canary failed and is kept for debugging. Re-run the release job to retry, or run `command: abort` to delete it';
   const goesOn = name === 'resume' || name === 'promote';
   const store = goesOn ? missingProvider(rollout.plan, input.spec.sources.store) : null;
   if (store !== null) return `no run controls this rollout, so this job must take over, and its metrics need ${store}`;
@@ -180,7 +183,7 @@ const whyNotReconcile = (steering: Steer, rollout: Rollout): string | null => {
 };
 
 const endsHalt = ({ phase, reopensAs, undoes }: Rollout, name: CommandName): boolean =>
-  name === 'abort' && phase === 'halted' && (reopensAs === 'rolling-back' || undoes);
+  name === 'abort' && ['halted', 'rolled-back'].includes(phase) && (reopensAs === 'rolling-back' || undoes);
 
 /** An earlier attempt of this step gave the command. It is given anew only where the rollout halted or was cancelled since. */
 const isRepeated = ({ name, run }: Steer, rollout: Rollout): boolean =>

@@ -1,5 +1,6 @@
 import type { OpenRollout, StateStore } from '../ports/state-store.ts';
 import { canBeUndone, refusal } from '../rollout/machine/commands.ts';
+import { heldUntil } from '../rollout/machine/held-canary.ts';
 import { failoverFor } from '../rollout/machine/phases/failover.ts';
 import { isOldVersion } from '../rollout/machine/phases/in-place.ts';
 import { reopen } from '../rollout/machine/reopen.ts';
@@ -9,6 +10,7 @@ import type { ArmStatus, Rollout } from '../rollout/model/rollout.ts';
 import { workloadFor } from '../rollout/reconciler/context.ts';
 import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { type Declined, type Opening, peekArms, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
+import { formatTime } from '../util/format.ts';
 import { LOST } from './recovery.ts';
 import { type Control, entryOf, targetsOf } from './steer.ts';
 
@@ -53,6 +55,9 @@ const sweepOne = async (input: Control, target: OpenRollout): Promise<RolloutEnt
   const before = await entryOf(input, target);
   if (before?.rollout == null) return before;
   const deps = { ...input, store: input.storeOf(target), log: naming(input, target) };
+  const until = heldUntil(before.rollout);
+  if (until !== null && input.clock.now() < until && !(await isAborted(deps.store)))
+    return { ...before, note: `The failed canary is kept for debugging until ${formatTime(until)}` };
   const halted = waitsForPerson(before.rollout) ? before.rollout : null;
   const rescue = halted === null ? null : await rescueOf(deps, halted);
   if (halted !== null && rescue === null) return { ...before, ...CALLS };
@@ -93,6 +98,11 @@ const waitsForPerson = ({ phase, committedAt }: Rollout): boolean => phase === '
 const CALLS = { note: 'Halted. Manual action is required', failed: true } as const;
 
 const READ_MS = 10_000;
+
+const isAborted = async (store: StateStore): Promise<boolean> => {
+  const pending = await store.pending(AbortSignal.timeout(READ_MS));
+  return pending.kind === 'ok' && pending.value?.name === 'abort';
+};
 
 const HOTFIX: Reason = {
   code: 'stable-changed',

@@ -14,6 +14,7 @@ import {
 import { readAnalysis } from './metrics/analysis.ts';
 import { readMetrics } from './metrics/metrics.ts';
 import { withPodsApart } from './metrics/pods-preset.ts';
+import { readCanarySize } from './release/canary-size.ts';
 import { readChecks } from './release/checks.ts';
 import { readCohorts, readMirror } from './release/cohort.ts';
 import { readEngine } from './release/followed.ts';
@@ -113,6 +114,7 @@ export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
     route,
     splitBy,
     steps: readSteps(under('invalid-steps', reading), splitBy),
+    ...readCanarySize(reading, splitBy),
     ...withPodsApart({
       ...readMetricsAndVendor(under('invalid-metric', reading), catalogue),
       judgement: readAnalysis(under('invalid-analysis', reading)),

@@ -11,8 +11,9 @@ import { inputInstead } from './hints/input-aliases.ts';
 import { ALL_COMMANDS, type CommandWord, isControl, isUrgent } from './inputs/commands.ts';
 import { shapeIssues } from './inputs/config-file-shape.ts';
 import { INPUTS, inputNamed } from './inputs/inputs.ts';
-import { readParts } from './parts.ts';
+import { type Parts, readParts } from './parts.ts';
 import type { Catalogue } from './release/routes.ts';
+import { onlyStep, skipsAnalysis, withoutAnalysis } from './release/skip-analysis.ts';
 import { releaseSpec } from './release-spec.ts';
 import { withoutCredentials } from './secrets/without-credentials.ts';
 import { readSettings, type Settings } from './settings.ts';
@@ -94,11 +95,18 @@ const readAll = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
   const word = choiceOf(texts, 'command', ALL_COMMANDS, texts.given('command') === null ? 'run' : null);
   // `migrate` needs what `status` does: where to look.
   const command = word === 'migrate' ? 'status' : word;
-  const reading: Reading =
+  const isRelease = command !== null && !isControl(command);
+  const isFast = skipsAnalysis(texts) && isRelease;
+  const all: Reading =
     command === 'rollback'
       ? { ...texts, reportBlind: (...found) => warnings.push(asWarning(findingAt(...found))) }
       : texts;
-  const isRelease = command !== null && !isControl(command);
+  const reading = isFast ? withoutAnalysis(all) : all;
+  if (isFast && command !== 'rollback')
+    texts.warn(
+      'analysis-skipped',
+      '`skip-analysis` is set, so the new version gets all traffic without canary analysis',
+    );
   // Warnings about a new release are irrelevant to a command on an open rollout.
   const parts = readParts(
     isRelease ? reading : { ...reading, warn: () => undefined, reportBlind: () => undefined },
@@ -106,7 +114,7 @@ const readAll = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
   );
   const common = { settings: readSettings(reading), allow: parts.surroundings.allow, warnings };
   if (isRelease) {
-    const spec = releaseSpec(reading, parts, command);
+    const spec = releaseSpec(reading, isFast ? inOneStep(parts) : parts, command);
     return spec === null || issues.length > 0 ? { issues: inOrder(issues), ...common } : { spec, ...common };
   }
   // Treat an unknown command as `status`, which requires the least, so that other format errors are reported too.
@@ -119,6 +127,12 @@ const readAll = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
   );
   return { control, ...common, warnings: [...warnings, ...ignored] };
 };
+
+const inOneStep = (parts: Parts): Parts => ({
+  ...parts,
+  skipsAnalysis: true,
+  steps: [onlyStep(parts.splitBy === 'replicas' || parts.surroundings.promoteAt === 'last-step')],
+});
 
 const sorted = (issues: readonly ConfigFinding[], text: ConfigText, reading: Reading, command: CommandWord | null) => {
   if (command === null || !isControl(command) || !isUrgent(command)) return { fatal: issues, harmless: [] };

@@ -231,9 +231,14 @@ const reportSameCounts = (reading: Reading, metrics: NonNullable<Parts['metrics'
   );
 };
 
-const reportBetween = (reading: Reading, { steps, metrics, timeoutMs, conduct }: Parts): void => {
+const reportBetween = (reading: Reading, { steps, metrics, splitBy, timeoutMs, conduct }: Parts): void => {
   if (steps === null) return;
   reportTooLong(steps, timeoutMs, reading);
+  if (conduct.onFailure === 'hold' && (splitBy === 'replicas' || releasedKind(reading)?.workload !== undefined))
+    reading.report(
+      placeOf(reading, 'on-failure'),
+      '`on-failure: hold` needs a Deployment behind a route that can send its pods no traffic. Remove `on-failure`',
+    );
   warnOfRare(metrics ?? [], Math.min(...steps.map((step) => step.intervalMs)), reading.warn);
   warnOfTolerance(metrics ?? [], Math.max(...steps.map((step) => step.intervalMs)), reading.warn);
   warnOfLateApproval(steps, conduct.approval.timeoutMs, timeoutMs, reading.warn);

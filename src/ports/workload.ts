@@ -21,7 +21,8 @@ export type RequestedVersion =
   | { readonly kind: 'images'; readonly images: readonly ImageChange[] }
   /** `template`: the manifest's as the API server completes it; null: it was not asked yet. */
   | { readonly kind: 'manifest'; readonly manifest: Manifest; readonly template: Json | null }
-  | { readonly kind: 'previous' };
+  /** `isUrgent`: nothing is compared with stable, so its pods need not be ready. */
+  | { readonly kind: 'previous'; readonly isUrgent?: true };
 
 /** What the user asked for, before a Target can be made. */
 export interface WorkloadRequest {

@@ -38,8 +38,8 @@ export const requestOf = ({ spec, namespace, rolloutId, run }: Input): WorkloadR
 const selectsByService = ({ metrics }: Spec): boolean =>
   placeholdersIn(JSON.stringify(metrics)).some(({ name }) => name === 'service');
 
-const versionOf = ({ command, manifest, images }: Spec): RequestedVersion => {
-  if (command === 'rollback') return { kind: 'previous' };
+const versionOf = ({ command, manifest, images, skipsAnalysis }: Spec): RequestedVersion => {
+  if (command === 'rollback') return { kind: 'previous', ...(skipsAnalysis && { isUrgent: true }) };
   return manifest === null ? { kind: 'images', images } : { kind: 'manifest', manifest, template: null };
 };
 

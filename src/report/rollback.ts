@@ -1,5 +1,7 @@
 // The first screen of a rollback report: what failed, on which routes, the impact, where traffic is, what to do.
+
 import { nextStepAfter, ROLLED_BACK_PAGE } from '../findings/advice-by-reason.ts';
+import { heldUntil } from '../rollout/machine/held-canary.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import { formatTime } from '../util/format.ts';
 import { harmLine } from './harm.ts';
@@ -44,6 +46,14 @@ const trafficLine = (rollout: Rollout): Inline | null => {
   return say`All traffic is on ${from} again, returned at ${when}${level}.`;
 };
 
+const heldLine = (rollout: Rollout): Inline | null => {
+  const until = heldUntil(rollout);
+  if (until === null) return null;
+  const { namespace, canaryDeployment } = rollout.plan.target;
+  const logs = code(`kubectl -n ${namespace} logs deployment/${canaryDeployment}`);
+  return say`Kept without traffic for debugging: ${logs}. Re-run this job to retry. ${code('command: abort')}, the next release, or a sweep after ${formatTime(until)} deletes them.`;
+};
+
 /** There is nothing to do before the rollback has ended. */
 const nextLine = ({ phase, reason }: Rollout): Inline | null => {
   if (phase !== 'rolled-back') return null;
@@ -58,6 +68,7 @@ export const rollbackList = (rollout: Rollout): string =>
     Routes: affectedRoutes(rollout),
     Impact: harmLine(rollout),
     'Traffic now': trafficLine(rollout),
+    'Canary pods': heldLine(rollout),
     'What to do next': nextLine(rollout),
   })
     .flatMap(([label, line]) => (line === null ? [] : [`- ${toMarkdown(say`${strong(say`${label}`)}: ${line}`)}`]))

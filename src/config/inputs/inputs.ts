@@ -251,6 +251,20 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: 'Lasts one `interval`. Responses are analysed, then discarded.',
       }),
       input({
+        name: 'min-canary-replicas',
+        type: 'number',
+        default: '1',
+        example: '3',
+        description: 'The minimum number of canary pods at every weight.',
+      }),
+      input({
+        name: 'canary-replicas',
+        type: 'number',
+        default: "the weight's share of stable's pods",
+        example: '2',
+        description: 'A fixed number of canary pods for all weights below 100.',
+      }),
+      input({
         name: 'promote-at',
         type: 'string',
         default: '100',
@@ -272,6 +286,16 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         example: 'dry-run',
         description: 'Whether metrics can trigger a rollback or are only reported.',
         details: 'With `dry-run`, other failures still roll back.',
+      }),
+      input({
+        name: 'skip-analysis',
+        type: 'boolean',
+        allowed: BOOLEAN,
+        default: 'false',
+        example: 'true',
+        description: 'Whether to shift all traffic as soon as the pods are ready, for a fast rollback or a hotfix.',
+        details: 'Steps, approvals, metrics and checks are skipped.',
+        inConfigFile: false,
       }),
       input({
         name: 'odds',
@@ -434,7 +458,8 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         type: 'duration',
         default: '1h',
         example: '8h',
-        description: 'How long a rollout may stay paused before it is rolled back.',
+        description:
+          'How long a rollout may stay paused before it is rolled back, and how long a failed canary is kept.',
         details: 'At most `24h`. After `until: promotion`, the outcome depends on which version stable runs.',
       }),
     ],
@@ -477,6 +502,14 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         default: '0s',
         example: '15m',
         description: 'How long to wait for another rollout of the same Deployment to finish.',
+      }),
+      input({
+        name: 'on-failure',
+        type: 'choice',
+        allowed: ['rollback', 'hold'],
+        default: 'rollback',
+        example: 'hold',
+        description: 'Whether a failed canary is deleted, or kept without traffic for debugging until `hold` expires.',
       }),
       input({
         name: 'on-cancel',

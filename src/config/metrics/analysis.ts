@@ -36,7 +36,7 @@ const multipleOf = (reading: Reading, name: string): number | null => {
   return null;
 };
 
-const countOf = (reading: Reading, name: string, fallback: number): number => {
+export const countOf = (reading: Reading, name: string, fallback: number): number => {
   const tree = scalarOf(reading, name);
   if (tree === null) return fallback;
   const text = tree.text.trim();

@@ -9,10 +9,13 @@ import { choiceOf, isRolloutNamed, type Reading } from '../text/fields.ts';
 const FOREIGN: readonly (readonly [advice: string, names: readonly string[]])[] = [
   [
     "Configure the steps in the controller's resource",
-    ['weights', 'interval', 'steps', 'strategy', 'keep-stable', 'promote-at', 'drain'],
+    ['weights', 'interval', 'steps', 'strategy', 'keep-stable', 'promote-at', 'drain', 'skip-analysis'],
   ],
   ["Configure routing in the controller's resource", ['route', 'service', 'preview', 'mirror', 'match', 'match-for']],
-  ['The controller creates the canary', ['canary-deployment', 'copy']],
+  [
+    'The controller creates the canary',
+    ['canary-deployment', 'copy', 'canary-replicas', 'min-canary-replicas', 'on-failure'],
+  ],
   ["Configure tests in the controller's resource", ['checks']],
   ['The controller does not wait for evidence', ['require-evidence', 'min-requests']],
   [

@@ -17,6 +17,7 @@ export const readRolloutPolicy = (reading: Reading): RolloutPolicy => {
     until: until === null ? null : readUntil(until, reading.report),
     holdMs: durationOf(reading, 'hold', HOUR, SECOND, LONGEST_HOLD),
     onCancel: choiceOf(reading, 'on-cancel', ['rollback', 'keep'], 'rollback'),
+    ...(choiceOf(reading, 'on-failure', ['rollback', 'hold'], 'rollback') === 'hold' && { onFailure: 'hold' as const }),
     approval: {
       approvers: approvers === null ? [] : readLogins(approvers, reading.report),
       selfApproval: flagOf(reading, 'self-approval'),

@@ -7,12 +7,17 @@ export const ROLLOUT_CATALOG = {
   ),
   'weights-without-baseline': error(
     'invalid-config',
-    'At 100% stable gets no traffic, so a metric that compares the canary with stable cannot be analysed. Start with a small weight. With `max-increase`, end below 100 or use `max`.',
+    'At 100% stable gets no traffic, so a metric that compares the canary with stable cannot be analysed. Start with a small weight. With `max-increase` or `max-decrease`, end below 100, or use `max` or `min`.',
   ),
   'weights-need-more-replicas': error(
     'route-unsupported',
     'Traffic is split by pod count, and stable has too few for a weight. Choose other weights, run more stable pods, or use a route that splits requests.',
   ),
+  'canary-undersized': warning(
+    'invalid-config',
+    'With `canary-replicas`, canary pods get more load than stable pods, which can cause a false rollback. Raise it, or use `min-canary-replicas`.',
+  ),
+  'analysis-skipped': warning('invalid-config', '`skip-analysis` releases a new version without canary analysis.'),
   'weights-merged': warning(
     'route-unsupported',
     'Traffic is split by pod count, and several weights need the same number. They run as one step.',

@@ -7,6 +7,7 @@ import { allTrafficOf, outsideText } from './bypass-traffic.ts';
 import { leavesAfterStep, obey, requestApproval, skipRest } from './commands.ts';
 import { withEffects } from './effects.ts';
 import { failureOf } from './failure.ts';
+import { holdsCanary, withHeldCanary } from './held-canary.ts';
 import { withUnseenCohort } from './phases/cohort.ts';
 import { failoverNow, isFailover } from './phases/failover.ts';
 import { isDeployedByUser, isOldVersion, leavesAtPromotion, needsCapacity } from './phases/in-place.ts';
@@ -199,6 +200,8 @@ const pausedReason = (by: string): Reason => ({
 const nextStage = (rollout: Rollout, now: Ms): Rollout => {
   if (isKeeping(rollout.stage.name)) return kept(rollout, now);
   if (isFailover(rollout.stage.name)) return afterFailover(rollout, now);
+  if (rollout.stage.name === 'hold-canary' && holdsCanary(rollout))
+    return withHeldCanary(end(rollout, 'rolled-back', rollout.reason, now), now);
   if (leavesAtPromotion(rollout)) return leaveUntil(rollout, 'until: promotion', now);
   const rule = nextRule(rollout);
   if (rule !== null) return enterStage(withDoubts(withUncompared(withUnseenCohort(rollout))), rule, now);

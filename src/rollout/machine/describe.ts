@@ -419,6 +419,8 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
       : 'Shifting all traffic back to stable',
   drain: () => 'Draining the canary',
   'restore-route': () => 'Restoring the original route',
+  'hold-canary': ({ plan }) =>
+    `Keeping Deployment ${plan.target.canaryDeployment} for ${formatDuration(plan.conduct.holdMs)}, without traffic`,
   'remove-canary': ({ plan }) => `Deleting Deployment ${plan.target.canaryDeployment}`,
   'give-back': ({ plan }) => `Restoring Deployment ${plan.target.canaryDeployment}`,
   'remove-service': ({ plan }) => `Deleting Service ${plan.target.canaryService}`,

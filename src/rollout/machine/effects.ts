@@ -74,7 +74,7 @@ const openWrite = (rollout: Rollout, now: Ms): Rollout => {
   const lane = isRollbackWrite(intent) ? 'way-back' : 'forward';
   if (open.some((effect) => effect.kind === 'write' && (effect.lane === lane || !effect.superseded))) return rollout;
   // The old minimum is restored only when no raise of it can land afterwards.
-  if (stage.name === 'release-autoscaler' && isOpen(rollout, 'resize')) return rollout;
+  if (['release-autoscaler', 'hold-canary'].includes(stage.name) && isOpen(rollout, 'resize')) return rollout;
   // A rollback never waits for a save.
   if (lane === 'forward' && rollout.savedRevision < rollout.revision) return rollout;
   return openNew(marked(rollout, intent, now), { kind: 'write', intent, lane, superseded: false }, now);

@@ -65,7 +65,9 @@ export interface Planned {
 /** The whole rollout as a value. The problem is a finding: pods that cannot express the weights asked for. */
 export const makePlan = (spec: Spec, facts: Facts): Result<Planned, Finding> => {
   const steps =
-    facts.abilities.unit === 'pods' ? podSteps(spec, facts) : ok({ steps: requestSteps(spec, facts), findings: [] });
+    facts.abilities.unit === 'pods'
+      ? podSteps(spec, facts)
+      : ok({ steps: requestSteps(spec, facts).map((step) => resized(step, spec)), findings: [] });
   if (!steps.ok) return steps;
   const uncompared = comparedWithNobody(spec.steps, facts.metrics);
   if (uncompared !== null) return problem(uncompared);
@@ -91,7 +93,7 @@ export const makePlan = (spec: Spec, facts: Facts): Result<Planned, Finding> => 
   };
   const late = tooLate(plan);
   if (late !== null) return problem(late);
-  return ok({ plan, findings: [...steps.value.findings, ...slowScrape(facts)] });
+  return ok({ plan, findings: [...steps.value.findings, ...undersized(plan), ...slowScrape(facts)] });
 };
 
 /** The intervals fit into `timeout`, and with the store's delay a good release might not. */
@@ -160,6 +162,22 @@ const requestSteps = (spec: Spec, { stableReplicas, abilities }: Facts): readonl
         approval: false,
         mirror,
       });
+};
+
+/** A canary with all traffic needs stable's size, whatever was fixed for the steps before. */
+const resized = (step: PlannedStep, { canarySize }: Spec): PlannedStep => {
+  if (canarySize === undefined) return step;
+  return canarySize.isFixed && step.weight < ALL_TRAFFIC
+    ? { ...step, canaryReplicas: canarySize.replicas, isFixedSize: true }
+    : { ...step, canaryReplicas: Math.max(step.canaryReplicas, canarySize.replicas) };
+};
+
+const undersized = ({ steps, stableReplicas }: Plan): readonly Finding[] => {
+  const last = steps.findLast(({ isFixedSize }) => isFixedSize);
+  const needed = Math.ceil(((last?.weight ?? 0) / ALL_TRAFFIC) * stableReplicas);
+  if (last === undefined || needed <= last.canaryReplicas) return [];
+  const message = `At ${formatWeight(last.weight)} the canary needs ${needed} pods to match the load on stable's pods, and \`canary-replicas\` is ${last.canaryReplicas}`;
+  return [finding('canary-undersized', 'canary-replicas', message, 'Raise it, or use `min-canary-replicas`')];
 };
 
 type PodPlan = { readonly steps: readonly PlannedStep[]; readonly findings: readonly Finding[] };

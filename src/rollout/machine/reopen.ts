@@ -4,6 +4,7 @@ import { hasUsers } from '../model/cohort.ts';
 import type { Reason } from '../model/reason.ts';
 import type { OpenPhase, Rollout, StageName, Unwatched } from '../model/rollout.ts';
 import { canBeUndone } from './commands.ts';
+import { withoutHold } from './held-canary.ts';
 import { isFailover } from './phases/failover.ts';
 import { isDeployedByUser } from './phases/in-place.ts';
 import { isKeeping, isReturning } from './phases/promoting.ts';
@@ -23,6 +24,7 @@ export const reopen = (saved: Rollout, why: Reason | null, now: Ms): Rollout => 
   const idle: Rollout = {
     ...withHalt(saved),
     ...savedDigests(saved),
+    ...(phase === 'rolling-back' && withoutHold(saved)),
     phase,
     reason: isStillSo(saved, phase) ? saved.reason : null,
     reopensAs: null,
@@ -61,7 +63,8 @@ const isStillSo = ({ undoes, stage }: Rollout, phase: OpenPhase): boolean =>
 const openPhaseOf = ({ phase, reopensAs }: Rollout): OpenPhase | null => (isTerminal(phase) ? reopensAs : phase);
 
 /** The time since the last save: nobody looked at the metrics, and the report says so. */
-const gap = ({ savedAt, finishedAt, steps }: Rollout, now: Ms): readonly Unwatched[] => {
+const gap = ({ savedAt, finishedAt, steps, held }: Rollout, now: Ms): readonly Unwatched[] => {
+  if (held != null) return [];
   const from = Math.max(savedAt, finishedAt ?? 0);
   return steps.length > 0 && now - from > LONGEST_UNNOTICED_MS ? [{ from, to: now }] : [];
 };

@@ -104,7 +104,7 @@ export const end = (rollout: Rollout, phase: TerminalPhase, reason: Reason | nul
   reason,
   reopensAs: isTerminal(rollout.phase) || phase === 'promoted' || phase === 'rolled-back' ? null : rollout.phase,
   checks: false,
-  finishedAt: now,
+  finishedAt: (phase === 'rolled-back' ? rollout.held?.since : undefined) ?? now,
   open: [],
   waits: [],
 });

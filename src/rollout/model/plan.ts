@@ -200,6 +200,8 @@ const plannedStep = z.object({
   intervalMs: duration,
   /** Canary pods while this step runs. */
   canaryReplicas: count,
+  /** `canaryReplicas` does not grow with stable. */
+  isFixedSize: flag,
   /** It does not end before somebody approves. */
   approval: z.boolean(),
   /** The share of requests that is mirrored to the canary; absent: none. */

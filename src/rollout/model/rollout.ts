@@ -64,6 +64,7 @@ const STAGE_NAMES = [
   // rolling back
   'way-back',
   'withdraw',
+  'hold-canary',
   // the end of both
   'drain',
   'restore-route',
@@ -265,6 +266,8 @@ export const rolloutSchema = z.object({
   untilReached: z.boolean(),
   /** Halted or left: the phase that a command or a new run goes on with. */
   reopensAs: openPhase.nullable(),
+  /** `on-failure: hold`: when the failed canary was kept; null: it is not to be kept. */
+  held: z.object({ since: instant, until: instant }).nullable().exactOptional(),
   /** Why it halted past the point of no return, while the job that reopened it is at work; absent: it did not. */
   haltedBy: reasonSchema.exactOptional(),
   /** The images that the canary analysis began with; absent: no canary pod was seen ready yet. */

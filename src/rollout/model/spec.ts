@@ -33,6 +33,10 @@ export interface Spec extends FollowedSpec {
   readonly steps: readonly Step[];
   /** Blue-green with default weights and no `route`: if no route points to the Service, `route: selector` is used. */
   readonly fallsBackToSelector?: true;
+  /** Absent: the canary has its weight's share of stable's pods. */
+  readonly canarySize?: { readonly replicas: number; readonly isFixed: boolean };
+  /** `steps` is one short step, and nothing is analysed. */
+  readonly skipsAnalysis?: true;
   readonly metrics: readonly AskedMetric[];
   readonly sources: SourcesSpec;
   readonly judgement: AnalysisSpec;
@@ -139,6 +143,8 @@ export const policySchema = z.object({
   /** How long the rollout may be paused, in a run or between two. */
   holdMs: duration,
   onCancel: z.enum(['rollback', 'keep']),
+  /** Absent: a failed canary is deleted. */
+  onFailure: z.literal('hold').exactOptional(),
   approval,
 });
 /** What a rollout does where a person, or nobody, is in charge. */

@@ -1,6 +1,8 @@
 // Runs the reconcile loop to its end, reports progress, and cleans up.
+
 import type { PodNote } from '../../ports/reporter.ts';
 import type { StateStore } from '../../ports/state-store.ts';
+import { heldUntil } from '../machine/held-canary.ts';
 import type { AskedWorkflow } from '../model/checks.ts';
 import type { Outcome } from '../model/outcome.ts';
 import type { Event, Rollout } from '../model/rollout.ts';
@@ -69,6 +71,6 @@ const putAway = async (store: StateStore, context: ReconcileContext, rollout: Ro
   if (rollout.reason?.code === 'lock-lost') return null;
   const isOpen = rollout.phase === 'halted' || rollout.phase === 'left';
   if (!isOpen) await removeWatchdog(context, rollout.plan, AbortSignal.timeout(REMOVE_MS));
-  const why = await releaseLock({ ...context, store }, isOpen ? rollout : 'delete');
+  const why = await releaseLock({ ...context, store }, isOpen || heldUntil(rollout) !== null ? rollout : 'delete');
   return why === null ? null : `Could not clean up the state ConfigMap and the Lease: ${why}`;
 };

@@ -2,8 +2,10 @@ import { type Finding, finding } from '../../findings/finding.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
 
 /** Warns in every plan and rollout that only readiness is checked. */
-export const noMetrics = (spec: Pick<Spec, 'metrics' | 'smoke' | 'workflows' | 'jobs'>): readonly Finding[] =>
-  spec.metrics.length > 0
+export const noMetrics = (
+  spec: Pick<Spec, 'metrics' | 'smoke' | 'workflows' | 'jobs' | 'skipsAnalysis'>,
+): readonly Finding[] =>
+  spec.metrics.length > 0 || spec.skipsAnalysis
     ? []
     : [
         finding(

@@ -81,7 +81,7 @@ const withoutPods = (discovery: Discovery, stable: Deployment): string => {
 const repair = (discovery: Discovery, stable: Deployment): string => {
   const { version, namespace, deployment } = discovery.request;
   if (version.kind === 'previous')
-    return `Canary steps need a healthy stable. To restore the previous version immediately: \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
+    return `Canary steps need a healthy stable. To restore the previous version immediately, set \`skip-analysis: true\`. In the middle of a rolling update, run \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
   const command = atOnce(discovery, stable);
   const first = 'Fix stable first.';
   return command === null ? first : `${first} If the new version is the fix, deploy it directly: ${command}.`;
@@ -97,6 +97,8 @@ const unhealthy = (discovery: Discovery, stable: Deployment): Problem | null => 
   if (isRolledOut(stable)) return null;
   const isRollingOut = !status.observed || status.updated < replicas || status.replicas > status.updated;
   const numbers = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} total`;
+  const { version } = discovery.request;
+  if (!isRollingOut && version.kind === 'previous' && version.isUrgent) return null;
   if (!isRollingOut)
     return [
       'stable-not-ready',

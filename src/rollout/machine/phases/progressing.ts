@@ -29,7 +29,8 @@ export const currentStep = (rollout: Rollout): PlannedStep => {
 /** Pods that the step's weight needs: of what stable had at the start, or has ready now when somebody scaled it up. */
 export const stepReplicas = (rollout: Rollout): number => replicasFor(rollout, currentStep(rollout));
 
-const replicasFor = ({ plan, observation }: Rollout, { weight, canaryReplicas }: PlannedStep): number => {
+const replicasFor = ({ plan, observation }: Rollout, { weight, canaryReplicas, isFixedSize }: PlannedStep): number => {
+  if (isFixedSize) return canaryReplicas;
   const ready = observation?.stable?.ready ?? 0;
   return Math.max(canaryReplicas, Math.ceil((weight * Math.max(plan.stableReplicas, ready)) / ALL_TRAFFIC));
 };

@@ -3,6 +3,7 @@ import type { Ms } from '../../../util/units.ts';
 import type { Observation, Rollout } from '../../model/rollout.ts';
 import { weightOnly } from '../../model/traffic.ts';
 import { isDrained } from '../drain.ts';
+import { holdsCanary } from '../held-canary.ts';
 import { cleaning } from './cleaning.ts';
 import {
   canaryBecomesStable,
@@ -80,5 +81,12 @@ export const rollingBack: readonly StageRule[] = [
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'halt',
   }),
-  ...cleaning,
+  ...cleaning.slice(0, 1),
+  // The route is restored. Stable's autoscaler must not stay held for as long as somebody debugs the canary.
+  stage('hold-canary', 'promote-failed', {
+    applies: holdsCanary,
+    intent: () => ({ kind: 'workload', stage: { kind: 'release-autoscaler' } }),
+    onFailure: 'go-on',
+  }),
+  ...cleaning.slice(1),
 ];

@@ -1,0 +1,46 @@
+import { describe, expect, test } from 'vitest';
+import { expectFinding } from './findings.ts';
+import { expectClean, expectRejected, type Inputs, inShop, type Release, type Shop } from './shop.ts';
+import { expectStatus, weightsOf } from './steering.ts';
+
+/** The canary's replicas at the moment when each weight was in force. */
+const sizes = async (shop: Shop, inputs: Inputs): Promise<[Record<string, unknown>, Release]> => {
+  const byWeight: Record<string, unknown> = {};
+  const onLine = (): void => {
+    const [, weight] = weightsOf(shop);
+    const canary = shop.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout-canary');
+    if (weight && canary !== null) byWeight[weight] ??= (canary.spec as { replicas: number }).replicas;
+  };
+  const release = await shop.release({ weights: '10, 90', ...inputs }, { onLine });
+  expectStatus(release, 'promoted', 'completed', 0);
+  await expectClean(shop);
+  return [byWeight, release];
+};
+
+describe.concurrent('the size of the canary, next to 4 stable pods', () => {
+  test(
+    'has a minimum, and grows with the weight',
+    inShop({ app: { replicas: 4 } }, async (shop) => {
+      const [byWeight] = await sizes(shop, { 'min-canary-replicas': '3' });
+      expect(byWeight).toMatchObject({ 10: 3, 90: 4, 100: 4 });
+    }),
+  );
+
+  test(
+    'is fixed until it gets all traffic, with a warning where that overloads it',
+    inShop({ app: { replicas: 4 } }, async (shop) => {
+      const [byWeight, release] = await sizes(shop, { 'canary-replicas': '2', interval: '45s' });
+      expect(byWeight).toMatchObject({ 10: 2, 90: 2, 100: 4 });
+      expectFinding(release, 'canary-undersized', 'warning', '90%');
+    }),
+  );
+
+  test(
+    'cannot be set where the pods are the weight',
+    inShop({}, async (shop) => {
+      const release = await shop.release({ route: 'replicas', 'canary-replicas': '2' });
+      expectRejected(shop, release, 'invalid-config');
+      expectFinding(release, 'conflicting-inputs', 'error', 'canary-replicas');
+    }),
+  );
+});

@@ -1,0 +1,72 @@
+import { describe, expect, test } from 'vitest';
+import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
+import { canaryWeight, expectClean, GOOD, inShop, type Shop, STABLE, writesSince } from './shop.ts';
+import { expectStatus, imageOfStable, lastVersions } from './steering.ts';
+
+/** The inputs of a slow release stay in the workflow. */
+const SLOW = { weights: '5, 20, 50', interval: '10m', metrics: ERRORS_METRIC, checks: '/healthz', until: '20' };
+const FAST = { ...SLOW, command: 'rollback', image: '', 'skip-analysis': 'true' };
+
+/** Every pod runs a version that fails its readiness probe. */
+const deployUnready = async (shop: Shop): Promise<void> => {
+  const stable = structuredClone(shop.object('Deployment', 'checkout'));
+  const { template } = stable.spec as { template: { metadata: object } };
+  template.metadata = { ...template.metadata, annotations: { 'farm/ready': 'false' } };
+  const strategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%' } };
+  shop.cluster.apply([{ ...stable, spec: { ...(stable.spec as object), strategy } }]);
+  await shop.until('the old pods to go', () =>
+    shop.cluster.list('v1', 'Pod', 'shop').every(({ metadata }) => metadata.annotations?.['farm/ready'] === 'false'),
+  );
+};
+
+describe.concurrent('skip-analysis', () => {
+  test(
+    'rolls a promotion back in one step, as soon as the pods are ready, and loses no request',
+    inShop({ rps: 50 }, async (shop) => {
+      await shop.release();
+      const writes = shop.cluster.writes().length;
+      const rollback = await shop.release(FAST);
+
+      expectStatus(rollback, 'promoted', 'completed', 0);
+      expect(rollback.result.warnings).toEqual([]);
+      const weights = writesSince(shop, writes).map(canaryWeight);
+      expect(weights.find((weight) => Number(weight) > 0)).toBe(100);
+      expect(rollback.result.steps).toMatchObject([{ weight: 100, metrics: [] }]);
+      expect([imageOfStable(shop), lastVersions(shop)]).toEqual([STABLE, ['1.4.1']]);
+      expect(shop.traffic.report().lostBy).toEqual({});
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'rolls back without a router, by a rolling update',
+    inShop({}, async (shop) => {
+      await shop.release();
+      expectStatus(await shop.release({ ...FAST, route: 'replicas' }), 'promoted', 'completed', 0);
+      expect(imageOfStable(shop)).toBe(STABLE);
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'rolls back a stable whose pods are not ready, which a rollback with steps refuses',
+    inShop({}, async (shop) => {
+      await deployUnready(shop);
+      expectStatus(await shop.release({ command: 'rollback', image: '' }), 'rejected', 'stable-not-healthy', 1);
+      expectStatus(await shop.release(FAST), 'promoted', 'completed', 0);
+      expect(shop.object('Deployment', 'checkout')['status']).toMatchObject({ readyReplicas: 3 });
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'warns when it releases a new version',
+    inShop({}, async (shop) => {
+      const release = await shop.release({ ...SLOW, 'skip-analysis': 'true' });
+      expectStatus(release, 'promoted', 'completed', 0);
+      expectFinding(release, 'analysis-skipped', 'warning');
+      expect(imageOfStable(shop)).toBe(GOOD);
+    }),
+  );
+});
