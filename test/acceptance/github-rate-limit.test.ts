@@ -44,7 +44,7 @@ describe('a release with five weights, a comment, a commit status and a workflow
         // The secondary limit: 500 requests an hour that generate content.
         expect(requests.filter(({ method }) => method !== 'GET').length).toBeLessThanOrEqual(500 / 20);
         for (const weight of [5, 10, 20, 50, 80])
-          expect(statuses.some(({ description }) => description.includes(`: ${weight} % of traffic`))).toBe(true);
+          expect(statuses.some(({ description }) => description.includes(`: ${weight}% of traffic`))).toBe(true);
       },
     )(),
   );
