@@ -5,12 +5,17 @@ import { execute, newIds } from '../frontend/execute.ts';
 import { reasonOf, statusOf } from '../report/result.ts';
 import { EXIT, exitCodeOf } from './exit-codes.ts';
 import { withValues } from './invocation.ts';
-import { printOutcome, reportText } from './print.ts';
+import { liveView } from './live.ts';
+import { keepReport, printOutcome, reportText } from './print.ts';
 import type { Cli } from './subcommand.ts';
 
 export const runCommand = async (cli: Cli, ids: Ids = newIds()): Promise<number> => {
-  const { reporting, ended, asked } = await execute(cli.run, ids);
+  const { watch, stop } = liveView(cli);
+  const { reporting, ended, asked } = await execute({ ...cli.run, watch }, ids).finally(stop);
+  const hasRun = reporting.journal.entries().length > 0;
+  if (hasRun) cli.terminal.err('');
   printOutcome(cli, ended, reporting);
+  if (hasRun) await keepReport(cli, ended, reporting);
   await reporting.waits.during(() =>
     reporting.reports.conclude(ended.outcome, reporting.journal.entries(), ended.pods),
   );

@@ -44,13 +44,13 @@ export interface Extras {
 
 /** The pull request comment, details folded, at most 64 000 characters. Without the hidden marker. */
 export const renderComment = (situation: Situation, extras: Extras): string =>
-  render(document(situation, extras), 'folded', COMMENT_LIMIT);
+  render(reportDocument(situation, extras), 'folded', COMMENT_LIMIT);
 
 /** The job summary and the report file: the same text, details unfolded, at most 900 000 bytes. */
 export const renderSummary = (situation: Situation, extras: Extras): string =>
-  render(document(situation, extras), 'unfolded', SUMMARY_LIMIT);
+  render(reportDocument(situation, extras), 'unfolded', SUMMARY_LIMIT);
 
-const document = (situation: Situation, extras: Extras): Document => ({
+export const reportDocument = (situation: Situation, extras: Extras): Document => ({
   actionUrl: extras.actionUrl ?? null,
   headline: headlineMarkdown(situation, extras.now, extras.cluster),
   sections: [otherClusterSection(extras.others ?? []), ...sections(situation, extras)].filter((part) => part !== null),

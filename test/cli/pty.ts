@@ -1,0 +1,94 @@
+// Runs a program in a real pseudo-terminal, and reads its screen with the terminal emulator of VS Code.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import xterm, { type Terminal } from '@xterm/headless';
+
+/** Node cannot open a pseudo-terminal without a native module. Python's standard library can, on Linux and macOS. */
+const RELAY = `
+import fcntl, os, pty, select, struct, sys, termios
+pid, fd = pty.fork()
+if pid == 0:
+    fcntl.ioctl(0, termios.TIOCSWINSZ, struct.pack('HHHH', int(sys.argv[1]), int(sys.argv[2]), 0, 0))
+    os.execvp(sys.argv[3], sys.argv[3:])
+while True:
+    source = select.select([fd, 0], [], [])[0][0]
+    try:
+        data = os.read(source, 65536)
+    except OSError:
+        data = b''
+    if not data:
+        break
+    while data:
+        data = data[os.write(1 if source == fd else fd, data):]
+if source == 0:
+    os.close(fd)
+sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
+`;
+
+export const CTRL_C = '\x03';
+
+export interface PtyOptions {
+  readonly cwd: string;
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly columns?: number;
+  readonly rows?: number;
+}
+
+export interface Pty {
+  readonly terminal: Terminal;
+  /** The screen and its scrollback, with wrapped lines joined. */
+  text(): string;
+  /** Everything that the program wrote, with its escape sequences. */
+  raw(): string;
+  type(keys: string): void;
+  /** Resolves to the text once it matches. Rejects if the program ends first. */
+  shows(pattern: RegExp): Promise<string>;
+  /** Closes the terminal window, which sends SIGHUP. */
+  hangUp(): void;
+  /** The exit code, after all output is on the screen. */
+  readonly exited: Promise<number | null>;
+}
+
+const textOf = ({ buffer: { active } }: Terminal): string =>
+  Array.from({ length: active.length }, (_, row) => {
+    const isContinued = active.getLine(row + 1)?.isWrapped === true;
+    return `${active.getLine(row)?.translateToString(true)}${isContinued ? '' : '\n'}`;
+  })
+    .join('')
+    .trimEnd();
+
+export const startInPty = (command: readonly string[], { cwd, env, columns = 100, rows = 40 }: PtyOptions): Pty => {
+  const terminal = new xterm.Terminal({ cols: columns, rows, scrollback: 5_000, allowProposedApi: true });
+  const relay = spawn('python3', ['-c', RELAY, `${rows}`, `${columns}`, ...command], {
+    cwd,
+    env: { TERM: 'xterm-256color', ...env },
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  const chunks: Buffer[] = [];
+  relay.stdin.on('error', () => undefined);
+  relay.stdout.on('data', (chunk: Buffer) => {
+    chunks.push(chunk);
+    terminal.write(chunk);
+  });
+  const exited = once(relay, 'close').then(
+    ([code]) => new Promise<number | null>((resolve) => terminal.write('', () => resolve(code))),
+  );
+  const text = (): string => textOf(terminal);
+  const shows: Pty['shows'] = (pattern) =>
+    new Promise((resolve, reject) => {
+      const check = (): void => {
+        if (!pattern.test(text())) return;
+        listener.dispose();
+        resolve(text());
+      };
+      const listener = terminal.onWriteParsed(check);
+      check();
+      exited.then(check).then(() => reject(new Error(`The screen never matched ${pattern}:\n${text()}`)), reject);
+    });
+  return {
+    ...{ terminal, text, shows, exited },
+    raw: () => Buffer.concat(chunks).toString('utf8'),
+    type: (keys) => void relay.stdin.write(keys),
+    hangUp: () => void relay.stdin.end(),
+  };
+};
