@@ -20,7 +20,7 @@ const NETWORK_POLICIES = networkPolicies.permissions.map((permission) => ({ ...p
 const permissions = (): readonly Permission[] =>
   mergePermissions([
     ...OWN_PERMISSIONS,
-    ...deploymentWorkload.permissions,
+    ...deploymentWorkload.permissions.filter(({ verbs, optional }) => verbs.length > 0 || optional?.includes('watch')),
     ...NETWORK_POLICIES,
     ...gatewayApi.permissions.filter(
       ({ group, resource }) => group === 'gateway.networking.k8s.io' && resource === 'httproutes',

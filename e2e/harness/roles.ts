@@ -11,14 +11,10 @@ export interface Right {
   readonly verb: string;
 }
 
-/** What the comments of a Role say may be left out, as `VERB RESOURCE.GROUP`: a whole line, or the verbs named. */
+/** The optional rules of a printed Role, as `VERB RESOURCE.GROUP`. */
 export const optionalIn = (text: string): readonly string[] =>
-  [
-    ...text.matchAll(
-      /\["([\w.-]*)"\], resources: \["([\w/]+)"\], verbs: \[([\w, ]+)\] \} # optional(?:: ([\w, ]+))?$/gm,
-    ),
-  ].flatMap(([, group, resource = '', all = '', some]) =>
-    (some ?? all).split(', ').map((verb) => `${verb} ${resource}.${group}`),
+  [...text.matchAll(/\["([\w.-]*)"\], resources: \["([\w/]+)"\], verbs: \[([\w, ]+)\] \} # optional: /g)].flatMap(
+    ([, group, resource = '', verbs = '']) => verbs.split(', ').map((verb) => `${verb} ${resource}.${group}`),
   );
 
 /** The Role that `plan` prints, as rights one by one, each once: it may be printed in several places. */

@@ -50,5 +50,5 @@ export interface Watchdog {
   /** Whether a watchdog that was just started has read the Lease, and if not, why. */
   startup(plan: Plan, health: WatchdogHealth, pods: WatchdogPods): Progress;
   /** What the user gives its service account: Role and RoleBinding as YAML. null where no watchdog is asked for. */
-  role(plan: Plan): string | null;
+  role(plan: Pick<Plan, 'target'> & { readonly watchdog: { readonly serviceAccount: string } | null }): string | null;
 }

@@ -4,7 +4,7 @@ import { asKind, type PodTemplate } from '../kube/objects/built-in.ts';
 import { fitName } from '../kube/objects/fencing-tokens.ts';
 import { repositoryOf } from '../kube/objects/image-name.ts';
 import { DEPLOYMENT, listRef, objectRef, POD, refText } from '../kube/objects/objects.ts';
-import { roleYaml } from '../kube/objects/rbac.ts';
+import { rolesYaml } from '../kube/objects/rbac.ts';
 import type { FirstRelease, Subject } from '../rollout/model/outcome.ts';
 import type { FirstReady } from '../rollout/reconciler/first-release.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
@@ -71,7 +71,7 @@ export const plannedFirst = (
   rolloutId,
   times: null,
   findings,
-  role: roleYaml(permissions, creation.ref.namespace),
+  role: rolesYaml(permissions, creation.ref.namespace),
 });
 
 /** What `helm template` calls a release that was given no name: helm/helm, pkg/cmd/template.go, `client.ReleaseName`. */

@@ -1,7 +1,7 @@
 import { forecastOf } from '../analysis/forecast.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
 import { DEPLOYMENT, objectRef, type Request, refKey, refText, SERVICE } from '../kube/objects/objects.ts';
-import { roleYaml } from '../kube/objects/rbac.ts';
+import { rolesYaml } from '../kube/objects/rbac.ts';
 import { stateName } from '../kube/objects/state-name.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
@@ -45,7 +45,7 @@ export const planDetails = async (ready: Ready, parts: DetailParts): Promise<Pla
       ...merged(requests.map((request) => touchOf(request, declared))),
       ...removed(plan, parts.watchdog),
     ],
-    role: roleYaml(permissions, plan.target.namespace),
+    role: rolesYaml(permissions, plan.target.namespace),
     watchdogRole: parts.watchdog?.role(plan) ?? null,
     peak: parts.workload.peak(seen, plan),
     foresight,

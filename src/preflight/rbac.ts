@@ -8,7 +8,7 @@ import {
   type Permission,
   type ResourceKind,
 } from '../kube/objects/objects.ts';
-import { grantYaml, mergePermissions } from '../kube/objects/rbac.ts';
+import { byNamespace, conditional, grantYaml, mergePermissions, tiersOf } from '../kube/objects/rbac.ts';
 import type { AccessQuestion, Cluster } from '../ports/cluster.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
@@ -23,6 +23,7 @@ import { missingNamespace } from './validate-namespace.ts';
 
 /** Above a Role and its RoleBinding. */
 const APPLY = 'Ask a cluster admin to apply this Role and RoleBinding:';
+const APPLY_ALL = 'Ask a cluster admin to apply these Roles and RoleBindings:';
 
 /** Resources; more are in the Role below. */
 const MOST_NAMED = 3;
@@ -31,32 +32,45 @@ const MOST_NAMED = 3;
 type Missing = Permission & { readonly namespace: string };
 
 /**
- * Checks all permissions at once with SelfSubjectAccessReview. Returns one finding per namespace, with a Role and
- * RoleBinding for exactly the missing ones.
+ * Checks all permissions at once with SelfSubjectAccessReview. Returns one finding, with a Role and RoleBinding for the
+ * missing ones in each namespace. `isDenied`: a call was already denied, so missing conditional ones are enough.
  */
 export const checkRbac = async (
   cluster: Cluster,
   permissions: readonly Permission[],
   namespace: string,
   signal: AbortSignal,
+  { isDenied = false }: { readonly isDenied?: boolean } = {},
 ): Promise<readonly Finding[]> => {
-  const required = mergePermissions(permissions.map((one) => ({ ...one, namespace: one.namespace ?? namespace })));
-  const missing = await missingPermissions(cluster, required, namespace, signal);
+  const placed = permissions.map((one) => ({ ...one, namespace: one.namespace ?? namespace }));
+  const tiers = tiersOf(placed);
+  const missing = await missingPermissions(cluster, tiers.required, namespace, signal);
   if (!('denied' in missing)) return [missing.problem];
-  if (missing.denied.length === 0) return [];
+  if (missing.denied.length === 0 && !isDenied) return [];
+  const possible = await missingPermissions(cluster, tiers.conditional, namespace, signal);
+  if (!('denied' in possible)) return [possible.problem];
+  const named = missing.denied.length === 0 ? possible.denied : missing.denied;
+  if (named.length === 0) return [];
   const user = await actorOf(cluster, signal);
   if (user === NOBODY) return [unknownCredentials(cluster)];
-  const namespaces = [...new Set(missing.denied.map((one) => one.namespace))];
-  return Promise.all(
-    namespaces.map(async (one) => {
-      const denied = missing.denied.filter((permission) => permission.namespace === one);
-      const all = required.filter((permission) => permission.namespace === one);
-      const hasNone = countOf(denied) === countOf(all);
-      const wrongName = hasNone ? await wrongNamespace(cluster, one, user, signal) : null;
-      // Credentials with no permissions in the namespace also lack the optional ones.
-      return wrongName ?? missingFinding(denied, hasNone ? all : denied, one, user);
-    }),
-  );
+  const countIn = (one: string, all: readonly Permission[]): number =>
+    countOf(all.filter((each) => each.namespace === one));
+  const closed = byNamespace(missing.denied, namespace)
+    .map(([one]) => one)
+    .filter((one) => countIn(one, missing.denied) === countIn(one, tiers.required));
+  const wrong = await Promise.all(closed.map((one) => wrongNamespace(cluster, one, user, signal)));
+  const isRight = (one: Pick<Missing, 'namespace'>): boolean => (wrong[closed.indexOf(one.namespace)] ?? null) === null;
+  // Credentials with no permissions in a namespace also lack the optional ones.
+  const granted = [
+    ...missing.denied,
+    ...possible.denied.map((one) => ({ ...conditional(one, one.why), namespace: one.namespace })),
+    ...placed.filter((one) => closed.includes(one.namespace)),
+  ];
+  const grant = named.some(isRight)
+    ? [missingFinding(named.filter(isRight), granted.filter(isRight), namespace, user)]
+    : [];
+  const misnamed = wrong.filter((one) => one !== null);
+  return isRight({ namespace }) ? [...grant, ...misnamed] : [...misnamed, ...grant];
 };
 
 const countOf = (denied: readonly Permission[]): number => denied.reduce((sum, { verbs }) => sum + verbs.length, 0);
@@ -137,21 +151,27 @@ const wrongNamespace = async (
   );
 };
 
-const missingFinding = (
-  denied: readonly Missing[],
-  given: readonly Permission[],
-  namespace: string,
-  user: string | null,
-): Finding => {
+const missingText = (denied: readonly Permission[]): string => {
   const names = denied.map(
     ({ resource, verbs, name }) => `${resource}${name === undefined ? '' : ` (${name})`}: ${verbs.join(', ')}`,
   );
   const more = names.length > MOST_NAMED ? `; and ${names.length - MOST_NAMED} more` : '';
+  return `${names.slice(0, MOST_NAMED).join('; ')}${more}`;
+};
+
+const missingFinding = (
+  denied: readonly Missing[],
+  granted: readonly Permission[],
+  namespace: string,
+  user: string | null,
+): Finding => {
+  const places = byNamespace(denied, namespace);
+  const grants = byNamespace(granted, namespace).map(([one, own]) => grantYaml(own, one, user));
   return finding(
     'rbac-missing',
-    `Namespace ${namespace}`,
-    `Missing RBAC permissions in namespace ${namespace} on ${names.slice(0, MOST_NAMED).join('; ')}${more}.`,
-    `${APPLY}\n${grantYaml(given, namespace, user)}`,
+    `Namespace ${places[0]?.[0] ?? namespace}`,
+    places.map(([one, own]) => `Missing RBAC permissions in namespace ${one} on ${missingText(own)}.`).join(' '),
+    `${grants.length === 1 ? APPLY : APPLY_ALL}\n${grants.join('---\n')}`,
   );
 };
 
@@ -175,7 +195,7 @@ export const routePermissions = (
   });
 
 /** The permissions to create and delete preview routes of the rollout's kinds. */
-const previewPermissions = (
+export const previewPermissions = (
   { preview, match }: Pick<Spec, 'preview' | 'match'>,
   router: TrafficRouter,
   words: readonly string[],
@@ -217,6 +237,12 @@ const autoscalerPermissions = ({ autoscaler, companions }: Target): readonly Per
 const permissionsForCopies = ({ companions }: Target): readonly Permission[] =>
   copyPermissions([...new Set(companions.flatMap(({ ref }) => copiedKindOf(ref) ?? []))]);
 
+/** The permissions for stable's autoscaler and for the canary's copies of policies. */
+export const permissionsOfTarget = (target: Target): readonly Permission[] => [
+  ...autoscalerPermissions(target),
+  ...permissionsForCopies(target),
+];
+
 /** Checks the permissions that stable's autoscaler requires. Returns one finding, with a Role. */
 export const checkAutoscalerRbac = async (
   cluster: Cluster,
@@ -250,7 +276,7 @@ export const checkLateRbac = async (
     ...(spec.route === null ? routePermissions(router, words, true) : []),
     ...previewPermissions(spec, router, words),
   ];
-  const needed = [...permissions, ...ofRoute, ...autoscalerPermissions(target), ...permissionsForCopies(target)];
+  const needed = [...permissions, ...ofRoute, ...permissionsOfTarget(target)];
   const found = await Promise.all([
     ofRoute.length === 0 ? [] : checkRbac(cluster, ofRoute, namespace, signal),
     checkAutoscalerRbac(cluster, target, signal),

@@ -126,9 +126,23 @@ export const withDefaultCopies = async (
   allow: readonly string[],
   signal: AbortSignal,
 ): Promise<WorkloadRequest> => {
-  const kinds = COPIED_KINDS.filter((kind) => !request.copy.includes(kind) && !ON_REQUEST_ONLY.includes(kind));
+  const kinds = copiedByDefault(request);
   const may = await Promise.all(kinds.map((kind) => mayCopy(cluster, kind, request.namespace, signal)));
-  const byDefault = kinds.filter((_, index) => may[index]);
-  const left = allow.filter((entry) => byDefault.some((kind) => entry.startsWith(`${COPIED[kind].kind}/`)));
-  return { ...request, copy: [...request.copy, ...byDefault], left };
+  return withCopies(
+    request,
+    kinds.filter((_, index) => may[index]),
+    allow,
+  );
+};
+
+export const copiedByDefault = ({ copy }: WorkloadRequest): readonly CopiedKind[] =>
+  COPIED_KINDS.filter((kind) => !copy.includes(kind) && !ON_REQUEST_ONLY.includes(kind));
+
+export const withCopies = (
+  request: WorkloadRequest,
+  kinds: readonly CopiedKind[],
+  allow: readonly string[],
+): WorkloadRequest => {
+  const left = allow.filter((entry) => kinds.some((kind) => entry.startsWith(`${COPIED[kind].kind}/`)));
+  return { ...request, copy: [...request.copy, ...kinds], left };
 };

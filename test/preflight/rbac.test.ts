@@ -71,7 +71,7 @@ describe('checking rights', () => {
     const findings = await found({ allowed: () => false, user: 'octocat' });
 
     expect(findings).toHaveLength(1);
-    expect(findings[0]?.advice).toContain('verbs: [list, watch] } # optional: watch');
+    expect(findings[0]?.advice).toContain('verbs: [watch] } # optional: see the pods');
     expect(pasted(findings[0])[1]).toMatchObject({ subjects: [{ kind: 'User', name: 'octocat' }] });
   });
 

@@ -89,6 +89,8 @@ export interface Permission {
   readonly verbs: readonly string[];
   /** Verbs that the Role gives too, and whose lack is no reason to refuse: there is another, slower way. */
   readonly optional?: readonly string[];
+  /** `optional` is required if the cluster has an object that could not be read; `why` names the condition. */
+  readonly isConditional?: true;
   /** Its purpose in a few words, for the documentation. */
   readonly why: string;
   /** The Role limits the rule to this entry of `resourceNames`; absent: every object. */

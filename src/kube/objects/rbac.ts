@@ -6,14 +6,8 @@ const ORDER: readonly string[] = ['get', 'list', 'watch', 'create', 'update', 'p
 
 /** What every rollout needs, whatever its router and workload. */
 export const OWN_PERMISSIONS: readonly Permission[] = [
-  {
-    group: '',
-    resource: 'configmaps',
-    verbs: LIFE,
-    // Without it the commands are looked for every four seconds.
-    optional: ['watch'],
-    why: "save the rollout's state",
-  },
+  { group: '', resource: 'configmaps', verbs: LIFE, why: "save the rollout's state" },
+  { group: '', resource: 'configmaps', verbs: [], optional: ['watch'], why: 'receive commands without polling' },
   {
     group: 'coordination.k8s.io',
     resource: 'leases',
@@ -57,7 +51,7 @@ const merge = (one: Permission, other: Permission): Permission => {
   const { optional: _optional, ...rest } = one;
   const verbs = inOrder(one.verbs, other.verbs);
   const optional = inOrder(one.optional ?? [], other.optional ?? []).filter((verb) => !verbs.includes(verb));
-  const why = one.why === other.why ? one.why : `${one.why}; ${other.why}`;
+  const why = [...new Set([...one.why.split('; '), ...other.why.split('; ')])].join('; ');
   return { ...rest, verbs, why, ...(optional.length === 0 ? {} : { optional }) };
 };
 
@@ -71,33 +65,90 @@ export const mergePermissions = (permissions: readonly Permission[]): readonly P
   return [...merged.values()];
 };
 
-const optionalText = ({ verbs, optional = [] }: Permission): string => {
-  if (optional.length === 0) return '';
-  return verbs.length === 0 ? ' # optional' : ` # optional: ${optional.join(', ')}`;
+/** The same permission, needed only under a condition that could not be checked. */
+export const conditional = ({ verbs, optional = [], ...rest }: Permission, why: string): Permission => ({
+  ...rest,
+  verbs: [],
+  optional: [...verbs, ...optional],
+  isConditional: true,
+  why,
+});
+
+export interface PermissionTiers {
+  readonly required: readonly Permission[];
+  readonly conditional: readonly Permission[];
+  readonly optional: readonly Permission[];
+}
+
+/** Each verb once, as `verbs` of the highest tier that has it. */
+export const tiersOf = (permissions: readonly Permission[]): PermissionTiers => {
+  const tier = (verbsOf: (one: Permission) => readonly string[], above: readonly Permission[]): readonly Permission[] =>
+    mergePermissions(
+      permissions.flatMap((one) => {
+        const { optional: _optional, isConditional: _isConditional, ...rest } = one;
+        const isAbove = (verb: string): boolean =>
+          above.some((other) => keyOf(other) === keyOf(one) && other.verbs.includes(verb));
+        const verbs = verbsOf(one).filter((verb) => !isAbove(verb));
+        return verbs.length === 0 ? [] : [{ ...rest, verbs }];
+      }),
+    );
+  const required = tier(({ verbs }) => verbs, []);
+  const conditional = tier(({ isConditional, optional = [] }) => (isConditional ? optional : []), required);
+  return { required, conditional, optional: tier(({ optional = [] }) => optional, [...required, ...conditional]) };
 };
 
-const ruleText = (permission: Permission): string => {
-  const { group, resource, name, verbs, optional = [] } = permission;
+const ruleText = ({ group, resource, name, verbs }: Permission): string => {
   const names = name === undefined ? '' : `, resourceNames: [${JSON.stringify(name)}]`;
-  const all = inOrder(verbs, optional).join(', ');
-  return `  - { apiGroups: ["${group}"], resources: ["${resource}"]${names}, verbs: [${all}] }${optionalText(permission)}`;
+  return `  - { apiGroups: ["${group}"], resources: ["${resource}"]${names}, verbs: [${verbs.join(', ')}] }`;
 };
+
+const tierLines = (heading: string, mark: string, rules: readonly Permission[]): readonly string[] =>
+  rules.length === 0 ? [] : [`  # ${heading}`, ...rules.map((one) => `${ruleText(one)} # ${mark}${one.why}`)];
+
+const inNamespace = (permissions: readonly Permission[], namespace: string): readonly Permission[] =>
+  permissions.filter((one) => (one.namespace ?? namespace) === namespace).map((one) => ({ ...one, namespace }));
 
 /**
- * The Role that allows these permissions in one namespace, as YAML to paste. Those of other namespaces are left out. A
- * comment tells what may be left out of a line, or that the line may.
+ * The Role that allows these permissions in one namespace, as YAML to paste. Those of other namespaces are left out.
+ * Conditional and optional rules are listed apart, each with its condition or purpose.
  */
 export const roleYaml = (permissions: readonly Permission[], namespace: string, name = 'canary-rollout'): string => {
-  const rules = mergePermissions(permissions.filter((one) => (one.namespace ?? namespace) === namespace));
+  const { required, conditional, optional } = tiersOf(inNamespace(permissions, namespace));
   return [
     'apiVersion: rbac.authorization.k8s.io/v1',
     'kind: Role',
     `metadata: { name: ${name}, namespace: ${JSON.stringify(namespace)} }`,
     'rules:',
-    ...rules.map(ruleText),
+    ...required.map(ruleText),
+    ...tierLines(
+      'These depend on facts that could not be checked. Delete those that do not apply.',
+      'needed ',
+      conditional,
+    ),
+    ...tierLines('A release works without these.', 'optional: ', optional),
     '',
   ].join('\n');
 };
+
+/** The permissions by namespace, the rollout's first. */
+export const byNamespace = (
+  permissions: readonly Permission[],
+  namespace: string,
+): readonly (readonly [namespace: string, permissions: readonly Permission[]])[] =>
+  [...Map.groupBy(permissions, (one) => one.namespace ?? namespace)].sort(
+    ([one], [other]) => Number(other === namespace) - Number(one === namespace),
+  );
+
+/** One Role for each namespace. */
+export const rolesYaml = (permissions: readonly Permission[], namespace: string): string =>
+  byNamespace(permissions, namespace)
+    .map(([one, own]) => roleYaml(own, one))
+    .join('---\n');
+
+export const serviceAccountYaml = (name: string, namespace: string): string => `apiVersion: v1
+kind: ServiceAccount
+metadata: { name: ${JSON.stringify(name)}, namespace: ${JSON.stringify(namespace)} }
+`;
 
 const SERVICE_ACCOUNT = /^system:serviceaccount:([^:]+):([^:]+)$/;
 
@@ -112,12 +163,17 @@ const subjectText = (user: string | null, namespace: string): string => {
 };
 
 /**
- * A Role and RoleBinding that grant these permissions in one namespace. Their name is a hash of their content, so
- * applying them never overwrites an existing Role.
+ * A Role and RoleBinding that grant these permissions in one namespace. By default their name is a hash of their content,
+ * so applying them never overwrites an existing Role.
  */
-export const grantYaml = (permissions: readonly Permission[], namespace: string, user: string | null): string => {
+export const grantYaml = (
+  permissions: readonly Permission[],
+  namespace: string,
+  user: string | null,
+  named?: string,
+): string => {
   const subject = subjectText(user, namespace);
-  const name = `canary-rollout-${shortHash(`${roleYaml(permissions, namespace)}${subject}`)}`;
+  const name = named ?? `canary-rollout-${shortHash(`${roleYaml(permissions, namespace)}${subject}`)}`;
   return `${roleYaml(permissions, namespace, name)}---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

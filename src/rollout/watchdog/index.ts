@@ -122,7 +122,7 @@ const rule = (ref: ObjectRef, verbs: string): string =>
   `  - { apiGroups: ["${groupOf(ref)}"], resources: ["${ref.plural}"], resourceNames: [${JSON.stringify(ref.name)}], verbs: [${verbs}] }`;
 
 /** The Job's Role and RoleBinding, limited to named objects. The action never creates them. */
-export const roleOf = ({ target, watchdog }: Plan): string | null => {
+export const roleOf: Watchdog['role'] = ({ target, watchdog }) => {
   if (watchdog === null) return null;
   const { namespace, deployment } = target;
   const name = watchdogName(deployment);

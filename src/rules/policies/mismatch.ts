@@ -72,7 +72,7 @@ export const mismatch = (
 
 /** With the permissions, the policy would have been copied by default. */
 export const copyAdvice = (kind: string): string =>
-  `Missing RBAC permissions to copy it for the canary. Set \`copy: ${kind}\` to print the required Role.`;
+  `Missing RBAC permissions to copy it for the canary. Grant get, list, create, patch and delete on ${kind} objects.`;
 
 /** A policy that selects the pods of one version only. */
 export const oneSided = (

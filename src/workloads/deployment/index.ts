@@ -23,9 +23,14 @@ const permissions: readonly Permission[] = [
     group: 'apps',
     resource: 'deployments',
     verbs: ['get', 'list', 'create', 'patch', 'delete'],
-    // Without it a canary that dies is seen up to five seconds later.
-    optional: ['watch'],
     why: 'create, scale and delete the canary, and promote stable',
+  },
+  {
+    group: 'apps',
+    resource: 'deployments',
+    verbs: [],
+    optional: ['watch'],
+    why: 'notice a crashed canary up to 5s sooner',
   },
   {
     group: '',
@@ -46,20 +51,22 @@ const permissions: readonly Permission[] = [
     verbs: ['list'],
     why: 'check that pods are ready for traffic',
   },
+  { group: 'autoscaling', resource: 'horizontalpodautoscalers', verbs: ['list'], why: "find stable's autoscaler" },
+  { group: 'keda.sh', resource: 'scaledobjects', verbs: ['list'], why: "find stable's KEDA ScaledObject" },
+  // Required once stable has one.
   {
     group: 'autoscaling',
     resource: 'horizontalpodautoscalers',
-    verbs: ['list'],
-    // Asked for when there is one.
+    verbs: [],
     optional: ['get', 'create', 'patch', 'delete'],
-    why: "find stable's autoscaler",
+    why: 'release a Deployment that has an autoscaler',
   },
   {
     group: 'keda.sh',
     resource: 'scaledobjects',
-    verbs: ['list'],
+    verbs: [],
     optional: ['get', 'patch'],
-    why: "find stable's KEDA ScaledObject",
+    why: 'release a Deployment that KEDA scales',
   },
 ];
 

@@ -2,7 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { servicePath } from '../../../src/kube/client/paths.ts';
 import type { Permission } from '../../../src/kube/objects/objects.ts';
-import { mergePermissions, OWN_PERMISSIONS, roleYaml, serviceProxyPermission } from '../../../src/kube/objects/rbac.ts';
+import {
+  conditional,
+  mergePermissions,
+  OWN_PERMISSIONS,
+  roleYaml,
+  serviceProxyPermission,
+} from '../../../src/kube/objects/rbac.ts';
 
 const routes: readonly Permission[] = [
   { group: 'gateway.networking.k8s.io', resource: 'httproutes', verbs: ['patch', 'get'], why: 'write the weights' },
@@ -32,17 +38,21 @@ describe('rights', () => {
     const role = parse(roleYaml(OWN_PERMISSIONS, 'shop'));
 
     expect(configMaps).toMatchObject({ verbs: ['get', 'create', 'patch', 'delete'], optional: ['watch'] });
-    expect(role.rules[0]).toMatchObject({ verbs: ['get', 'watch', 'create', 'patch', 'delete'] });
+    expect(role.rules).toContainEqual({ apiGroups: [''], resources: ['configmaps'], verbs: ['watch'] });
   });
 
-  test('that may be left out are marked in the Role, verb by verb or as a whole line', () => {
-    const quotas: Permission = { group: '', resource: 'resourcequotas', verbs: [], optional: ['list'], why: 'look' };
-    const lines = roleYaml([...OWN_PERMISSIONS, ...routes, quotas], 'shop').split('\n');
-    const lineOf = (resource: string): string => lines.find((line) => line.includes(`"${resource}"`)) ?? '';
+  test('are listed as required, conditional, then optional, each verb once and the last two with a reason', () => {
+    const quotas: Permission = { group: '', resource: 'quotas', verbs: [], optional: ['get', 'list'], why: 'look' };
+    const possible = conditional({ ...quotas, optional: ['list'] }, 'if there is one');
+    const rules = roleYaml([quotas, possible, ...routes, ...routes.map((one) => conditional(one, 'no'))], 'shop')
+      .split('\n')
+      .flatMap((line) => /resources: (.*)/.exec(line)?.[1] ?? []);
 
-    expect(lineOf('configmaps')).toMatch(/ # optional: watch$/);
-    expect(lineOf('resourcequotas')).toMatch(/verbs: \[list\] \} # optional$/);
-    expect(lineOf('httproutes')).not.toContain('#');
+    expect(rules).toEqual([
+      '["httproutes"], verbs: [get, list, patch] }',
+      '["quotas"], verbs: [list] } # needed if there is one',
+      '["quotas"], verbs: [get] } # optional: look',
+    ]);
   });
 
   test('that one part needs are not optional any more', () => {
