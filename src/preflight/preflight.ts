@@ -41,6 +41,8 @@ import { DRY_TOKEN, dryRun, withSamplePod } from './dry-run.ts';
 import type { Chosen } from './find-route.ts';
 import { checkFirst } from './first-release.ts';
 import { errorsWithoutRoute, noRoute, routeToTakenName } from './follow-up-findings.ts';
+import { type NeededPermissions, neededPermissions } from './needed-permissions.ts';
+import { withOneRole } from './one-role.ts';
 import { checkComparable } from './other-resources.ts';
 import { pathKinds, pathPermissions, rememberServed } from './path-kinds.ts';
 import { withAddress, withPreviewAndMirror } from './preview.ts';
@@ -92,7 +94,12 @@ const MOST_BYPASS_PATHS = 20;
 
 /** Reads and checks everything before any write. Any doubt is an error finding, and all of them are reported at once. */
 export const preflight = async (given: PreflightInput): Promise<Preflight> => {
-  const checked = await checkAll(await withAdaptersOfWorkload({ ...given, cluster: rememberServed(given.cluster) }));
+  const input = await withAdaptersOfWorkload(given);
+  const found = await checkAll(input);
+  const checked =
+    found.kind === 'rejected'
+      ? { ...found, findings: await withOneRole(input, found.findings, declaredPermissions(input)) }
+      : found;
   // Last, because the plan is also made from warnings.
   const { allow } = given.spec.surroundings;
   return checked.kind === 'unchanged'
@@ -100,9 +107,20 @@ export const preflight = async (given: PreflightInput): Promise<Preflight> => {
     : { ...checked, findings: withoutAcknowledged(checked.findings, allow) };
 };
 
+/** Every permission that the release needs, without running the checks. */
+export const permissionsOfRelease = async (given: PreflightInput): Promise<NeededPermissions> => {
+  const input = await withAdaptersOfWorkload(given);
+  return neededPermissions(input, declaredPermissions(input));
+};
+
+const declaredPermissions = (input: Input): readonly Permission[] => [
+  ...permissionsFor(input),
+  ...pathPermissions(input.paths),
+];
+
 const checkAll = async (input: Input): Promise<Preflight> => {
   const { spec, workload, namespace, cluster, signal } = input;
-  const permissions = [...permissionsFor(input), ...pathPermissions(input.paths)];
+  const permissions = declaredPermissions(input);
   const ofRbac = await checkRbac(cluster, permissions, namespace, signal);
   if (hasErrors(ofRbac)) return { kind: 'rejected', findings: ofRbac };
   const wanted = await withDefaultCopies(cluster, requestOf(input), spec.surroundings.allow, signal);
@@ -305,7 +323,8 @@ const withAdaptersOfWorkload = async (given: PreflightInput): Promise<Input> => 
   const { workload } = given.spec;
   const routers = given.routers.filter((router) => router.workload === workload);
   const checks = given.checks.filter(({ ofAll }) => workload === undefined || ofAll === true);
-  return { ...given, routers, checks, paths: await pathKinds(given.cluster, routers, given.signal) };
+  const cluster = rememberServed(given.cluster);
+  return { ...given, cluster, routers, checks, paths: await pathKinds(cluster, routers, given.signal) };
 };
 
 // Reads the namespace, and waits up to two minutes for transient errors to clear.
