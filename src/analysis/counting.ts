@@ -5,6 +5,7 @@ import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
 import { isOn, type Signals } from '../rollout/model/signals.ts';
 import type { Arm, Ms } from '../util/units.ts';
 import { addTallies } from './evidence.ts';
+import { withoutGenerated } from './generated.ts';
 import {
   type Cursors,
   type Depth,
@@ -83,10 +84,13 @@ export const countArm = (metric: MetricState, answer: Answer, options: CountingS
   const taken = takeAll(metric.cursors, sides, { ...options, podScope: `pod|${arm}`, falls }, arm);
   const routes = metric.routes ?? signals?.routes ?? [];
   const read = toReadings(answer, taken.sides, { bounds, signals, routes });
-  const { readings, cursors } = withoutProbes(read.readings, taken.cursors, options);
+  const { generated, kind } = answer;
+  const load = { arm, signals, generated: generated ?? [], series: sides[0]?.series ?? [] };
+  const others = withoutGenerated(read.readings, taken.cursors, { ...load, isHistogram: kind === 'buckets' });
+  const { readings, cursors } = withoutProbes(others.readings, others.cursors, options);
   const all = tallyOf(readings);
   const scrapes = newestScrapes(sides[0]?.series ?? [], options);
-  // The canary's pods are the rollout's own: what they counted before their first scrape is harm too.
+  // The canary's pods are the rollout's own: what they counted before their first scrape is harm too, unless it may be `load`.
   const [started = 0, failed = 0] = taken.sides.map((side) => side.started);
   const first = { requests: started, failures: answer.kind === 'counters' ? failed : 0 };
   return {
@@ -97,7 +101,7 @@ export const countArm = (metric: MetricState, answer: Answer, options: CountingS
     analysed: readings.filter((one) => one.to > analysedSince && isJudged(one, cursors, options)),
     routes: read.routes,
     step: tallyOf(readings.filter(({ to }) => to > stepSince)),
-    all: signals === undefined ? addTallies(all, first) : all,
+    all: signals === undefined && generated === undefined ? addTallies(all, first) : all,
     pods: scrapes.length,
     scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
     gap: gapOf(metric.cursors, cursors, sides[0]?.series ?? [], { scope: `requests|${arm}`, falls }),

@@ -48,8 +48,8 @@ export const withoutEarlierCanary = (canary: Sample, stable: Sample | undefined,
   });
 
 /** Before its first user the canary had requests of tests, copies or testers. */
-const wasTested = ({ plan: { smoke, workflows, target }, step }: Rollout): boolean =>
-  step <= 0 && (smoke !== undefined || workflows !== undefined || target.preview?.own === null);
+const wasTested = ({ plan: { smoke, workflows, load, target }, step }: Rollout): boolean =>
+  step <= 0 && ((smoke ?? workflows ?? load) !== undefined || target.preview?.own === null);
 
 /**
  * A hand-written `failures` may select the failing probes of a pod that starts: only presets, which exclude probes, analyse

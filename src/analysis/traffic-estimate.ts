@@ -14,7 +14,7 @@ const LONGEST_MS: Ms = 2 * 60 * MINUTE;
 /** What the canary may have in its first step without being most of the service. */
 const MOST_FIRST = 5_000;
 
-type PlanSpec = Pick<Spec, 'steps' | 'judgement' | 'noDataTimeoutMs'>;
+type PlanSpec = Pick<Spec, 'steps' | 'judgement' | 'noDataTimeoutMs' | 'load'>;
 
 /**
  * A plan that cannot get its requests at the traffic that stable has: the rollout would wait for them, and be rolled back for
@@ -26,13 +26,23 @@ export const thinTraffic = (where: string, past: Sample | null, spec: PlanSpec):
   const found = spec.judgement.isPerStep === true ? thinStep(rate, spec) : thinRollout(rate, spec);
   return found === null
     ? null
-    : finding('metrics-low-traffic', where, found.message, found.advice, { cannotSucceed: true });
+    : finding('metrics-low-traffic', where, found.message, withLoadAdvice(found.advice, spec), { cannotSucceed: true });
 };
+
+/** Generated requests do not count as users, so the metric has to stop waiting for them too. */
+const withLoadAdvice = (advice: string | null, { load }: PlanSpec): string => {
+  const first = advice === null ? '' : `${advice}. `;
+  return load === undefined
+    ? `${first}To analyse generated requests instead, set \`on-no-data: ignore\` and add these inputs, with a path that users request:\n${LOAD_SNIPPET}`
+    : `${first}With \`on-no-data: ignore\`, \`load\` still analyses the canary. Its requests do not count for this metric`;
+};
+
+const LOAD_SNIPPET = 'load: |\n  - path: /\n    rate: 5';
 
 type Words = Pick<Finding, 'message' | 'advice'>;
 
 const WITHOUT_USERS =
-  'To release without analysis while there are no users, as on a staging cluster, add `on-no-data: ignore` to the metric';
+  'To skip this metric while there are no users, as on a staging cluster, add `on-no-data: ignore` to it';
 
 const thinRollout = (rate: number, { steps, judgement: { minRequests }, noDataTimeoutMs }: PlanSpec): Words | null => {
   const planned = steps.reduce((sum, { weight, intervalMs }) => sum + dueIn(rate, weight, intervalMs), 0);

@@ -58,7 +58,11 @@ export const runRelease = async (
   const store = adapters.storeOf({ namespace, deployment });
   const input = { ...dependenciesOf(host, adapters), ...request, rolloutId: host.identity.rolloutId, store };
   const native = (ended: Released): Released => {
-    if (metrics.length === 0 && !isAllowed('metrics-not-configured', request.spec.surroundings.allow))
+    if (
+      metrics.length === 0 &&
+      !request.spec.load &&
+      !isAllowed('metrics-not-configured', request.spec.surroundings.allow)
+    )
       host.log.warning(NO_METRICS);
     return ended;
   };

@@ -174,6 +174,9 @@ const whyNotReconcile = (steering: Steer, rollout: Rollout): string | null => {
   const lacking = goesOn ? lackingInputs(input.source, rollout.plan.metrics) : null;
   if (lacking !== null)
     return `no run controls this rollout, so this job must take over, and its metrics need ${lacking}`;
+  const { load } = rollout.plan;
+  const forLoad = goesOn && load !== undefined && rollout.committedAt === null ? input.load?.lacks(load) : null;
+  if (forLoad != null) return `no run controls this rollout, so this job must take over, and it needs ${forLoad}`;
   // A rollback that halted is retried by requesting it again.
   if (isRepeat || endsHalt(rollout, name)) return null;
   return (

@@ -34,6 +34,7 @@ export const controlSpec = (reading: Reading, parts: Parts, command: ControlSpec
         ...followedControl(reading, parts),
         failOnRollback,
         ...(jobs && { jobs }),
+        ...(parts.load && { load: parts.load }),
       };
 };
 

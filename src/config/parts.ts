@@ -19,6 +19,7 @@ import { readChecks } from './release/checks.ts';
 import { readCohorts, readMirror } from './release/cohort.ts';
 import { readEngine } from './release/followed.ts';
 import { readImages } from './release/images.ts';
+import { readLoad } from './release/load.ts';
 import { readOthers, readRolloutPolicy } from './release/policy.ts';
 import { type Catalogue, readRoute } from './release/routes.ts';
 import { readSteps } from './release/steps.ts';
@@ -134,6 +135,7 @@ export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
     canaryDeployment: nameOf(reading, 'canary-deployment', 'subdomain'),
     surroundings: readClusterOptions(reading),
     ...readChecks(under('invalid-check', reading)),
+    ...readLoad(under('invalid-load', reading)),
     ...cohort,
     ...(mirror === null ? {} : { mirror }),
   };

@@ -25,6 +25,7 @@ const OF_DEPLOYMENTS = {
   service: 'it splits traffic with its own `spec.traffic`',
   manifest: 'it can only be released with `image`',
   copy: 'its controller creates the revisions',
+  load: 'its pods scale to zero without users',
 } as const;
 
 const placeOf = (reading: Reading, name: string) => reading.given(name)?.tree.place ?? atInput(name);
@@ -192,7 +193,7 @@ export const namespaceOf = (reading: Reading): string | null => {
 };
 
 const warnOfNoMetrics = (reading: Reading): void => {
-  if (reading.given('metrics') === null && !reading.unread('metrics'))
+  if (reading.given('metrics') === null && !reading.unread('metrics') && reading.given('load') === null)
     reading.warn('metrics-not-configured', NO_METRICS_WARNING.message);
 };
 

@@ -76,7 +76,7 @@ export const typedInput = (name: string, text: string): Tree => {
 };
 
 /** Lists of maps. YAML inside an input has positions of its own. */
-export const YAML_INPUTS = ['metrics', 'steps', 'checks'];
+export const YAML_INPUTS = ['metrics', 'steps', 'checks', 'load'];
 
 /** Normalises unambiguous list forms: a single entry without `- `, a repeated input name, or bare words and numbers. */
 export const asList = (name: string, tree: Tree): Tree => {
@@ -117,8 +117,8 @@ const weightsIn = (tree: ScalarTree): readonly MapTree[] | null => {
     : null;
 };
 
-const NUMBERS = ['status', 'min', 'max', 'bound', 'burn-rate', 'failure-limit', 'failed-checks'];
-const FLAGS = ['dry-run', 'approval'];
+const NUMBERS = ['rate', 'min-size', 'status', 'min', 'max', 'bound', 'burn-rate', 'failure-limit', 'failed-checks'];
+const FLAGS = ['latency', 'dry-run', 'approval'];
 
 /** Templates often quote numbers, as in `max: "0.05"`. */
 const withoutQuotes = (item: Tree): Tree =>
@@ -212,6 +212,17 @@ const pathsIn = (tree: ScalarTree): readonly MapTree[] =>
       return [{ kind: 'map', entries, place: tree.place, ...(isHead && { warning: HEAD_AS_GET }) }];
     });
 
+/** `/a /b` and `POST /cart`. A method is never dropped: it may be a write. */
+const requestsIn = (tree: ScalarTree): readonly MapTree[] | null => {
+  const found = [...tree.text.matchAll(/(?:\b([A-Za-z]+)\s+(?=\/))?(\S+?),?(?=\s|$)/g)];
+  if (typeof tree.value !== 'string' || found.length === 0) return null;
+  return found.map(([, method, path = '']) => ({
+    kind: 'map',
+    entries: [entryOf('path', tree, path), ...(method === undefined ? [] : [entryOf('method', tree, method)])],
+    place: tree.place,
+  }));
+};
+
 /** A probe's scheme becomes part of its port, as in `https:8443`. Other schemes are left for validation to reject. */
 const probeEntries = ({ entries }: MapTree): readonly Entry[] => {
   const [scheme, port] = ['scheme', 'port'].map((name) => entries.find(({ key }) => key === name)?.value);
@@ -241,4 +252,5 @@ const SHORT: Readonly<Record<string, (tree: ScalarTree) => readonly MapTree[] | 
   metrics: presetIn,
   steps: weightsIn,
   checks: pathsIn,
+  load: requestsIn,
 };

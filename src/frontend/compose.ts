@@ -23,6 +23,7 @@ import type { Reporter } from '../ports/reporter.ts';
 import type { OpenRollout, StateStore } from '../ports/state-store.ts';
 import { createAuthenticators } from '../providers/auth/index.ts';
 import { createSources } from '../providers/index.ts';
+import { createLoadSender } from '../providers/load/sender.ts';
 import { PRESETS } from '../providers/presets/index.ts';
 import { withDirectScrape } from '../providers/scrape/direct/index.ts';
 import { withEndpoints } from '../providers/web/index.ts';
@@ -75,7 +76,7 @@ export interface Reporting {
 
 /** What releases and commands have in common. */
 type Asked = Pick<Spec | ControlSpec, 'namespace' | 'deployment' | 'podLogs' | 'sources'> &
-  Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs'>>;
+  Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs' | 'load'>>;
 
 const reportSettingsOf = (run: Invocation, settings: Settings, asked: Asked | null, named: Named): ReportSettings => {
   // What was refused as a name is still in the inputs as it was written.
@@ -262,6 +263,7 @@ export const adaptersOf = (run: Invocation, reporting: Reporting, asked: Asked, 
   // From the inputs, never from the saved state: more people may be able to write that.
   watchdog: jobWatchdog(asked.watchdog ?? null),
   jobs: asked.jobs ?? [],
+  load: createLoadSender(asked.load ?? null, { cluster, http: createHttp({ environment: run.environment }) }),
   source: sourceOf(run, asked, cluster),
   readsLogs: asked.podLogs !== 'off',
   presets: PRESETS,

@@ -75,6 +75,17 @@ export interface Cluster {
     path: string,
     signal: AbortSignal,
   ): Promise<CallResult<{ readonly status: number; readonly body: string }>>;
+  /** Any request to a pod, sent once, of whose response only the status and size are kept. null: the pod was not reached. */
+  podRequest(
+    pod: Parameters<Cluster['podProxy']>[0],
+    request: {
+      readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+      readonly path: string;
+      readonly headers: readonly (readonly [name: string, value: string])[];
+      readonly body: string | null;
+    },
+    signal: AbortSignal,
+  ): Promise<CallResult<{ readonly status: number; readonly bytes: number } | null>>;
   /** SelfSubjectAccessReview, one answer per question, in order. */
   can(questions: readonly AccessQuestion[], signal: AbortSignal): Promise<CallResult<readonly boolean[]>>;
   /**

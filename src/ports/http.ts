@@ -5,6 +5,11 @@ export interface Http<Body = string> {
   send(method: 'POST' | 'PUT' | 'PATCH', url: string, body: Body, options: HttpOptions): Promise<HttpAnswer>;
 }
 
+export interface AnyMethodHttp {
+  /** Sent once, whatever the method. */
+  request(method: string, url: string, body: string | null, options: HttpOptions): Promise<HttpAnswer>;
+}
+
 export interface HttpOptions {
   readonly headers: readonly (readonly [name: string, value: string])[];
   /** PEM of the authority to trust instead of the system's. */

@@ -41,6 +41,7 @@ import { DRY_TOKEN, dryRun, withSamplePod } from './dry-run.ts';
 import type { Chosen } from './find-route.ts';
 import { checkFirst } from './first-release.ts';
 import { errorsWithoutRoute, noRoute, routeToTakenName } from './follow-up-findings.ts';
+import { loadPermissions, plannedLoad, tryLoad } from './load.ts';
 import { type NeededPermissions, neededPermissions } from './needed-permissions.ts';
 import { withOneRole } from './one-role.ts';
 import { checkComparable } from './other-resources.ts';
@@ -55,7 +56,10 @@ import { nothingThere } from './validate-namespace.ts';
 import { checkTemplate, REFERENCE_PERMISSIONS, withPlaceInFile } from './validate-references.ts';
 import { completeManifest, requestOf } from './workload-request.ts';
 
-export interface PreflightInput extends Routing, Pick<Dependencies, 'clock'>, Partial<Pick<Dependencies, 'log'>> {
+export interface PreflightInput
+  extends Routing,
+    Pick<Dependencies, 'clock'>,
+    Partial<Pick<Dependencies, 'log' | 'load'>> {
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;
@@ -236,6 +240,7 @@ const permissionsFor = ({
     ...workload.permissions,
     ...copyPermissions(spec.surroundings.copy),
     ...smokePermissions(spec),
+    ...loadPermissions(spec),
     ...ofRouter,
     ...sourcePermissions,
     ...ofWatchdog,
@@ -289,6 +294,7 @@ const withTarget = async (
     ...(planned.plan === null ? [] : credentialsEnd(cluster.credentialsExpireAt(), input.now, planned.plan)),
     ...sourceCredentialsEnd(input, planned.plan, metrics.counterIntervalMs !== null),
     ...(planned.plan === null ? [] : await tryChecks(input, planned.plan, seen)),
+    ...(planned.plan === null ? [] : await tryLoad(input, planned.plan, seen)),
   ];
   if (planned.plan === null || hasErrors([...early, ...surrounding])) return { kind: 'rejected', findings: found };
   const guard: Guard = guardOf(target.namespace, target.deployment, DRY_TOKEN, target.rolloutId);
@@ -417,6 +423,7 @@ const planOf = (
     calibrations,
     readsPerLook: lightReads.length,
     smoke: plannedChecks(spec, target, cache),
+    load: plannedLoad(spec, target, cache),
   });
   return planned.ok ? planned.value : { plan: null, findings: [planned.problem] };
 };

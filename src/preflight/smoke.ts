@@ -41,7 +41,10 @@ interface Place {
 const OF_USERS = /^(?:https?|web)(?:-|$)/;
 
 /** Where users are served: by the Service's port for them, or its first; without a Service by the first of the containers'. */
-const placeOf = ({ namespace, service, deployment, template, succeeds }: Target, cache: ObjectCache): Place | null => {
+export const placeOf = (
+  { namespace, service, deployment, template, succeeds }: Target,
+  cache: ObjectCache,
+): Place | null => {
   const stable = objectIn(cache, objectRef(DEPLOYMENT, namespace, deployment));
   // A released template has been through the API server.
   const pods =
@@ -59,7 +62,10 @@ const placeOf = ({ namespace, service, deployment, template, succeeds }: Target,
 const schemeOf = ({ name = '', appProtocol }: Pick<ServicePort, 'name' | 'appProtocol'>): PlannedCheck['scheme'] =>
   appProtocol === 'https' || /^https(?:-|$)/.test(name) ? 'https' : 'http';
 
-const planned = (check: SmokeCheck, place: Place | null): PlannedCheck | null => {
+export const withPort = <Request extends Pick<SmokeCheck, 'port' | 'scheme'>>(
+  check: Request,
+  place: Place | null,
+): (Request & Place) | null => {
   const port = check.port ?? place?.port ?? null;
   const scheme = check.scheme ?? (check.port === null ? place?.scheme : undefined) ?? 'http';
   return port === null ? null : { ...check, port, scheme };
@@ -72,7 +78,7 @@ export const plannedChecks = (
   cache: ObjectCache,
 ): readonly PlannedCheck[] => {
   const place = placeOf(target, cache);
-  return smoke.map((check) => planned(check, place)).filter((check) => check !== null);
+  return smoke.map((check) => withPort(check, place)).filter((check) => check !== null);
 };
 
 interface Input {

@@ -18,6 +18,7 @@ import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
 import { cut } from './escape.ts';
 import { releaseStatusText } from './external/describe.ts';
 import { code, type Inline, linkedRuns, prose, say, toMarkdown, toPlain } from './inline.ts';
+import { loadFailureText } from './load.ts';
 import { instant } from './numbers.ts';
 import { acceptedLine, unchangedLine } from './overview.ts';
 import {
@@ -83,7 +84,7 @@ const followedLine = (rollout: Rollout, now: Ms, ofOurs: Inline): Inline => {
 const planWarning = ({ plan, foresight, findings }: PlanDetails): string | null => {
   const { placebo = null, metrics = [] } = foresight ?? {};
   const deciding = metrics.filter(({ dryRun }) => !dryRun);
-  if (plan.metrics.length === 0 && !plan.engine) return 'but only pod readiness is checked';
+  if (plan.metrics.length === 0 && !plan.engine && !plan.load) return 'but only pod readiness is checked';
   if (placebo?.kind === 'replayed' && 30 * placebo.rolledBack > placebo.releases)
     return 'but the backtest shows too many false positives';
   if (deciding.length > 0 && deciding.every((metric) => metric.kind === 'known' && metric.cost === null))
@@ -212,6 +213,7 @@ const isUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pending'
 /** Nothing is called healthy before there is something to go by. */
 const health = (rollout: Rollout): string => {
   const metrics = currentStep(rollout)?.metrics ?? [];
+  if (rollout.load?.answeredAt != null && metrics.every(isUnanalysed)) return 'healthy under load so far';
   if (rollout.plan.metrics.length === 0) return 'its pods are ready';
   return metrics.every(isUnanalysed) ? 'waiting for metrics' : 'healthy so far';
 };
@@ -292,7 +294,8 @@ const finishedLine = (rollout: Rollout, now: Ms): Inline => {
 };
 
 /** `on-no-data: ignore` let it through. */
-const unanalysed = ({ steps, skipsSteps }: Rollout): string => {
+const unanalysed = ({ steps, skipsSteps, load }: Rollout): string => {
+  if (load?.answeredAt != null) return '';
   const all = steps.flatMap(({ metrics }) => metrics);
   return all.length > 0 && all.every(isUnanalysed) && !skipsSteps ? ' · not analysed: too little data' : '';
 };
@@ -371,6 +374,8 @@ const failedText = (specs: readonly MetricSpec[], name: string, cause?: Cause): 
   if (cause !== undefined) return say`${CAUSES[cause]} (${code(name)})`;
   const kind = specs.find((spec) => spec.name === name)?.kind;
   if (kind === undefined && name === PODS) return say`its pods keep restarting or failing probes`;
+  const ofLoad = kind === undefined ? loadFailureText(name) : null;
+  if (ofLoad !== null) return ofLoad;
   if (kind === 'latency') return say`latency too high (${code(name)})`;
   return kind === 'counted' ? say`error rate too high (${code(name)})` : say`${code(name)} is outside its threshold`;
 };

@@ -27,6 +27,7 @@ import { type Section, section } from './document.ts';
 import { cut, markdownFence } from './escape.ts';
 import { controllerLine } from './external/sections.ts';
 import { code, type Inline, joined, link, say, strong, toMarkdown } from './inline.ts';
+import { loadPlanLine } from './load.ts';
 import { measured } from './numbers.ts';
 import { directScrapeLine, podsPlanLine } from './pod-diagnostics.ts';
 import { previewPlanLine } from './preview.ts';
@@ -419,6 +420,7 @@ const policyLines = (plan: Plan): readonly string[] => {
     inPlaceLine(plan),
     previewPlanLine(plan),
     smokeLine(plan),
+    loadPlanLine(plan),
     ...plannedWorkflows(plan),
     watchdog === null
       ? null

@@ -5,6 +5,7 @@ import { REASONS, type Reason } from '../rollout/model/reason.ts';
 import type { Rollout, StepRecord } from '../rollout/model/rollout.ts';
 import { unreachable } from '../util/units.ts';
 import { harmOf } from './harm.ts';
+import { type ResultLoad, resultLoad } from './load.ts';
 import { isoTime } from './numbers.ts';
 import { type ResultRollout, resultRollouts } from './overview.ts';
 import { routeNames, shareOfNew, wasAborted } from './subject.ts';
@@ -47,6 +48,8 @@ export interface ResultJson {
   readonly findings: readonly ResultFinding[];
   /** The user's own workflows that tested the canary; absent: none did. */
   readonly workflows?: readonly ResultWorkflow[];
+  /** The responses to `load`; absent: none was sent. */
+  readonly load?: readonly ResultLoad[];
   /** Of `status` and `sweep` only: every open rollout that was found. */
   readonly rollouts?: readonly ResultRollout[];
   /** Of `plan` only: what stable's past tells; null: nothing is judged on evidence. */
@@ -227,6 +230,7 @@ export const resultOf = (outcome: Outcome, cluster?: string, logged: readonly Fi
       where,
       message,
     })),
+    ...(rollout?.load === undefined ? {} : { load: resultLoad(rollout) }),
     ...(rollout?.workflows === undefined ? {} : { workflows: resultWorkflows(rollout) }),
     ...(outcome.kind === 'accepted' && LISTS.has(code) ? { rollouts: resultRollouts(outcome.rollouts) } : {}),
     ...(outcome.kind === 'planned' ? { foresight: resultForecast(outcome.details.foresight) } : {}),

@@ -10,6 +10,7 @@ import { formatCount, formatDuration, formatTime, formatWeight } from '../util/f
 import type { Ms } from '../util/units.ts';
 import { canaryEnds, ways } from './commands.ts';
 import { code, type Inline, joined, link, prose, say, strong, toMarkdown } from './inline.ts';
+import { loadLines } from './load.ts';
 import { clockMinute, clockTime, instant, instantOfDay } from './numbers.ts';
 import { rollbackList, whatFailed } from './rollback.ts';
 import {
@@ -183,7 +184,7 @@ const story = (rollout: Rollout): string => {
     case 'rolled-back':
       return rollbackList(rollout);
     case 'promoted':
-      return bullets([...comparison(rollout), promotedImage(rollout), cleanedUp(rollout)]);
+      return bullets([...comparison(rollout), ...loadLines(rollout), promotedImage(rollout), cleanedUp(rollout)]);
     case 'halted':
       return bullets([whatFailed(rollout), ...comparison(rollout)]);
     default:

@@ -122,6 +122,7 @@ export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
       const answer = options.podProxy?.(pod, path) ?? { kind: 'unreachable' as const, message: 'connection refused' };
       return 'kind' in answer ? answer : { kind: 'ok', value: answer };
     },
+    podRequest: async () => ({ kind: 'ok', value: null }),
     can: async (questions) => ({ kind: 'ok', value: questions.map((question) => options.allowed?.(question) ?? true) }),
     discover: async (types) => ({
       kind: 'ok',

@@ -4,7 +4,7 @@ import type { LookupFunction } from 'node:net';
 import { HttpsProxyAgent } from 'hpagent';
 import fetch from 'node-fetch';
 import pRetry from 'p-retry';
-import type { Http, HttpAnswer, HttpFailure, HttpOptions } from '../../ports/http.ts';
+import type { AnyMethodHttp, Http, HttpAnswer, HttpFailure, HttpOptions } from '../../ports/http.ts';
 import { percentDecoded } from '../../util/percent.ts';
 import { redactor } from '../../util/redact.ts';
 import { retryAfterMs } from '../../util/retry-after.ts';
@@ -28,7 +28,7 @@ export interface HttpSettings {
  * All but cluster and GitHub. Redirects are not followed: a 3xx is an answer without a body. Network errors and 5xx are tried
  * again within `timeoutMs`, which bounds the whole call. User and password in a URL become a Basic header.
  */
-export const createHttp = (settings: HttpSettings): Http<string | Buffer> => {
+export const createHttp = (settings: HttpSettings): Http<string | Buffer> & AnyMethodHttp => {
   const agents = new Map<string, HttpAgent>();
   const wayTo = (url: URL, ca: string | null): Way => {
     const proxy = url.protocol === 'http:' ? proxyOf(url, settings) : null;
@@ -41,6 +41,8 @@ export const createHttp = (settings: HttpSettings): Http<string | Buffer> => {
   const userAgent = settings.userAgent ?? 'canary-rollout';
   return {
     get: (address, options) => ask({ method: 'GET', address, body: null }, options, wayTo, userAgent),
+    request: (method, address, body, options) =>
+      ask({ method, address, body }, { ...options, retries: 0 }, wayTo, userAgent),
     send: (method, address, body, options) =>
       ask({ method, address, body }, { retries: 0, ...options }, wayTo, userAgent),
   };

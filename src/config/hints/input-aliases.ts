@@ -100,7 +100,16 @@ const OF_CHECK: typeof OF_METRIC = {
   expect: 'Use `status` for a status code, or `body` for text',
 };
 
-const ELSEWHERE = { metric: OF_METRIC, step: OF_STEP, check: OF_CHECK };
+const OF_LOAD: typeof OF_METRIC = {
+  url: 'Use `path`, and the input `load-url` for the host',
+  timeout: 'Did you mean `within`?',
+  rps: 'Did you mean `rate`?',
+  qps: 'Did you mean `rate`?',
+  headers: 'Use the input `load-headers`',
+  duration: 'Remove it. Requests are sent until the last step ends',
+};
+
+const ELSEWHERE = { load: OF_LOAD, metric: OF_METRIC, step: OF_STEP, check: OF_CHECK };
 
 export type Listed = keyof typeof ELSEWHERE;
 

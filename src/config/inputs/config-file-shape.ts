@@ -255,12 +255,30 @@ const CHECK = z
   )
   .meta({ oneOf: [{ required: ['path'] }, { required: ['workflow'] }, { required: ['job'] }] });
 
+const LOAD = z
+  .strictObject(
+    {
+      path: text().describe('The HTTP path, such as `/api/orders?limit=1`.').optional(),
+      method: text().describe('GET, HEAD, POST, PUT, PATCH or DELETE. Default: GET.').optional(),
+      body: text().describe('The request body.').optional(),
+      rate: whole(1).describe('Requests per second to each version. Entries without it share 5.').optional(),
+      status: CHECK.shape.status,
+      within: duration().describe('The timeout, at most 30s. Default: 5s.').optional(),
+      port: CHECK.shape.port,
+      'min-size': whole(0).describe("The smallest healthy body in bytes. Default: a quarter of stable's.").optional(),
+      latency: flag().describe("Compare the latency with stable's. Default: true.").optional(),
+    },
+    { error: expected('a path such as `/api/orders`, or a map with `path`') },
+  )
+  .meta({ required: ['path'] });
+
 const NO_CHECKS = '`checks` is empty';
 
 const shapeOf = ({ name, type, allowed }: InputDefinition): z.ZodType => {
   if (name === 'metrics') return METRICS;
   if (name === 'steps') return STEPS;
   if (name === 'checks') return z.union([z.string(), z.array(z.union([z.string(), CHECK])).min(1)]);
+  if (name === 'load') return z.union([z.string(), z.array(z.union([z.string(), LOAD])).min(1)]);
   if (name === 'weights') return weights();
   if (name === 'until') return until();
   if (name === 'promote-at') return promoteAt();
@@ -287,12 +305,14 @@ const FILE_KEYS: Readonly<Record<string, z.ZodType>> = Object.fromEntries(
 export const FILE_KEY_NAMES: readonly string[] = Object.keys(FILE_KEYS);
 export const METRIC_KEYS: readonly string[] = Object.keys(METRIC.shape);
 export const CHECK_KEYS: readonly string[] = Object.keys(CHECK.shape);
+export const LOAD_KEYS: readonly string[] = Object.keys(LOAD.shape);
 export const STEP_KEYS: readonly string[] = ['weight', 'interval', 'approval'];
 
 /** The schemas after bare paths in `checks` have been expanded to maps. */
 const READ_KEYS: Readonly<Record<string, z.ZodType>> = {
   ...FILE_KEYS,
   checks: z.array(CHECK, { error: expected('a list of paths and workflows') }).min(1, { error: NO_CHECKS }),
+  load: z.array(LOAD, { error: expected('a list of paths') }).min(1, { error: '`load` is empty' }),
 };
 
 /** The JSON Schema of the config file, for editors. */

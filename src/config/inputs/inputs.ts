@@ -1,6 +1,7 @@
 import type { AnalysisSpec } from '../../rollout/model/spec.ts';
 import { ALL_COMMANDS } from './commands.ts';
 import { expression, type InputDefinition, type InputGroup, input } from './input-definition.ts';
+import { LOAD_INPUTS } from './load-inputs.ts';
 import { RECEIVER_INPUTS } from './receiver-inputs.ts';
 
 export const ODDS = ['strict', 'balanced', 'fast'] as const satisfies readonly AnalysisSpec['odds'][];
@@ -413,6 +414,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details:
           'Entries are HTTP checks `{path, status, body, within, port}` (need `get` on `pods/proxy`), workflows `{workflow, within, at}` (need `actions: write`) or Jobs `{job, within, at}` (need permission to create Jobs).',
       }),
+      ...LOAD_INPUTS,
       input({
         name: 'preview',
         type: 'string',

@@ -137,6 +137,7 @@ const WARNINGS: Readonly<Record<string, readonly [RuleId, (text: string) => read
   'prometheus-headers': ['headers-suspect', headerWarnings],
   'store-headers': ['headers-suspect', headerWarnings],
   'web-headers': ['headers-suspect', headerWarnings],
+  'load-headers': ['headers-suspect', headerWarnings],
   'events-headers': ['headers-suspect', headerWarnings],
 };
 

@@ -143,7 +143,7 @@ const suggestedPath = (path: string): string => {
 };
 
 /** `8080`, `http` or, as kubectl writes a scheme, `https:8443`. */
-const portOf = (given: ScalarTree | null, { report }: Reading): Pick<SmokeCheck, 'port' | 'scheme'> => {
+export const portOf = (given: ScalarTree | null, { report }: Reading): Pick<SmokeCheck, 'port' | 'scheme'> => {
   if (given === null) return { port: null, scheme: null };
   const [, scheme, port = ''] = /^(?:(https?):)?(.*)$/s.exec(given.text.trim()) ?? [];
   if (!isPort(port))
@@ -154,13 +154,13 @@ const portOf = (given: ScalarTree | null, { report }: Reading): Pick<SmokeCheck,
   return { port, scheme: scheme === 'https' ? 'https' : scheme === 'http' ? 'http' : null };
 };
 
-const statusOf = (given: ScalarTree | null, { report }: Reading): number | null => {
+export const statusOf = (given: ScalarTree | null, { report }: Reading): number | null => {
   if (typeof given?.value !== 'number') return null;
   if (given.value > 599) report(given.place, `${quote(given.text)} is not an HTTP status code (100 to 599)`);
   return given.value;
 };
 
-const withinOf = (given: ScalarTree | null, shortest: Ms, longest: Ms, { report }: Reading): Ms | null => {
+export const withinOf = (given: ScalarTree | null, shortest: Ms, longest: Ms, { report }: Reading): Ms | null => {
   if (given === null) return null;
   const within = parseDuration(given.text.trim(), shortest, longest);
   if (!within.ok) report(given.place, within.problem);

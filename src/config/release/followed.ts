@@ -16,7 +16,7 @@ const FOREIGN: readonly (readonly [advice: string, names: readonly string[]])[] 
     'The controller creates the canary',
     ['canary-deployment', 'copy', 'canary-replicas', 'min-canary-replicas', 'on-failure'],
   ],
-  ["Configure tests in the controller's resource", ['checks']],
+  ["Configure tests in the controller's resource", ['checks', 'load']],
   ['The controller does not wait for evidence', ['require-evidence', 'min-requests']],
   [
     "The controller's pauses have no timeout or approver list",

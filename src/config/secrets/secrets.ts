@@ -80,6 +80,8 @@ const SECRETS_OF: Readonly<Record<string, (text: string) => readonly string[]>> 
   'store-url': (text) => [...addressSecrets(text), ...credentialsIn(text), ...assignedIn(text)],
   'store-ca': certificateSecrets,
   'web-headers': (text) => headerLines(text).flatMap((one) => headerSecrets(one.text)),
+  'load-headers': (text) => headerLines(text).flatMap((one) => headerSecrets(one.text)),
+  'load-url': (text) => [...addressSecrets(text), ...credentialsIn(text)],
   'web-ca': certificateSecrets,
 };
 /** Here `secret="abc"` is PromQL, and `token=abc` an image. */

@@ -1,7 +1,9 @@
 // Every rule, by id. docs/reference/rules.md is generated from it.
+
 import { CLUSTER_CATALOG } from './cluster.ts';
 import { CONFIG_CATALOG } from './config.ts';
 import { EXTERNAL_CATALOG } from './external.ts';
+import { LOAD_CATALOG } from './load.ts';
 import { METRICS_CATALOG } from './metrics.ts';
 import { POLICIES_CATALOG } from './policies.ts';
 import { ROLLOUT_CATALOG } from './rollout.ts';
@@ -16,6 +18,7 @@ export const RULES = {
   ...ROUTES_CATALOG,
   ...POLICIES_CATALOG,
   ...METRICS_CATALOG,
+  ...LOAD_CATALOG,
   ...ROLLOUT_CATALOG,
   ...EXTERNAL_CATALOG,
 } satisfies Record<string, Rule>;

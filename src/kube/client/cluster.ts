@@ -27,6 +27,7 @@ import {
   servicePath,
   versionPath,
 } from './paths.ts';
+import { podRequester } from './pod-request.ts';
 import { jsonOf, problemOf, type RequestJson, statusIn } from './responses.ts';
 import { type Call, type ClusterOptions, createSender, get, open, type Sender, type Session } from './sender.ts';
 
@@ -72,6 +73,7 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, Probl
       const call: Call = { ...get(whole, METRICS_TEXT), isOnce: true, largestBytes: LARGEST_POD_ANSWER_BYTES };
       return getProxied(sender, call, signal);
     },
+    podRequest: podRequester(sender, options),
     can: (questions, signal) => can(requestJson, questions, signal),
     discover: (types, signal) => discover(requestJson, types, signal),
     logs: (pod, container, lines, previous, signal, seconds) => {

@@ -197,7 +197,7 @@ const LARGEST_BODY_BYTES = 64 * 1024 * 1024;
 const IDLE_CONNECTION_MS = 20_000;
 
 export interface Call {
-  readonly method: 'GET' | 'POST' | 'PATCH' | 'DELETE';
+  readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /** With the query. */
   readonly path: string;
   readonly contentType: string | null;

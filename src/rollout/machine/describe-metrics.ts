@@ -2,12 +2,13 @@ import { subjectOf } from '../../analysis/metric-state.ts';
 import { formatNumber, formatRate } from '../../util/format.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../../util/units.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
+import { loadText } from './phases/load.ts';
 
 type Spec = Rollout['plan']['metrics'][number];
 
 /** All metrics at the current weight, for one log line; '' without metrics. */
 export const metricsText = (rollout: Rollout, now: Ms): string =>
-  rollout.metrics.map((state) => metricText(rollout, state, now)).join('; ');
+  [...rollout.metrics.map((state) => metricText(rollout, state, now)), loadText(rollout)].filter(Boolean).join('; ');
 
 /** `errors: canary 2.7% (4/150), stable 0% (0/3,238)` */
 export const metricText = (rollout: Rollout, state: MetricState, now: Ms): string => {

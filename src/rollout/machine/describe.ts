@@ -7,6 +7,7 @@ import { hasMatch } from '../model/cohort.ts';
 import { cohortText } from '../model/cohort-text.ts';
 import type { Command } from '../model/command.ts';
 import type { Entry } from '../model/journal.ts';
+import { requestText } from '../model/load.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Event, MetricState, Rollout, StageName } from '../model/rollout.ts';
 import type { VerificationLevel } from '../model/traffic.ts';
@@ -17,6 +18,7 @@ import { podTroubleOf } from './describe-pods.ts';
 import { drainWasSeen } from './drain.ts';
 import { isCleaning } from './phases/cleaning.ts';
 import { isInPlace, isOldVersion } from './phases/in-place.ts';
+import { loadStageMs, loadText } from './phases/load.ts';
 import { isKeeping } from './phases/promoting.ts';
 import { record } from './record.ts';
 import { isTerminal, ruleOf } from './stage.ts';
@@ -127,6 +129,8 @@ const waitsBegun = (before: Rollout, event: Event, after: Rollout): readonly Ent
   );
 
 const stepPassed = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
+  if (before.stage.name === 'load' && after.stage.name !== 'load' && after.reason === null)
+    return [entry(before, event.now, sentences('Load test passed', loadText(after)))];
   const isPassed = ({ steps }: Rollout): boolean => steps[before.step]?.verdict === 'passed';
   if (before.phase !== 'progressing' || isPassed(before) || !isPassed(after)) return [];
   // The next weight starts with empty counts, so these come from the state before it.
@@ -144,6 +148,10 @@ const troubleOf = (before: Rollout, event: Event, after: Rollout): readonly Entr
   }
   if (event.kind === 'save-failed')
     return [entry(before, event.now, `Could not save the rollout state: ${event.reason}`, 'warning')];
+  const unsent = after.load?.trouble ?? null;
+  // Where pods are the weight, there are none while the first one starts.
+  if (unsent !== null && unsent !== before.load?.trouble && after.stage.name !== 'shift')
+    return [entry(after, event.now, `Could not analyse \`load\`: ${unsent}`, 'warning')];
   const pods = podTroubleOf(before, event, after);
   const news = [...(pods === null ? [] : [pods]), ...after.warnings.slice(before.warnings.length)];
   return news.map((text) => entry(after, event.now, text, 'warning'));
@@ -361,6 +369,8 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   'preview-ready': () => 'Waiting for the preview pod',
   canary: ({ plan }) => startingText(plan.target),
   smoke: ({ plan }) => `Running HTTP checks against the canary: ${plan.smoke?.map(({ path }) => path).join(', ')}`,
+  load: ({ plan }) =>
+    `Analysing the canary under load for ${formatDuration(loadStageMs(plan))} before it gets traffic: ${plan.load?.requests.map(requestText).join(', ')}`,
   watchdog: ({ plan }) =>
     `Starting the watchdog. It shifts traffic back to stable if this run stops responding for ${formatDuration(plan.watchdog?.afterMs ?? 0)}`,
   'hold-autoscaler': ({ plan }) =>

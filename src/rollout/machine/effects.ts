@@ -6,6 +6,7 @@ import type { MetricSpec } from '../model/spec.ts';
 import { arrivalsDue, arrivalsFrom, readsArrivals } from './arrivals.ts';
 import { outsideDue, outsideFrom, outsideMetrics } from './bypass-traffic.ts';
 import { drainedAt } from './drain.ts';
+import { loadShare, sendsLoad } from './phases/load.ts';
 import { currentStep } from './phases/progressing.ts';
 import { isReturning } from './phases/promoting.ts';
 import { freshObservation, isSettling, splitsRequests } from './phases/rule.ts';
@@ -35,6 +36,7 @@ export const withEffects = (rollout: Rollout, now: Ms): Rollout => {
     openAcknowledgement,
     openObserve,
     openSmoke,
+    openLoad,
     openWorkflows,
     openQuery,
     openWake,
@@ -122,6 +124,12 @@ const openSmoke = (rollout: Rollout, now: Ms): Rollout =>
   isOpen(rollout, 'smoke')
     ? rollout
     : openNew(rollout, { kind: 'smoke' }, now);
+
+const openLoad = (rollout: Rollout, now: Ms): Rollout => {
+  if (sendsLoad(rollout))
+    return isOpen(rollout, 'load') ? rollout : openNew(rollout, { kind: 'load', share: loadShare(rollout) }, now);
+  return isOpen(rollout, 'load') ? { ...rollout, open: rollout.open.filter(({ kind }) => kind !== 'load') } : rollout;
+};
 
 const openWorkflows = (rollout: Rollout, now: Ms): Rollout => {
   const asked = withRequested(rollout, now);
@@ -290,7 +298,8 @@ const pollInterval = (rollout: Rollout, now: Ms): Ms => {
   if (isInDoubt(rollout)) return 200;
   if (hasDoubts(rollout)) return 1_000;
   if (name === 'settle' || isSettling(rollout, now)) return whileSettling(rollout);
-  if (name === 'bake' || (name === 'drain' && splitsRequests(rollout))) return rollout.plan.timings.observeMs;
+  if (name === 'bake' || name === 'load' || (name === 'drain' && splitsRequests(rollout)))
+    return rollout.plan.timings.observeMs;
   const age = now - since;
   if (age < 30_000 && isReturning(name) && rollout.stage.verifiedAt !== null) return 500;
   if (age < 1_000 && CONFIRMED.includes(name)) return 100;

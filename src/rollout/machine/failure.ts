@@ -8,6 +8,7 @@ import type { Reason, ReasonCode } from '../model/reason.ts';
 import { type ArmStatus, NEVER, type Observation, type Rollout, type StageName } from '../model/rollout.ts';
 import { canaryText, kindOf, stableText } from '../model/workload-kind.ts';
 import { canaryGone, isInPlace, isOldVersion, stableGone } from './phases/in-place.ts';
+import { badLoad } from './phases/load.ts';
 import { isReturning } from './phases/promoting.ts';
 import { freshObservation, type StageRule } from './phases/rule.ts';
 import { answered } from './phases/smoke.ts';
@@ -31,7 +32,11 @@ export const failureOf = (rollout: Rollout, now: Ms): Reason | null => {
       : null) ??
     (rollout.phase === 'rolling-back'
       ? null
-      : (badArm(rollout) ?? badAnswer(rollout) ?? judged(rollout, now) ?? badWorkflow(rollout, now))) ??
+      : (badArm(rollout) ??
+        badAnswer(rollout) ??
+        badLoad(rollout, now) ??
+        judged(rollout, now) ??
+        badWorkflow(rollout, now))) ??
     stageFailed(rollout, rule, now)
   );
 };
@@ -76,7 +81,7 @@ const worldChanged = (rollout: Rollout): Reason | null => {
     const scaled = `from ${stableReplicas} to ${observed.stable.replicas} pods`;
     return reason('stable-changed', `${stableText(target)} was scaled down ${scaled} during the rollout`);
   }
-  const hasCanary = rollout.phase !== 'preparing' || ['settle', 'workflows'].includes(rollout.stage.name);
+  const hasCanary = rollout.phase !== 'preparing' || ['settle', 'load', 'workflows'].includes(rollout.stage.name);
   if (hasCanary && observed.canary === null)
     return reason('canary-not-ready', `${canaryText(target)} was deleted during the rollout`);
   if (hasCanary && observed.canary !== null && isForeign(rollout, observed.canary))

@@ -18,6 +18,7 @@ import type {
 import { expressibleSteps, POD_WEIGHTS } from '../model/pod-share.ts';
 import { type AnalysisSpec, isRelative, type MetricSpec, type Spec, type Step } from '../model/spec.ts';
 import type { Capabilities } from '../model/traffic.ts';
+import { loadStageMs } from './phases/load.ts';
 
 /** What was seen of the cluster before the first write, as far as the plan needs it. */
 export interface Facts {
@@ -47,6 +48,7 @@ export interface Facts {
   readonly readsPerLook: number;
   /** The user's own checks, with the ports that they ask. */
   readonly smoke: readonly PlannedCheck[];
+  readonly load?: Plan['load'] | undefined;
 }
 
 /** Prometheus' own default, where no sample tells (prometheus.io, `global.scrape_interval` is usually set to this). */
@@ -89,6 +91,7 @@ export const makePlan = (spec: Spec, facts: Facts): Result<Planned, Finding> => 
     promoteAt: spec.surroundings.promoteAt,
     beside: [],
     ...(facts.ahead === undefined ? {} : { ahead: facts.ahead }),
+    ...(facts.load === undefined ? {} : { load: facts.load }),
     ...(facts.smoke.length === 0 ? {} : { smoke: facts.smoke }),
   };
   const late = tooLate(plan);
@@ -262,6 +265,6 @@ const timingsOf = (spec: Spec, facts: Facts): Timings => {
 
 /** Shortest time a plan takes when all is well: what is held, and what is known to be waited for. */
 export const shortestDuration = (plan: Plan): Ms => {
-  const held = plan.steps.reduce((total, _, index) => total + heldAtLeast(plan, index), 0);
+  const held = plan.steps.reduce((total, _, index) => total + heldAtLeast(plan, index), loadStageMs(plan));
   return held + plan.timings.standMs + (plan.abilities.allTraffic ? 2 * heldAtLeast(plan, 'return') : 0);
 };

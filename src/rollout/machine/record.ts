@@ -1,4 +1,5 @@
 // Records events in the state, without deciding anything.
+
 import type { Ms } from '../../util/units.ts';
 import type { SmokeOutcome } from '../model/checks.ts';
 import { hasUsers } from '../model/cohort.ts';
@@ -15,6 +16,7 @@ import { foldArrivals, readsArrivals } from './arrivals.ts';
 import { foldOutside, outsideMetrics } from './bypass-traffic.ts';
 import { foldLives, foldSamples } from './metrics.ts';
 import { fullReplicas } from './phases/in-place.ts';
+import { recordLoad } from './phases/load.ts';
 import { stepReplicas } from './phases/progressing.ts';
 import { outlastingPods, usesLastResort } from './phases/rolling-back.ts';
 import { freshObservation, splitsRequests, unverified } from './phases/rule.ts';
@@ -87,6 +89,8 @@ const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout 
         : foldSamples(rollout, effect.metrics, event.samples, event.now, effect.since);
     case 'smoked':
       return recordSmoke(rollout, event.outcome, event.now);
+    case 'loaded':
+      return recordLoad(rollout, event.rounds);
     case 'workflow-seen':
       return effect.kind === 'workflow' ? recordWorkflow(rollout, effect, event.outcome, event.now) : rollout;
     case 'woke':

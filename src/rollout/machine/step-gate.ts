@@ -7,6 +7,7 @@ import type { Reason } from '../model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../model/rollout.ts';
 import type { MetricSpec } from '../model/spec.ts';
 import { hasDataOfWeight, isSettlingStill, settledAt, unreported } from './lateness.ts';
+import { loadUnanalysed } from './phases/load.ts';
 
 // Whether the metrics allow the next step, and what the step waits for.
 
@@ -107,7 +108,7 @@ export const polledSince = (rollout: Rollout, now: Ms): boolean =>
 export const wasAnalysed = (rollout: Rollout): boolean => {
   const { step, stage, plan } = rollout;
   if (step > plan.steps.findIndex(({ weight }) => weight > 0)) return true;
-  if (isUnmet(rollout)) return false;
+  if (isUnmet(rollout) || loadUnanalysed(rollout) !== null) return false;
   if (stage.name !== 'bake' || isSuspected(rollout)) return false;
   if (deciding(rollout).some(([spec, state]) => spec.onNoData !== 'ignore' && !hasDataOfWeight(rollout, spec, state)))
     return false;

@@ -1,4 +1,5 @@
 // The plan of a rollout. Objects in a plan that is read back are created or patched, so its schema admits only what a rollout writes.
+
 import { z } from 'zod';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import {
@@ -12,6 +13,7 @@ import type { Json } from '../../util/units.ts';
 import { plannedCheckSchema, plannedWorkflowSchema } from './checks.ts';
 import { cohortSchema, PLAIN_ADDRESS } from './cohort-text.ts';
 import type { PlannedController } from './external.ts';
+import { plannedLoadSchema } from './load.ts';
 import {
   basisPoints,
   count,
@@ -333,6 +335,8 @@ export const planSchema = z.object({
   beside: z.array(text).max(100),
   /** Requests to the canary before it gets users, and at each weight; absent: none. */
   smoke: z.array(plannedCheckSchema).max(100).exactOptional(),
+  /** Generated requests to both versions; absent: none. */
+  load: plannedLoadSchema.exactOptional(),
   /** Workflows that have to pass before it gets users, and most at each weight; absent: none. */
   workflows: z.array(plannedWorkflowSchema).max(100).exactOptional(),
 });

@@ -3,6 +3,7 @@ import type { Ms } from '../../util/units.ts';
 import { askedWorkflowSchema, type SmokeOutcome, type WorkflowOutcome } from './checks.ts';
 import { type Asked, type Command, ROLLOUT_COMMANDS } from './command.ts';
 import type { Followed } from './external.ts';
+import { type LoadRound, loadStateSchema } from './load.ts';
 import {
   type Doubt,
   type MetricState,
@@ -40,6 +41,7 @@ const STAGE_NAMES = [
   'watchdog',
   'route-entry',
   'settle',
+  'load',
   'workflows',
   // progressing
   'scale',
@@ -290,6 +292,8 @@ export const rolloutSchema = z.object({
   workflows: z.array(askedWorkflowSchema).max(1000).exactOptional(),
   /** Notifier state for the next job: what was sent, and where the message is; absent: there are no receivers. */
   memos: z.record(text, text).exactOptional(),
+  /** The analysis of generated requests; absent: none was sent yet. */
+  load: loadStateSchema.exactOptional(),
   /** Restarts and failing probes of both arms; absent: no pods were read yet. */
   pods: podsStateSchema.exactOptional(),
   /** Effects that are open, which are never saved, and the number of the next. */
@@ -325,6 +329,7 @@ export type Event = { readonly now: Ms } & (
   | { readonly kind: 'save-failed'; readonly effect: number; readonly reason: string; readonly code?: ReasonCode }
   | { readonly kind: 'sampled'; readonly effect: number; readonly samples: readonly Sample[] }
   | { readonly kind: 'smoked'; readonly effect: number; readonly outcome: SmokeOutcome }
+  | { readonly kind: 'loaded'; readonly effect: number; readonly rounds: readonly LoadRound[] }
   | { readonly kind: 'workflow-seen'; readonly effect: number; readonly outcome: WorkflowOutcome }
   | { readonly kind: 'woke'; readonly effect: number }
   | { readonly kind: 'commanded'; readonly command: Command }
@@ -356,6 +361,8 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
   | { readonly kind: 'resize'; readonly replicas: number }
   /** Asks the canary what the user's own checks ask. */
   | { readonly kind: 'smoke' }
+  /** Sends one round of `load`. `share`: the canary's, from 0 to 1. */
+  | { readonly kind: 'load'; readonly share: number }
   /** Starts, finds, polls or cancels the run of a workflow check. */
   | { readonly kind: 'workflow'; readonly file: string; readonly step: number; readonly cancels: boolean }
   /** Takes the annotation of a command away that was acted on and saved. */

@@ -2,6 +2,7 @@ import type { ListRef } from '../../kube/objects/objects.ts';
 import type { Arm, Ms } from '../../util/units.ts';
 import type { PlannedProvider } from './buckets.ts';
 import type { Endpoint } from './endpoint.ts';
+import type { Generated } from './load.ts';
 import type { ReasonCode } from './reason.ts';
 import type { Placeholder } from './spec.ts';
 
@@ -29,6 +30,8 @@ export type Sample = {
   readonly arm: Arm;
   /** Its pods are read beside the store: the next look brings news, however soon it is. */
   readonly isAhead?: true;
+  /** The recent requests of `load`, which its counters may include; absent: the plan has no `load`. */
+  readonly generated?: readonly Generated[];
 } & (
   | { readonly kind: 'counters'; readonly requests: readonly Series[]; readonly failures: readonly Series[] }
   /** `sums`: the histogram's `_sum` series, where the source has them. */

@@ -6,6 +6,7 @@ import type { JobCheck, SmokeCheck, WorkflowCheck } from './checks.ts';
 import type { CommandName } from './command.ts';
 import { endpointSchema } from './endpoint.ts';
 import type { FollowedControlSpec, FollowedSpec } from './external-spec.ts';
+import type { LoadSpec } from './load.ts';
 import type { SourcesSpec } from './providers-spec.ts';
 import { basisPoints, count, duration, type Infer, name, pace, text, widened } from './schema.ts';
 import { type Signal, signalsSchema } from './signals.ts';
@@ -55,6 +56,8 @@ export interface Spec extends FollowedSpec {
   readonly watchdog: WatchdogSpec | null;
   readonly surroundings: ClusterOptionsSpec;
   readonly smoke: readonly SmokeCheck[];
+  /** Requests that the action sends to both versions; absent: none. */
+  readonly load?: LoadSpec;
   /** Of so many requests the canary gets copies before its first user; absent: of none. */
   readonly mirror?: BasisPoints;
   /** Who gets the new version before and beside the users that the weights send; absent: nobody. */
@@ -170,6 +173,7 @@ export interface ControlSpec extends FollowedControlSpec {
   readonly sources: SourcesSpec;
   /** `resume`: where the job ends again; null: it goes through. */
   readonly until: Until | null;
+  readonly load?: LoadSpec;
   readonly jobs?: readonly JobCheck[];
   readonly podLogs: Spec['podLogs'];
   readonly failOnRollback: boolean;

@@ -1,6 +1,7 @@
 import { type Guard, guardOf } from '../../kube/objects/fencing-tokens.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Cluster } from '../../ports/cluster.ts';
+import type { LoadSender } from '../../ports/load-sender.ts';
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import type { Preset } from '../../ports/preset.ts';
 import type { Notifier } from '../../ports/receiver.ts';
@@ -26,7 +27,17 @@ export interface Routing {
 export interface ReconcileContext
   extends Pick<
     Dependencies,
-    'cluster' | 'workload' | 'watchdog' | 'source' | 'workflows' | 'jobs' | 'clock' | 'readsLogs' | 'log' | 'cancelled'
+    | 'cluster'
+    | 'workload'
+    | 'watchdog'
+    | 'source'
+    | 'workflows'
+    | 'jobs'
+    | 'load'
+    | 'clock'
+    | 'readsLogs'
+    | 'log'
+    | 'cancelled'
   > {
   readonly store: StateStore;
   readonly router: TrafficRouter;
@@ -53,6 +64,7 @@ export interface Dependencies extends Routing {
   readonly workflows?: Workflows;
   /** Those in this job's own `checks`. */
   readonly jobs?: readonly JobCheck[];
+  readonly load?: LoadSender;
   readonly clock: Clock;
   /** Fires when a person or the runner cancels: the rollback is sent at once. */
   readonly cancelled: AbortSignal;
@@ -88,6 +100,7 @@ export const contextOf = (
   source: dependencies.source,
   ...(dependencies.workflows === undefined ? {} : { workflows: dependencies.workflows }),
   jobs: dependencies.jobs ?? [],
+  ...(dependencies.load === undefined ? {} : { load: dependencies.load }),
   clock: dependencies.clock,
   readsLogs: dependencies.readsLogs !== false,
   guard: guardOf(plan.target.namespace, plan.target.deployment, token, plan.target.rolloutId),

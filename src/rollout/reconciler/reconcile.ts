@@ -11,6 +11,7 @@ import type { ReconcileContext } from './context.ts';
 import { type Left, leftOnceDone, leftOnceSent } from './foreign-change.ts';
 import { pollJob, pollWorkflow } from './jobs.ts';
 import { holdsLock, keepLease, lostAsleep } from './lease.ts';
+import { createLoadGenerator, type LoadGenerator } from './load.ts';
 import { cacheWithNodes, EMPTY_CACHE, mergeCaches, observe, readAll, refsOf, watchCanary } from './observe.ts';
 import { progressLog } from './progress-log.ts';
 import { bindQueries, counted } from './sampling.ts';
@@ -23,6 +24,7 @@ interface Memory {
   seen: ObjectCache;
   open: readonly Effect[];
   left: Left;
+  readonly load: LoadGenerator | null;
 }
 
 /** No answer may take longer; then it is a failure and the next one is asked for. */
@@ -44,7 +46,8 @@ export async function* reconcile(
   const events = mailbox<Event>();
   const running: Running = new Map();
   const over = new AbortController();
-  const memory: Memory = { seen: EMPTY_CACHE, open: [], left: null };
+  const load = createLoadGenerator(context, start.plan, over.signal);
+  const memory: Memory = { seen: EMPTY_CACHE, open: [], left: null, load };
   let rollout = start;
   let turnedAt = clock.now();
   const logEvent = progressLog(context.log, turnedAt);
@@ -192,13 +195,15 @@ const answerTo = async (
           : observation.progress;
       return { ...answered, kind: 'observed', now: clock.now(), observation: { ...observation, progress } };
     }
-    case 'query':
-      return {
-        ...answered,
-        kind: 'sampled',
-        now: clock.now(),
-        samples: await sample(context, rollout, effect, memory.seen, dropped),
-      };
+    case 'query': {
+      const now = clock.now();
+      const samples = await sample(context, rollout, effect, memory.seen, dropped);
+      return { ...answered, kind: 'sampled', now, samples: samples.map((one) => memory.load?.annotate(one) ?? one) };
+    }
+    case 'load': {
+      const rounds = (await memory.load?.next(effect.share, memory.seen, dropped)) ?? [];
+      return { ...answered, kind: 'loaded', now: clock.now(), rounds };
+    }
     case 'smoke': {
       const { plan, smoked } = rollout;
       const isAsleep = smoked?.why === null && context.workload.isAsleep?.(memory.seen, plan.target, 'canary') === true;
@@ -282,6 +287,8 @@ const failed = (effect: Effect, now: Ms, reason: string): Event => {
       return { ...answered, kind: 'sampled', samples: [] };
     case 'smoke':
       return { ...answered, kind: 'smoked', outcome: { kind: 'unasked', code: 'cluster-unreachable', why: reason } };
+    case 'load':
+      return { ...answered, kind: 'loaded', rounds: [{ at: now, results: [], trouble: reason }] };
     case 'workflow':
       return { ...answered, kind: 'workflow-seen', outcome: { kind: 'unasked', why: reason, final: false } };
     case 'wake':

@@ -97,5 +97,5 @@ const verdictOf = (check: PlannedCheck, status: number, body: string): SmokeOutc
   return PASSED;
 };
 
-const portOn = (pod: KubeObject, wanted: string): number | null =>
+export const portOn = (pod: KubeObject, wanted: string): number | null =>
   /^\d+$/.test(wanted) ? Number(wanted) : (podPorts(pod).find(({ name }) => name === wanted)?.port ?? null);

@@ -3,16 +3,16 @@ import type { Spec } from '../../rollout/model/spec.ts';
 
 /** Warns in every plan and rollout that only readiness is checked. */
 export const noMetrics = (
-  spec: Pick<Spec, 'metrics' | 'smoke' | 'workflows' | 'jobs' | 'skipsAnalysis'>,
+  spec: Pick<Spec, 'metrics' | 'load' | 'smoke' | 'workflows' | 'jobs' | 'skipsAnalysis'>,
 ): readonly Finding[] =>
-  spec.metrics.length > 0 || spec.skipsAnalysis
+  spec.metrics.length > 0 || spec.load !== undefined || spec.skipsAnalysis
     ? []
     : [
         finding(
           'metrics-not-configured',
           'metrics',
           `No metrics are configured. The canary is only checked for pod readiness${spec.smoke.length + (spec.workflows ?? spec.jobs ?? []).length === 0 ? '' : ' and with `checks`'}.`,
-          'Add `metrics` to enable canary analysis.',
+          'Add `metrics` or `load` to enable canary analysis.',
           { code: 'metric-no-data' },
         ),
       ];

@@ -2,6 +2,7 @@ import { copiedResourcesOf } from '../../../kube/objects/managed.ts';
 import { hasMatch } from '../../model/cohort.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { weightOnly } from '../../model/traffic.ts';
+import { loadStage } from './load.ts';
 import {
   canaryBecomesStable,
   freshObservation,
@@ -110,6 +111,8 @@ export const preparing: readonly StageRule[] = [
     waitingFor: unverified,
     deadlineMs: ({ timings }) => timings.verifyMs,
   }),
+  // After the preview is open, which `load-url` needs.
+  loadStage,
   // When the canary can be reached by all ways that it will have.
   workflows,
   // The first weight waits until it has read the Lease: from here on the runner may die.

@@ -6,6 +6,7 @@ import { missesPods } from '../pods.ts';
 import { bakeWaits, clockStands, endUnseen, isSuspected, isUnmet, wasAnalysed } from '../step-gate.ts';
 import { endCohort } from './cohort.ts';
 import { fullReplicas, isInPlace } from './in-place.ts';
+import { loadPending, loadUnanalysed } from './load.ts';
 import {
   canaryScalesItself,
   notWritten,
@@ -95,11 +96,15 @@ export const progressing: readonly StageRule[] = [
   smoke,
   stage('bake', 'metric-no-data', {
     intent: capacityAhead,
-    waitingFor: (rollout) => {
-      if (rollout.skipsSteps) return wasAnalysed(rollout) || isUnmet(rollout) ? null : 'the first canary analysis';
+    waitingFor: (rollout, now) => {
+      if (rollout.skipsSteps)
+        return (
+          loadUnanalysed(rollout) ?? (wasAnalysed(rollout) || isUnmet(rollout) ? null : 'the first canary analysis')
+        );
       const left = currentStep(rollout).intervalMs - rollout.stage.heldMs;
       if (left > 0) return 'the step interval';
-      const why = bakeWaits(rollout)[0]?.why ?? untested(rollout);
+      const why =
+        bakeWaits(rollout)[0]?.why ?? untested(rollout) ?? loadPending(rollout, rollout.stage.countedUntil, now);
       return why ?? (endUnseen(rollout) || missesPods(rollout) ? 'metrics for the end of the step' : null);
     },
     deadlineMs: () => Number.POSITIVE_INFINITY,

@@ -1,0 +1,28 @@
+import { expression, type InputDefinition, input } from './input-definition.ts';
+
+export const LOAD_INPUTS: readonly InputDefinition[] = [
+  input({
+    name: 'load',
+    type: 'yaml',
+    example: '/api/orders',
+    description: 'HTTP requests to send to both versions. Their errors, latency and body size are compared.',
+    details:
+      'Entries are paths, or `{path, method, body, rate, status, within, port, min-size, latency}`. Needs `pods/proxy`, unless `load-url` is set.',
+  }),
+  input({
+    name: 'load-headers',
+    type: 'headers',
+    example: `X-Api-Key: ${expression('secrets.LOAD_KEY')}`,
+    description: 'HTTP headers for `load`.',
+    secret: true,
+    inConfigFile: false,
+  }),
+  input({
+    name: 'load-url',
+    type: 'url',
+    default: 'the pods, through the API server',
+    example: 'https://shop.example',
+    description: "The users' address, to send `load` through the router. Needs `preview`.",
+    inConfigFile: false,
+  }),
+];

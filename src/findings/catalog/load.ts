@@ -1,0 +1,20 @@
+import { error, type Rule, warning } from './rule.ts';
+
+export const LOAD_CATALOG = {
+  'invalid-load': error(
+    'invalid-config',
+    'An entry of `load`, `load-headers` or `load-url` is invalid, or the total rate is above the cap. Fix it at the reported position.',
+  ),
+  'load-no-port': error(
+    'invalid-config',
+    'A request in `load` has no port, because there is no Service and no container port. Set `port`.',
+  ),
+  'load-fails-on-stable': warning(
+    'metric-no-data',
+    'Stable fails a request in `load`. Unless the canary answers it, the release is rolled back. Fix the request.',
+  ),
+  'load-after-first-user': warning(
+    'route-unsupported',
+    'Traffic is split by pod count, so users reach the canary before `load` has analysed it. Use a route that splits requests.',
+  ),
+} satisfies Record<string, Rule>;
