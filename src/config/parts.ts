@@ -138,6 +138,7 @@ export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
     ...readLoad(under('invalid-load', reading)),
     ...cohort,
     ...(mirror === null ? {} : { mirror }),
+    ...(choiceOf(reading, 'sticky', ['true', 'false'], 'false') === 'true' && { sticky: true }),
   };
 };
 

@@ -252,6 +252,15 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: 'Lasts one `interval`. Responses are analysed, then discarded.',
       }),
       input({
+        name: 'sticky',
+        type: 'boolean',
+        allowed: BOOLEAN,
+        default: 'false',
+        example: 'true',
+        description: 'Keep each client on one version with a cookie (session affinity).',
+        details: 'Gateway API, Istio and Traefik only.',
+      }),
+      input({
         name: 'min-canary-replicas',
         type: 'number',
         default: '1',

@@ -9,6 +9,7 @@ import { POLICIES_CATALOG } from './policies.ts';
 import { ROLLOUT_CATALOG } from './rollout.ts';
 import { ROUTES_CATALOG } from './routes.ts';
 import type { Rule } from './rule.ts';
+import { STICKY_CATALOG } from './sticky.ts';
 import { WORKLOAD_CATALOG } from './workload.ts';
 
 export const RULES = {
@@ -16,6 +17,7 @@ export const RULES = {
   ...CLUSTER_CATALOG,
   ...WORKLOAD_CATALOG,
   ...ROUTES_CATALOG,
+  ...STICKY_CATALOG,
   ...POLICIES_CATALOG,
   ...METRICS_CATALOG,
   ...LOAD_CATALOG,

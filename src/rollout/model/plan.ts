@@ -29,6 +29,7 @@ import {
   widened,
 } from './schema.ts';
 import { COPIED_KINDS, metricSpecSchema, policySchema, promoteAtSchema, watchdogSchema } from './spec.ts';
+import { stickyCookieSchema } from './sticky.ts';
 import { capabilitiesSchema } from './traffic.ts';
 
 const refOf = (kind: z.ZodType<string>): z.ZodType<ObjectRef> =>
@@ -147,6 +148,8 @@ const targetFields = z.object({
   preview: preview.exactOptional(),
   /** The canary gets mirrored requests before it has users. */
   mirrors: flag,
+  /** The cookie that keeps each client on one version; absent: every request is routed by itself. */
+  sticky: stickyCookieSchema.exactOptional(),
   /** Labels of canary pods that differ from stable's, with the canary's value. */
   relabel: strings,
   /** As `Pair.arms`, where `relabel` has a label that stable's pods lack; absent: its values distinguish the arms. */

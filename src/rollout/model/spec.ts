@@ -60,6 +60,8 @@ export interface Spec extends FollowedSpec {
   readonly load?: LoadSpec;
   /** Of so many requests the canary gets copies before its first user; absent: of none. */
   readonly mirror?: BasisPoints;
+  /** Each client stays on one version. */
+  readonly sticky?: true;
   /** Who gets the new version before and beside the users that the weights send; absent: nobody. */
   readonly preview?: Cohort;
   /** Users who have it alone, during the step with the weight 0; absent: none. */

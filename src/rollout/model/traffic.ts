@@ -2,11 +2,17 @@ import { z } from 'zod';
 import type { BasisPoints } from '../../util/units.ts';
 import { cohortSchema } from './cohort-text.ts';
 import { reasonCode } from './reason.ts';
-import { basisPoints, duration, type Infer, text } from './schema.ts';
+import { basisPoints, duration, flag, type Infer, text } from './schema.ts';
 
 export type { Cohort } from './cohort-text.ts';
 
-export const trafficSchema = z.object({ canary: basisPoints, cohort: cohortSchema.nullable(), mirror: basisPoints });
+export const trafficSchema = z.object({
+  canary: basisPoints,
+  cohort: cohortSchema.nullable(),
+  mirror: basisPoints,
+  /** A cookie keeps each client on its version. */
+  sticky: flag,
+});
 /** What the route should do, or does. */
 export type Traffic = Infer<typeof trafficSchema>;
 
@@ -14,6 +20,7 @@ export type Traffic = Infer<typeof trafficSchema>;
 export const isSameTraffic = (one: Traffic, other: Traffic): boolean =>
   one.canary === other.canary &&
   one.mirror === other.mirror &&
+  one.sticky === other.sticky &&
   one.cohort?.kind === other.cohort?.kind &&
   one.cohort?.name === other.cohort?.name &&
   one.cohort?.value === other.cohort?.value;
