@@ -75,6 +75,8 @@ export interface TrafficRouter {
   readonly abilities: Capabilities;
   /** What leads those who ask for the new version past the weights (`target.preview`); absent: nothing can. */
   readonly preview?: PreviewCapability;
+  /** The route kinds on which it supports `sticky`, for messages; absent: none. */
+  readonly sticky?: string;
   /** The fields that it writes, in Markdown, for the table on its page. */
   readonly writes: readonly string[];
   /** RBAC permissions in the rollout's namespace. One to list its kinds that is only for finding routes stands alone: it is not needed for those that are named. */

@@ -1,4 +1,4 @@
-// Validates `preview`, `match` and `mirror` against the router.
+// Validates `preview`, `match`, `mirror` and `sticky` against the router.
 import { type Finding, finding } from '../findings/finding.ts';
 import { type ObjectCache, objectIn } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
@@ -7,6 +7,7 @@ import type { Target, UnroutedTarget } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
+import { withStickyCookie } from './sticky.ts';
 
 type Resolved = UnroutedTarget;
 type Analysed = { readonly metrics: readonly unknown[] };
@@ -58,16 +59,17 @@ const previewFor = (
   return { target: { ...rest, preview: { cohort, own: null } }, findings };
 };
 
-/** What the canary answers before its first user: testers, and copies of requests. */
+/** The routing options beside the weights. */
 export const withPreviewAndMirror = (
   target: Resolved,
-  spec: Pick<Spec, 'mirror' | 'preview' | 'match'> & Analysed,
+  spec: Pick<Spec, 'mirror' | 'preview' | 'match' | 'sticky' | 'timeoutMs' | 'surroundings'> & Analysed,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
 ): ReturnType<typeof previewFor> => {
   const preview = previewFor(target, spec, router, routers);
   const mirror = mirrorFor(preview.target, spec, router, routers);
-  return { target: mirror.target, findings: [...preview.findings, ...mirror.findings] };
+  const sticky = withStickyCookie(mirror.target, spec, router, routers);
+  return { target: sticky.target, findings: [...preview.findings, ...mirror.findings, ...sticky.findings] };
 };
 
 /** With the address by which testers reach it, now that the routes were read. */

@@ -11,7 +11,10 @@ const FOREIGN: readonly (readonly [advice: string, names: readonly string[]])[] 
     "Configure the steps in the controller's resource",
     ['weights', 'interval', 'steps', 'strategy', 'keep-stable', 'promote-at', 'drain', 'skip-analysis'],
   ],
-  ["Configure routing in the controller's resource", ['route', 'service', 'preview', 'mirror', 'match', 'match-for']],
+  [
+    "Configure routing in the controller's resource",
+    ['route', 'service', 'preview', 'mirror', 'sticky', 'match', 'match-for'],
+  ],
   [
     'The controller creates the canary',
     ['canary-deployment', 'copy', 'canary-replicas', 'min-canary-replicas', 'on-failure'],

@@ -10,11 +10,13 @@ import { ok, problem } from '../../util/units.ts';
 import { type MirrorRules, withMirror } from '../base/mirror/router.ts';
 import { LOSES, matchesIn, type PreviewRoute, wouldLose } from '../base/preview/dialect.ts';
 import { withPreview } from '../base/preview/sibling.ts';
+import { withSticky } from '../base/sticky/router.ts';
 import type { Dialect, Sides } from '../base/weighted/dialect.ts';
 import { copyOf, type Described, namedEntries, readEntries, readRules, roleOf } from '../base/weighted/entries.ts';
 import { leadsBy, weightedRouter } from '../base/weighted/router.ts';
 import { acceptance, checkRoute } from './check.ts';
 import { API_LIMITS, GENERIC, limitsOf, profileOf, settleOf, statusesOf } from './profiles.ts';
+import { stickyHttpRoute } from './sticky.ts';
 
 const isService = (entry: Fields): boolean =>
   ['', 'core', null].includes(textOf(entry['group'])) && ['Service', null].includes(textOf(entry['kind']));
@@ -250,4 +252,7 @@ const router = weightedRouter({
 });
 
 /** Kubernetes Gateway API: the weights of `backendRefs` in its routes. */
-export const gatewayApi: TrafficRouter = { ...withPreview(withMirror(router, mirrorRules), [previewRoute]), others };
+export const gatewayApi: TrafficRouter = {
+  ...withSticky(withPreview(withMirror(router, mirrorRules), [previewRoute]), stickyHttpRoute(rules)),
+  others,
+};

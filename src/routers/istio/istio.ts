@@ -20,6 +20,7 @@ import { existingRoutes } from '../base/kinds.ts';
 import { type MirrorRules, withMirror } from '../base/mirror/router.ts';
 import type { PreviewRules } from '../base/preview/dialect.ts';
 import { withPreviewRules } from '../base/preview/inline-rules.ts';
+import { withSticky } from '../base/sticky/router.ts';
 import type { Backend, Dialect, Rule, Sides } from '../base/weighted/dialect.ts';
 import {
   addAfter,
@@ -33,6 +34,7 @@ import { weightedRouter } from '../base/weighted/router.ts';
 import { ofRole } from '../base/weighted/rules.ts';
 import { analysis, checkVirtualService } from './check.ts';
 import { destinationOf, forCanary, roleOfHost, stableSubsets } from './destinations.ts';
+import { stickyVirtualService } from './sticky.ts';
 
 /** The name prefix of our rules. The Service name follows, because rollouts can share a route. */
 const NAME = 'canary-rollout-preview-';
@@ -348,6 +350,6 @@ const router = weightedRouter({
 
 /** Istio's own API: the weights of destinations in VirtualServices. */
 export const istio: TrafficRouter = {
-  ...withPreviewRules(withMirror(router, mirrorRules), previewRules),
+  ...withSticky(withPreviewRules(withMirror(router, mirrorRules), previewRules), stickyVirtualService(rules)),
   bySubsets: true,
 };

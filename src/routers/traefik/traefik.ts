@@ -14,10 +14,12 @@ import { routeFinding, splitsConnections } from '../base/findings.ts';
 import type { Unsplit } from '../base/kinds.ts';
 import type { PreviewRoute } from '../base/preview/dialect.ts';
 import { withPreview } from '../base/preview/sibling.ts';
+import { withSticky } from '../base/sticky/router.ts';
 import type { Backend, Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { copyOf, type Described, namedEntries, readEntries, readRules, roleOf } from '../base/weighted/entries.ts';
 import { sidesOf, weightedRouter } from '../base/weighted/router.ts';
 import { ofRole } from '../base/weighted/rules.ts';
+import { stickyTraefikService } from './sticky.ts';
 
 // https://doc.traefik.io/traefik/reference/routing-configuration/kubernetes/crd/http/traefikservice/
 
@@ -154,7 +156,7 @@ const held = (canaryService: string, warn: Report): Finding =>
   );
 
 /** Only warnings, because released versions accepted these settings. */
-const checkTraefikService: NonNullable<Dialect['check']> = (route, { canaryService }, claimed) => {
+const checkTraefikService: NonNullable<Dialect['check']> = (route, { canaryService, sticky: cookie }, claimed) => {
   const warn = warner(route);
   const { sticky } = fieldsOf(fieldsOf(route.object['spec'])['weighted']);
   const isHeld = fieldsOf(sticky)['cookie'] !== undefined;
@@ -164,7 +166,7 @@ const checkTraefikService: NonNullable<Dialect['check']> = (route, { canaryServi
     if (stables.length === 0) return [];
     return [
       ...emptiness(stables, warn),
-      ...(isHeld ? [held(canaryService, warn)] : scattered(rule, stables, warn)),
+      ...(cookie !== undefined ? [] : isHeld ? [held(canaryService, warn)] : scattered(rule, stables, warn)),
       ...outside(rule, stables, warn),
     ];
   });
@@ -467,4 +469,7 @@ const router = weightedRouter({
 });
 
 /** Traefik's own kinds. None has a status. */
-export const traefik: TrafficRouter = { ...withPreview(router, [previewRoute]), others: otherForm };
+export const traefik: TrafficRouter = {
+  ...withSticky(withPreview(router, [previewRoute]), stickyTraefikService(serviceRules)),
+  others: otherForm,
+};

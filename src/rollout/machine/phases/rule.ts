@@ -1,4 +1,4 @@
-import type { BasisPoints, Ms } from '../../../util/units.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../util/units.ts';
 import { hasMatch } from '../../model/cohort.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { ReasonCode } from '../../model/reason.ts';
@@ -56,19 +56,29 @@ export const freshObservation = (rollout: Rollout): NonNullable<Rollout['observa
   return stage.isSeen && observation !== null && isSameTraffic(observation.asked, traffic.wanted) ? observation : null;
 };
 
+/**
+ * Clients are pinned while two versions have traffic. When it returns to the updated stable, both sides run the same version,
+ * and the cookies would keep stable from getting its planned share.
+ */
+const pinsClients = ({ plan, committedAt, undoes }: Rollout, canary: BasisPoints): boolean =>
+  plan.target.sticky !== undefined &&
+  canary > 0 &&
+  canary < ALL_TRAFFIC &&
+  (committedAt === null || undoes || plan.promoteAt === 'last-step');
+
 /** This share for the canary, and the new version for those who ask for it, until they would meet one that is given up. */
-export const trafficWith = (
-  { plan, step, undoes }: Rollout,
-  canary: BasisPoints,
-  mirror: BasisPoints = 0,
-): Traffic => ({
-  ...weightOnly(canary),
-  mirror,
-  cohort:
-    undoes || (hasMatch(plan.target) && plan.steps[step]?.match !== true)
-      ? null
-      : (plan.target.preview?.cohort ?? null),
-});
+export const trafficWith = (rollout: Rollout, canary: BasisPoints, mirror: BasisPoints = 0): Traffic => {
+  const { plan, step, undoes } = rollout;
+  return {
+    ...weightOnly(canary),
+    mirror,
+    cohort:
+      undoes || (hasMatch(plan.target) && plan.steps[step]?.match !== true)
+        ? null
+        : (plan.target.preview?.cohort ?? null),
+    ...(pinsClients(rollout, canary) && { sticky: true }),
+  };
+};
 
 /** Whether the traffic wanted is written, and the router has no more to say of it. */
 export const unreached = (rollout: Rollout): string | null => {

@@ -1,5 +1,5 @@
 import type { Guard } from '../../../kube/objects/fencing-tokens.ts';
-import { applied, type Operation } from '../../../kube/objects/json-patch.ts';
+import type { Operation } from '../../../kube/objects/json-patch.ts';
 import {
   type KubeObject,
   type ObjectCache,
@@ -14,7 +14,7 @@ import type { Target } from '../../../rollout/model/plan.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { cannotPreview, isClaimed } from '../findings.ts';
 import { existingRoutes } from '../kinds.ts';
-import { joined, tokenTest, unchanged } from '../patches.ts';
+import { afterWrites, joined, tokenTest, unchanged } from '../patches.ts';
 import type { PreviewRule, PreviewRules } from './dialect.ts';
 
 interface Route {
@@ -38,15 +38,6 @@ const pointed = (rules: readonly PreviewRule[], service: string, always = false)
 
 const leadsTo = ({ rules }: Route, service: string): boolean =>
   rules.length > 0 && rules.every((rule) => rule.service === null || rule.service === service);
-
-/** The object once what is written to it anyway is done: entries of the canary that come or go move ours. */
-const afterWrites = (requests: readonly Request[], { ref, object }: Route): KubeObject =>
-  requests
-    .filter((request) => refKey(request.ref) === refKey(ref) && Array.isArray(request.body))
-    .reduce(
-      (now, { body }) => JSON.parse(JSON.stringify(applied(now, body as readonly Operation[]))),
-      JSON.parse(JSON.stringify(object)),
-    );
 
 /**
  * For routers without sibling routes. Each preview rule is inserted into the user's route, before the rule that it

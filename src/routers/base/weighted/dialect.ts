@@ -10,7 +10,7 @@ import type { Json, Result } from '../../../util/units.ts';
 /** The names that distinguish stable, canary and other backends. */
 export type Sides = Pick<
   Target,
-  'namespace' | 'service' | 'canaryService' | 'companions' | 'preview' | 'mirrors' | 'subsets'
+  'namespace' | 'service' | 'canaryService' | 'companions' | 'preview' | 'mirrors' | 'sticky' | 'subsets'
 >;
 
 export type Role = 'stable' | 'canary' | 'foreign';

@@ -1,0 +1,38 @@
+// Validates `sticky` against the router, and names the rollout's cookie.
+import { type Finding, finding } from '../findings/finding.ts';
+import type { TrafficRouter } from '../ports/traffic-router.ts';
+import type { UnroutedTarget } from '../rollout/model/plan.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import { stickyCookie } from '../rollout/model/sticky.ts';
+
+const unsupported = (router: TrafficRouter, routers: readonly TrafficRouter[]): Finding => {
+  const supported = routers.flatMap(({ name, sticky }) => (sticky === undefined ? [] : [`\`${name}\` (${sticky})`]));
+  return finding(
+    'sticky-unsupported',
+    'sticky',
+    `Router \`${router.name}\` does not support \`sticky\`.`,
+    `Remove \`sticky\`. Supported routers: ${supported.join(', ')}.`,
+  );
+};
+
+const inPlace = (): Finding =>
+  finding(
+    'sticky-update-in-place',
+    'sticky',
+    'With `promote-at: last-step`, stable is updated while it has traffic. Its clients reach both versions until the rolling update ends.',
+    'Remove `promote-at` to move all clients to the canary first.',
+  );
+
+export const withStickyCookie = (
+  target: UnroutedTarget,
+  spec: Pick<Spec, 'sticky' | 'timeoutMs' | 'surroundings'>,
+  router: TrafficRouter,
+  routers: readonly TrafficRouter[],
+): { readonly target: UnroutedTarget; readonly findings: readonly Finding[] } => {
+  if (spec.sticky !== true) return { target, findings: [] };
+  if (router.sticky === undefined) return { target, findings: [unsupported(router, routers)] };
+  return {
+    target: { ...target, sticky: stickyCookie(target, spec.timeoutMs) },
+    findings: spec.surroundings.promoteAt === 'last-step' ? [inPlace()] : [],
+  };
+};
