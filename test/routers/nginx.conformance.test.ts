@@ -27,7 +27,7 @@ const otherPath = fc
   .map(([service, value]) => path(service, value));
 const ourPath = fc
   .tuple(
-    fc.constantFrom('/', '/pay', '/pay/(.*)'),
+    fc.constantFrom('', '/', '/pay', '/pay/(.*)'),
     fc.constantFrom({ number: 80 }, { name: 'http' }),
     fc.constantFrom('Prefix', 'Exact', 'ImplementationSpecific'),
   )
@@ -100,7 +100,6 @@ const broken: RouterFixture['broken'] = [
     'route-default-backend',
     /Service checkout/,
   ),
-  wrong('a rule without a path', of([rule('shop.example', path('checkout', ''))]), 'nginx-empty-path', /shop\.example/),
   wrong(
     'TLS that is passed through',
     of(ours, { annotations: { [`${NGINX}ssl-passthrough`]: 'true' } }),

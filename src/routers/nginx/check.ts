@@ -312,7 +312,6 @@ const testHosts = (main: Main, { canaryService }: Named): readonly Finding[] =>
 
 const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
   const { object } = main;
-  const blank = pathsTo(object, service).find(({ path }) => path === '');
   const root = pathsTo(object, service).find(({ path, fields }) => path === '/' && fields.pathType !== 'Exact');
   return [
     ...(isCanary(object)
@@ -337,16 +336,6 @@ const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
           ),
         ]
       : []),
-    ...(blank === undefined
-      ? []
-      : [
-          routeFinding(
-            'nginx-empty-path',
-            main,
-            `: the rule for ${pathText(blank)} has no path, so a canary Ingress cannot match it`,
-            'Set `path: /`.',
-          ),
-        ]),
     ...(isOn(object, 'ssl-passthrough')
       ? [
           routeFinding(

@@ -105,7 +105,11 @@ export const placesOf = (object: KubeObject, service: string): Result<readonly P
   );
 };
 
-/** The rules that lead to a Service, with another in its place, and nothing else. */
+/**
+ * The rules that lead to a Service, with another in its place, and nothing else. A missing path stays missing: ingress-nginx
+ * reads it as `/` in both Ingresses (v1.15.0, internal/ingress/controller/store/store.go, syncIngress), and Traefik matches
+ * the paths as written (3.7.10, pkg/provider/kubernetes/ingress-nginx/build.go, ingressPathKey).
+ */
 export const rulesFor = (object: KubeObject, service: string, other: string): Json => {
   const rules = rulesOf(object);
   if (!rules.ok) return [];
