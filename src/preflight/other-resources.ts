@@ -1,13 +1,12 @@
 // Warns of objects in a manifest that are not released.
 import { type Finding, finding } from '../findings/finding.ts';
 import { writtenTemplate } from '../kube/objects/manifest.ts';
-import { CONFIG_MAP, objectRef, SERVICE } from '../kube/objects/objects.ts';
+import { objectRef } from '../kube/objects/objects.ts';
 import { referencesOf } from '../kube/objects/references.ts';
 import { writtenPaths } from '../kube/objects/written-paths.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Manifest, ManifestObject } from '../rollout/model/spec.ts';
 
-const TYPES = { ConfigMap: CONFIG_MAP, Service: SERVICE } as const;
 const MOST_READ = 50;
 const MOST_NAMED = 10;
 
@@ -50,7 +49,7 @@ const staleFindings = (file: string, stale: readonly Compared[]): readonly Findi
           'manifest-stale-config',
           file,
           `${some(stale.map(nameOf))} in ${file} differs from the cluster. The pods read the old content, so the new content is neither analysed nor released.`,
-          'Give each version of the content its own name, such as a hash suffix, and apply it before the release. Under the same name, stable would get it too.',
+          'Use `apply` instead of `manifest`, which gives the canary its own copy of the new content (docs/guides/apply.md).',
         ),
       ];
 
@@ -66,10 +65,10 @@ const leftFindings = (file: string, compared: readonly Compared[]): readonly Fin
   ];
   return [
     finding(
-      'manifest-unreleased-objects',
+      changed.length > 0 ? 'manifest-unreleased-objects' : 'manifest-uncompared-objects',
       file,
       `Only the Deployment in ${file} is released. ${parts.join(' ')}`,
-      "Apply the new version's dependencies before the release, and everything else after promotion.",
+      'To release the whole file, use `apply` instead of `manifest` (docs/guides/apply.md).',
     ),
   ];
 };
@@ -83,11 +82,8 @@ export const checkComparable = async (
 ): Promise<readonly Finding[]> =>
   manifest === null
     ? []
-    : checkOthers(
-        cluster,
-        namespace,
-        { ...manifest, others: manifest.others.filter(({ content }) => content !== null) },
-        signal,
+    : (await checkOthers(cluster, namespace, manifest, signal)).filter(
+        ({ rule }) => rule !== 'manifest-uncompared-objects',
       );
 
 const compare = async (
@@ -97,8 +93,10 @@ const compare = async (
   isRead: boolean,
   signal: AbortSignal,
 ): Promise<Compared> => {
-  const type = TYPES[object.kind as keyof typeof TYPES];
-  if (object.content === null || type === undefined || !isRead) return { object, how: 'unknown' };
+  if (object.content === null || !isRead) return { object, how: 'unknown' };
+  // The plurals of the kinds that have content are regular.
+  const { apiVersion, kind } = object;
+  const type = { apiVersion, kind, plural: `${kind.toLowerCase()}${kind.endsWith('s') ? 'es' : 's'}` };
   const live = await cluster.read(objectRef(type, object.namespace ?? namespace, object.name), signal);
   if (live.kind === 'missing') return { object, how: 'missing' };
   if (live.kind !== 'ok') return { object, how: 'unknown' };

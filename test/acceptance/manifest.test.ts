@@ -150,9 +150,36 @@ describe.concurrent('a release by a manifest', () => {
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
       expectFinding(release, 'manifest-unreleased-fields', 'warning', 'spec.replicas');
       expectFinding(release, 'manifest-stale-config', 'warning', /ConfigMap .*checkout-config-7g2k/);
-      expectFinding(release, 'manifest-unreleased-objects', 'warning', /Secret.*keys/);
+      expectFinding(release, 'manifest-uncompared-objects', 'warning', /Secret.*keys/);
       expect(release.everything).not.toContain('sesame');
       expectUntouched(shop);
+    }),
+  );
+
+  test(
+    'annotates a green run with the objects that changed and were not released',
+    withConfig({}, async (shop) => {
+      const worker = (image: string): object => ({
+        apiVersion: 'apps/v1',
+        kind: 'Deployment',
+        metadata: { name: 'worker', namespace: 'shop' },
+        spec: {
+          selector: { matchLabels: { app: 'worker' } },
+          template: { metadata: { labels: { app: 'worker' } }, spec: { containers: [{ name: 'worker', image }] } },
+        },
+      });
+      const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'keys' } };
+      const pointers = ({ annotations }: Release): string[] =>
+        annotations.map((one) => JSON.stringify(one)).filter((text) => text.includes('`apply`'));
+      shop.cluster.apply([worker(STABLE)]);
+
+      for (const status of ['promoted', 'unchanged']) {
+        const release = await releaseFile(shop, yamlOf(deploymentOf(), worker(GOOD)));
+        expect(release.outputs, release.stdout).toMatchObject({ status });
+        expect(pointers(release)).toEqual([expect.stringMatching(/Deployment worker.*manifest-unreleased-objects/)]);
+      }
+      const same = await releaseFile(shop, yamlOf(deploymentOf({ image: STABLE }), worker(STABLE), secret));
+      expect([same.outputs['status'], pointers(same)]).toEqual(['promoted', []]);
     }),
   );
 

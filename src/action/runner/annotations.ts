@@ -1,5 +1,6 @@
 import { adviceLine, adviceOf, nextStep, nextStepAfter } from '../../findings/advice-by-reason.ts';
-import { findingLine, withRuleId } from '../../findings/finding.ts';
+import type { RuleId } from '../../findings/catalog/index.ts';
+import { type Finding, findingLine, withRuleId } from '../../findings/finding.ts';
 import { hasPosition } from '../../findings/position.ts';
 import { plain } from '../../report/escape.ts';
 import { headline } from '../../report/headline.ts';
@@ -28,6 +29,20 @@ export const annotate = (outcome: Outcome, how: Annotated, print: Sink): void =>
     for (const one of outcome.findings)
       print(command('warning', plain(findingLine(one, one.advice ?? ''), TEXT_LIMIT)));
   else if (['rolled-back', 'aborted', 'halted'].includes(statusOf(outcome))) annotateEnd(outcome, how, print);
+  for (const one of unreleasedOf(outcome)) print(command('warning', plain(findingLine(one, USE_APPLY), TEXT_LIMIT)));
+};
+
+const UNRELEASED: readonly string[] = ['manifest-unreleased-objects', 'manifest-stale-config'] satisfies RuleId[];
+const USE_APPLY = 'To release the whole file, use `apply` instead of `manifest` (docs/guides/apply.md).';
+
+/** Changes in `manifest` that a green run left out. Other warnings of a green run are only in its log and summary. */
+const unreleasedOf = (outcome: Outcome): readonly Pick<Finding, 'message' | 'rule'>[] => {
+  const isGreen = ['promoted', 'paused'].includes(statusOf(outcome));
+  const ofRollout = outcome.kind === 'finished' ? (outcome.rollout.findings ?? []) : [];
+  const findings = outcome.kind === 'first-release' ? outcome.findings : ofRollout;
+  return isGreen
+    ? findings.filter((one): one is typeof one & { readonly rule: RuleId } => UNRELEASED.includes(one.rule))
+    : [];
 };
 
 const withNext = (message: string, next: string): string =>

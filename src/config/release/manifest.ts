@@ -325,6 +325,12 @@ const MOST_NAMES = 10;
 const COMPARED: Readonly<Record<string, readonly string[]>> = {
   'v1 ConfigMap': ['data', 'binaryData'],
   'v1 Service': ['spec'],
+  'apps/v1 Deployment': ['spec'],
+  'apps/v1 StatefulSet': ['spec'],
+  'apps/v1 DaemonSet': ['spec'],
+  'batch/v1 CronJob': ['spec'],
+  'networking.k8s.io/v1 Ingress': ['spec'],
+  'gateway.networking.k8s.io/v1 HTTPRoute': ['spec'],
 };
 
 const otherOf = ({ content, kind, name, namespace, at }: Found): ManifestObject => {
