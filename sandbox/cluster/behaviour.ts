@@ -55,6 +55,8 @@ export interface NodeImages {
   readonly moved: ReadonlyMap<string, string>;
   /** The repository that nodes name it by: containerd takes the first that it knows for a digest. */
   readonly named: ReadonlyMap<string, string>;
+  /** Images that the registry does not have. */
+  readonly gone: ReadonlySet<string>;
 }
 
 /** The digest that a tag resolves to: always the same one for the same tag, unless the sandbox is told to move it. */

@@ -35,6 +35,8 @@ export interface Cluster {
   readonly movedImages: Map<string, string>;
   /** Image as written → the repository that nodes name it by from now on; the digest stays. */
   readonly namedImages: Map<string, string>;
+  /** Images, as written, that new pods cannot pull. */
+  readonly goneImages: Set<string>;
   readonly proxied: Map<string, string>;
   /** What pods answer through the API server. */
   readonly podPages: PodPage[];
@@ -159,7 +161,8 @@ export const startCluster = async (
   const context = createContext(options.pace ?? {});
   const movedImages = new Map<string, string>();
   const namedImages = new Map<string, string>();
-  startControllers(context, { moved: movedImages, named: namedImages });
+  const goneImages = new Set<string>();
+  startControllers(context, { moved: movedImages, named: namedImages, gone: goneImages });
   const dataPlane = startGateway(context);
   startProxies(context, dataPlane);
   const activator = startKnative(context, dataPlane);
@@ -183,6 +186,7 @@ export const startCluster = async (
     unserved,
     movedImages,
     namedImages,
+    goneImages,
     proxied,
     podPages,
     dataPlane,

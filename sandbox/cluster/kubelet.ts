@@ -65,7 +65,9 @@ const kindOf = (container: Container, pod: KubeObject, phase: 'creating' | 'star
 const statusOf = (pod: KubeObject, ip: string, phase: 'creating' | 'started', images: NodeImages): Json => {
   const now = timestamp();
   const { containers } = viewSpec<PodTemplate['spec']>(pod);
-  const kinds = containers.map((container) => kindOf(container, pod, phase));
+  const kinds = containers.map((container) =>
+    phase === 'started' && images.gone.has(container.image) ? 'missing' : kindOf(container, pod, phase),
+  );
   const ready = phase === 'started' && kinds.every((kind) => kind === 'ready');
   const condition = (type: string, holds: boolean): object => ({
     type,

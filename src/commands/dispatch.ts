@@ -14,6 +14,7 @@ import type { ControlSpec } from '../rollout/model/spec.ts';
 import type { Dependencies } from '../rollout/reconciler/context.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import type { Ms } from '../util/units.ts';
+import { pinStable, resolveMovingTags, withoutTagWarning } from './moving-tag.ts';
 import { finish, type Release, release, settleEarlier } from './release.ts';
 import { type Control, status, steer } from './steer.ts';
 import { sweep } from './sweep.ts';
@@ -56,7 +57,7 @@ export const runRelease = async (
   const { namespace: named, deployment, followed, metrics } = request.spec;
   const namespace = named ?? adapters.cluster.defaultNamespace;
   const store = adapters.storeOf({ namespace, deployment });
-  const input = { ...dependenciesOf(host, adapters), ...request, rolloutId: host.identity.rolloutId, store };
+  const given = { ...dependenciesOf(host, adapters), ...request, rolloutId: host.identity.rolloutId, store };
   const native = (ended: Released): Released => {
     if (
       metrics.length === 0 &&
@@ -66,12 +67,18 @@ export const runRelease = async (
       host.log.warning(NO_METRICS);
     return ended;
   };
+  const resolved = followed === undefined ? await resolveMovingTags(given) : { input: given, pins: [], unmoved: [] };
+  if ('outcome' in resolved) return native(resolved);
+  const input = { ...given, ...resolved.input };
   const settled = followed === undefined ? await settleEarlier(input) : undefined;
   if (settled !== undefined && 'outcome' in settled) return native(settled);
   const { owner, unread } = await findOwner(input, namespace);
   const spec = owner === null ? null : host.files.readForController();
   if (owner !== null && spec !== null && 'images' in spec) return followRelease({ ...input, spec }, owner);
-  const ended = followed === undefined ? await release(input, settled) : released(misconfigured(followed.otherwise));
+  const ended =
+    followed === undefined
+      ? ((await pinStable(resolved)) ?? withoutTagWarning(resolved, await release(input, settled)))
+      : released(misconfigured(followed.otherwise));
   return (await withPermissionHints(input, ended, unread, namespace)) ?? native(ended);
 };
 

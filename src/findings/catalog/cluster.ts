@@ -176,11 +176,15 @@ export const CLUSTER_CATALOG = {
   ),
   'manifest-stale-config': warning(
     'invalid-config',
-    'The pods read a ConfigMap that differs between the manifest and the cluster, and it is not released. Give each version a unique name and apply it first.',
+    'The pods read a ConfigMap that differs between the manifest and the cluster, and it is not released. Use `apply` instead of `manifest`.',
   ),
   'manifest-unreleased-objects': warning(
     'invalid-config',
-    'The manifest has objects besides the Deployment, which are not released. Apply those that the new version needs first, and the rest after promotion.',
+    'Objects besides the Deployment differ from the cluster, and are not released. Use `apply` instead of `manifest` to release them too.',
+  ),
+  'manifest-uncompared-objects': warning(
+    'invalid-config',
+    'The manifest has objects besides the Deployment, which were neither compared nor released. Use `apply` instead of `manifest` to release them too.',
   ),
   'container-memory-unit': warning(
     'invalid-config',

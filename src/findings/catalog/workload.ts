@@ -83,6 +83,18 @@ export const WORKLOAD_CATALOG = {
     'invalid-config',
     'A tag such as `latest` can move to another build. Use a unique tag or a digest.',
   ),
+  'image-tag-unresolved': error(
+    'refused-by-cluster',
+    'Stable already uses this mutable tag, and a node could not resolve it to a digest. Fix the pull, or pass the digest.',
+  ),
+  'image-stable-not-pinned': error(
+    'stable-not-healthy',
+    'The tag has moved, and stable cannot be pinned to the digest it runs. Its new pods would skip the analysis. Set that digest in the Deployment.',
+  ),
+  'image-stable-mutable-tag': warning(
+    'invalid-config',
+    'Stable uses a mutable tag of the released repository. If that tag has moved too, its new pods skip the analysis. Pin stable to a digest.',
+  ),
   'image-without-registry': warning(
     'invalid-config',
     'The image names no registry, so it is pulled from Docker Hub. Use the name that it was pushed under.',

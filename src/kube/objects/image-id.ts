@@ -18,6 +18,12 @@ const readId = (text: string): ImageId => {
   return { digest: /^[0-9a-f]{64}$/.test(id) ? `sha256:${id}` : id, of: 'config' };
 };
 
+/** The digest by which a registry serves the image. null: the node has only a local ID, as for an image that was side-loaded. */
+export const registryDigest = (id: string): string | null => {
+  const { digest, of } = readId(id);
+  return of === 'manifest' && /^sha(?:256:[0-9a-f]{64}|512:[0-9a-f]{128})$/.test(digest) ? digest : null;
+};
+
 export const isSameId = (one: string, other: string): boolean => readId(one).digest === readId(other).digest;
 
 /** Whether two ids that differ are of different images: a manifest's digest and a configuration's say nothing of each other. */

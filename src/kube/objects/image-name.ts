@@ -23,6 +23,8 @@ const MOVING = /:(latest|main|master|develop|dev|edge|nightly|stable|staging|pro
 /** Whether the image goes by a tag that usually moves, or by none. */
 export const isMoving = (image: string): boolean => MOVING.test(wholeName(image));
 
+export const withoutDigest = (image: string): string => image.replace(/@.*/, '');
+
 /** Without tag and digest. */
 export const repositoryOf = (image: string): string => wholeName(image).replace(/(@|:[^:/]*$).*/, '');
 

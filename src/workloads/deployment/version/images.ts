@@ -1,7 +1,7 @@
 // Assigns the released images to containers, and warns of likely mistakes.
 
 import { type Finding, finding } from '../../../findings/finding.ts';
-import { isMoving, isSameImage, repositoryOf } from '../../../kube/objects/image-name.ts';
+import { isMoving, isSameImage, repositoryOf, withoutDigest } from '../../../kube/objects/image-name.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
 import type { ImageChange } from '../../../rollout/model/spec.ts';
 import { nearest, someOf } from '../../../util/nearest.ts';
@@ -165,7 +165,10 @@ const workers = (discovery: Discovery, stable: Deployment, images: readonly Cont
     .flatMap((one) => {
       const released = images.flatMap(({ container, image }) => {
         const old = stable.containers.find(({ name }) => name === container)?.image;
-        const same = one.containers.filter((its) => isSameImage(its.image, old) && !isSameImage(its.image, image));
+        // A worker may use the tag that stable has with a digest.
+        const isOld = (its: Container): boolean =>
+          [old, withoutDigest(old ?? '')].some((name) => isSameImage(its.image, name));
+        const same = one.containers.filter((its) => isOld(its) && !isSameImage(its.image, image));
         return same.map(({ name }) => `${name}=${imageOfStable(namespace, stable, container)}`);
       });
       const command = `kubectl -n ${namespace} set image deployment/${one.name} ${[...new Set(released)].join(' ')}`;
@@ -199,9 +202,18 @@ const moving = (images: readonly ContainerImage[]): readonly Finding[] =>
       finding(
         'image-mutable-tag',
         'image',
-        `${image} uses a tag that is usually mutable. Pods that start later may run a different build than the one analysed, and pushing the tag again does not release anything. Give each build a unique tag, such as the commit SHA, or use its digest.`,
+        `${image} uses a tag that is usually mutable. Pods that start later may run a different build than the one analysed. Give each build a unique tag, such as the commit SHA, or use its digest.`,
       ),
     );
+
+/** Builds are often pushed under a unique tag and under `latest`. */
+const movingStable = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
+  images.flatMap(({ container, image }) => {
+    const old = stable.containers.find(({ name }) => name === container)?.image ?? '';
+    if (!isMoving(old) || isMoving(image) || repositoryOf(old) !== repositoryOf(image)) return [];
+    const message = `Stable runs ${old}. If that tag points to the new build too, stable's new pods run it without analysis, also after a rollback.`;
+    return [finding('image-stable-mutable-tag', 'image', message, 'Pin stable to the digest it runs.')];
+  });
 
 /** Detects a local build name without a registry, which the cluster would pull from Docker Hub. */
 const unpushed = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
@@ -226,4 +238,5 @@ export const imageWarnings = (
   ...workers(discovery, stable, images),
   ...unpushed(stable, images),
   ...moving(images),
+  ...movingStable(stable, images),
 ];
