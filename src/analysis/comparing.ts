@@ -4,6 +4,7 @@ import type { Reading } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout, Stream, Tally } from '../rollout/model/rollout.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
 import { align, type Pair } from './alignment.ts';
+import { isIdle } from './baseline.ts';
 import { tallyOf } from './counting.ts';
 import { addTallies, addTick, frozenLimit } from './evidence.ts';
 import { withProfiles } from './latency-profiles.ts';
@@ -61,7 +62,8 @@ export const compare = (
   );
   const open = [...before.open, ...opened];
   const state = spec.kind === 'latency' ? { ...metric, warmUp } : metric;
-  if (rollout.phase === 'rolling-back' || countsCohort(rollout) || hasNoReference(rollout, subject)) {
+  const isOneSided = hasNoReference(rollout, subject) || isIdle(rollout, spec, subject);
+  if (rollout.phase === 'rolling-back' || countsCohort(rollout) || isOneSided) {
     const pairs = unpaired(open, scraped[other(subject)].readings);
     return { ...withPairs(rollout, spec, state, pairs), recent: kept(rollout, readings, NOTHING_RECENT, null) };
   }

@@ -4,6 +4,7 @@ import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import { kindOf } from '../rollout/model/workload-kind.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
+import { isIdle, scrapedOnce } from './baseline.ts';
 import { compare, type Scraped, settledOf } from './comparing.ts';
 import { type Counted, type CountingScope, countArm, tallyOf, updateOf } from './counting.ts';
 import { scrapesIn } from './direct-scrape.ts';
@@ -61,7 +62,9 @@ interface Poll {
 
 /** The answers with the series that are each arm's own. */
 const answersOf = (rollout: Rollout, metric: MetricState, spec: EvidenceSpec, of: Answers): Answers => {
-  const [canary, stable] = [of('canary'), of('stable')].map((sample) => sample && byAppPods(sample, spec.signals));
+  const [canary, stable] = [of('canary'), of('stable')].map(
+    (sample) => sample && byAppPods(scrapedOnce(rollout.plan.target, sample), spec.signals),
+  );
   const { firstAt } = rollout.traffic;
   const isRaw = canary === undefined || spec.store !== undefined || firstAt === null;
   const own = isRaw ? canary : withoutEarlierCanary(canary, stable, firstAt, rollout.plan.timings.counterMs);
@@ -110,7 +113,7 @@ const foldArm = (
   poll: Poll,
 ): Folded & Scraped & { readonly why: string | null; readonly gap: Gap } => {
   const sample = poll.of(arm);
-  if (sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests)
+  if (isIdle(rollout, poll.spec, arm) || (sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests))
     return { ...NOT_SCRAPED, metric, why: null, gap: 'none' };
   const why =
     unusable(sample, arm) ?? missingCounters(poll.spec, arm, sample) ?? fallingCounters(rollout, metric, arm, sample);
@@ -335,7 +338,10 @@ export const isQuietStep = (rollout: Rollout, metric: MetricState): boolean => {
 
 /** A series appears with its first request. Whether the canary may well have had none yet. */
 const mayHaveNoRequest = (rollout: Rollout, metric: MetricState): boolean => {
-  if (metric.total.canary.requests > 0 || !isQuietStep(rollout, metric)) return false;
+  if (metric.total.canary.requests > 0) return false;
+  // After a selector switch, `silentCanary` decides how long that may last.
+  if (rollout.plan.target.selectors !== undefined) return true;
+  if (!isQuietStep(rollout, metric)) return false;
   const weighted = rollout.steps.reduce((sum, { weight, heldMs }) => sum + (weight * heldMs) / ALL_TRAFFIC, 0);
   return (rateOf(rollout, metric) ?? 0) * weighted < rollout.plan.judgement.minRequests;
 };

@@ -405,5 +405,6 @@ export const updateOf = (rollout: Rollout, arm: Arm): Update | null => {
   if (stage.name === 'read-stable' || stage.name === 'await-stable')
     return { from: committedAt, to: Number.POSITIVE_INFINITY };
   // `return-some` lasts two scrapes; without a router there is none.
-  return stage.name === 'return-some' || !plan.abilities.allTraffic ? { from: committedAt, to: stage.since } : null;
+  const isFirst = stage.name === 'return-some' || !plan.abilities.allTraffic || plan.target.selectors !== undefined;
+  return isFirst ? { from: committedAt, to: stage.since } : null;
 };

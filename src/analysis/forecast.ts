@@ -27,7 +27,8 @@ interface Read {
  */
 export const forecastOf = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Forecast | null => {
   const analysed = plan.metrics.filter((metric) => metric.kind !== 'measured');
-  if (analysed.length === 0) return null;
+  // The forecast models versions that share the traffic, which they never do with `route: selector`.
+  if (analysed.length === 0 || plan.target.selectors !== undefined) return null;
   const schedule = scheduleOf(plan);
   const read = analysed.map((spec) => readMetric(plan, schedule, spec, samples));
   const known = read.filter((one) => 'past' in one);

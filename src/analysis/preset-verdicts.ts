@@ -14,6 +14,7 @@ import {
 import type { MetricState, MetricVerdict, Rollout, Tally } from '../rollout/model/rollout.ts';
 import { type Cause, isOn, type Signals } from '../rollout/model/signals.ts';
 import { formatCount, formatDuration, formatNumber, formatRatio } from '../util/format.ts';
+import { usesBaseline } from './baseline.ts';
 import { clientErrors } from './client-errors.ts';
 import { inForce } from './learning.ts';
 import { baselineOf, DEGRADED_MS } from './overload.ts';
@@ -90,7 +91,7 @@ const refusing: Test = ({ rollout, signals, metric, phi }) => {
 const STRAY_PROBES = 3;
 
 /** Too few requests for any test, and hardly any succeeded: that is no pass. */
-const withoutSuccess: Test = ({ signals, metric: { counts } }) => {
+const withoutSuccess: Test = ({ rollout, spec, signals, metric: { counts } }) => {
   if (counts === undefined || !isOn(signals, 'client-errors')) return null;
   const tallyOf = (own: Counts): Tally => ({
     requests: totalOf(own, REQUESTS),
@@ -100,11 +101,11 @@ const withoutSuccess: Test = ({ signals, metric: { counts } }) => {
   const successes = canary.requests - canary.failures;
   const isNone = successes <= STRAY_PROBES && canary.failures > 5 * successes;
   if (!isNone || 2 * stable.failures >= stable.requests) return null;
-  return {
-    kind: 'pending',
-    odds: null,
-    explanation: `hardly any request to the canary succeeded. 3xx, 4xx and 5xx: ${rates({ canary, stable })}`,
-  };
+  const explanation = `hardly any request to the canary succeeded. 3xx, 4xx and 5xx: ${rates({ canary, stable })}`;
+  // The test on statuses needs both versions at once. After a selector switch, all users would wait for it in vain.
+  return usesBaseline(rollout, spec) && canary.requests >= rollout.plan.judgement.minRequests
+    ? failed('client-errors', null, explanation)
+    : { kind: 'pending', odds: null, explanation };
 };
 
 const silent: Test = ({ rollout: { plan }, signals, metric: { traffic, isPartial } }) => {

@@ -1,3 +1,4 @@
+import { isBaselineStep, usesBaseline } from '../../analysis/baseline.ts';
 import { heldAtLeast, shortestWindow } from '../../analysis/query-windows.ts';
 import type { Ms } from '../../util/units.ts';
 import { hasUsers } from '../model/cohort.ts';
@@ -168,7 +169,8 @@ const metricDue = (rollout: Rollout, spec: MetricSpec, state: MetricState): Ms =
 /** When the store is asked what it has scraped, for values that wait for it. */
 const pointsDues = (rollout: Rollout): readonly (readonly [name: string, due: Ms])[] => {
   const { verifiedAt, name } = rollout.stage;
-  if (verifiedAt === null || !MEASURED.includes(name) || rollout.observation === null) return [];
+  if (verifiedAt === null || !MEASURED.includes(name) || rollout.observation === null || isBaselineStep(rollout))
+    return [];
   return rollout.plan.metrics.flatMap((spec) => {
     const state = rollout.metrics.find((one) => one.name === spec.name);
     const isAsked = spec.kind === 'measured' && state !== undefined && outsideMetrics(rollout).length === 0;
@@ -179,13 +181,13 @@ const pointsDues = (rollout: Rollout): readonly (readonly [name: string, due: Ms
 const dues = (rollout: Rollout): readonly (readonly [name: string, due: Ms])[] => {
   // A poll provides the pods to query. After a takeover there has been none yet.
   const isAsked = rollout.traffic.firstAt !== null || rollout.traffic.wanted.mirror > 0;
-  const isKnown = isAsked && rollout.observation !== null;
+  const isKnown = (isAsked || isBaselineStep(rollout)) && rollout.observation !== null;
   const outside = outsideMetrics(rollout);
   if (!isKnown || (outside.length === 0 && !SAMPLED.includes(rollout.stage.name))) return [];
   return rollout.plan.metrics.flatMap((spec) => {
     if (outside.length > 0 && !outside.includes(spec.name)) return [];
     const state = rollout.metrics.find(({ name }) => name === spec.name);
-    if (state === undefined) return [];
+    if (state === undefined || (isBaselineStep(rollout) && !usesBaseline(rollout, spec))) return [];
     const due = outside.length > 0 ? Math.max(state.nextAt, outsideDue(rollout)) : metricDue(rollout, spec, state);
     return [[spec.name, due] as const];
   });

@@ -1,3 +1,4 @@
+import { isBaselineStep, withBaselineVerdict } from '../../analysis/baseline.ts';
 import { analyseCohort } from '../../analysis/cohort.ts';
 import { evidenceStep, stepsOf } from '../../analysis/comparing.ts';
 import { type Folded, foldCounted, isQuietStep } from '../../analysis/counted.ts';
@@ -140,6 +141,7 @@ const withVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const { plan, metrics, suspectedMs, step } = rollout;
   const specOf = (state: MetricState): MetricSpec | undefined => plan.metrics.find(({ name }) => name === state.name);
   if (countsCohort(rollout)) return metrics.map((state) => analyseCohort(specOf(state), state));
+  if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
   const subject = subjectOf(rollout);
   const cases = metrics.flatMap((state): readonly Case[] => {
     const spec = specOf(state);

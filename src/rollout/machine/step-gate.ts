@@ -8,6 +8,7 @@ import type { MetricState, Rollout, Wait } from '../model/rollout.ts';
 import type { MetricSpec } from '../model/spec.ts';
 import { hasDataOfWeight, isSettlingStill, settledAt, unreported } from './lateness.ts';
 import { loadUnanalysed } from './phases/load.ts';
+import { baselineWaits, silentCanary } from './switch-gate.ts';
 
 // Whether the metrics allow the next step, and what the step waits for.
 
@@ -50,7 +51,12 @@ export const uncountedStable = (rollout: Rollout): string | null => {
 type BakeWait = Extract<Wait, { metric: string }>;
 
 /** What keeps the weight where it is when the step's time is up. Sampling goes on. */
-export const bakeWaits = (rollout: Rollout): readonly BakeWait[] =>
+export const bakeWaits = (rollout: Rollout): readonly BakeWait[] => [
+  ...baselineWaits(rollout),
+  ...metricWaits(rollout),
+];
+
+const metricWaits = (rollout: Rollout): readonly BakeWait[] =>
   deciding(rollout).flatMap(([spec, state]): readonly BakeWait[] => {
     if (countsCohort(rollout)) return [];
     if (state.noDataSince !== null) {
@@ -150,7 +156,7 @@ export const badVerdict = (rollout: Rollout, now: Ms): Reason | null => {
     }
   }
   if (rollout.phase !== 'progressing' || rollout.stage.name !== 'bake') return null;
-  return missingData(rollout, now) ?? (intervalOver(rollout) ? wrongShare(rollout) : null);
+  return silentCanary(rollout) ?? missingData(rollout, now) ?? (intervalOver(rollout) ? wrongShare(rollout) : null);
 };
 
 const intervalOver = (rollout: Rollout): boolean => {
