@@ -10,6 +10,7 @@ import {
   objectRef,
   type ReadRef,
   refText,
+  SERVICE,
 } from '../kube/objects/objects.ts';
 import type { ServiceHost } from '../kube/objects/service-host.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -50,7 +51,9 @@ export const chooseRoute = async (
   const { namespace, name } = service;
   const router = routerNamed(routing.routers, choice);
   if (choice?.kind === 'replicas' && router !== null) return ok({ router, routes: [], words: [], findings: [] });
-  if (router === null && name === null) {
+  if (choice?.kind === 'selector' && router !== null && name !== null)
+    return ok({ router, routes: [objectRef(SERVICE, namespace, name)], words: [], findings: [] });
+  if (name === null && (router === null || choice?.kind === 'selector')) {
     return problem(
       finding(
         'route-without-service',

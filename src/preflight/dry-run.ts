@@ -53,7 +53,8 @@ export const plannedWrites = ({
   plan,
 }: DryRunInput): { readonly requests: readonly Request[]; readonly findings: readonly Finding[] } => {
   const { target, original, steps } = plan;
-  const first = steps[0];
+  // At weight 0 a selector needs no write.
+  const first = target.selectors === undefined ? steps[0] : steps.at(-1);
   const planned = stagesOf(plan).map((stage) => workload.plan(seen, target, stage, guard));
   // The weight of pods is the canary Deployment's size, and there is no such Deployment yet.
   const weights =

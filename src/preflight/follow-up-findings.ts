@@ -77,7 +77,12 @@ const withLimitOfReplicas = (finding: Finding, { steps }: Pick<Spec, 'steps'>, p
   const isTooFine = pods > 0 && tooCoarse(steps[0]?.weight || ALL_TRAFFIC, pods) !== null;
   const limits = [
     ...(steps.some(({ weight }) => weight >= ALL_TRAFFIC)
-      ? ['With `replicas`, no version gets all traffic, so remove `strategy: blue-green` and weight 100.']
+      ? [
+          ...(finding.rule === 'route-without-service'
+            ? []
+            : ['For blue-green without a router, set `route: selector` and remove `weights`.']),
+          'With `replicas`, no version gets all traffic, so remove `strategy: blue-green` and weight 100.',
+        ]
       : []),
     ...(isTooFine
       ? [`With \`replicas\` and ${pods === 1 ? 'one pod' : `${pods} pods`}, also set ${fittingWeights(pods)}.`]

@@ -89,8 +89,10 @@ const graphLine = ({ startedAt, finishedAt }: Rollout): string =>
 
 const routerLine = (rollout: Rollout): Inline => {
   const { target, abilities } = rollout.plan;
-  const routes = joined(routeNames(target).map(code), ', ');
-  const unit = abilities.unit === 'requests' ? 'splits requests' : 'splits by replica count';
+  const isSwitch = target.selectors !== undefined;
+  const routes = joined((isSwitch ? target.routes.map(refText) : routeNames(target)).map(code), ', ');
+  const split = abilities.unit === 'requests' ? 'splits requests' : 'splits by replica count';
+  const unit = isSwitch ? 'switches new connections' : split;
   return say`Router ${code(target.router)} (${unit}) on ${routes}. Without traffic, a weight counts as applied once it is ${VERIFICATION_LEVELS[abilities.rung]}.`;
 };
 

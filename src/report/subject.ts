@@ -84,8 +84,10 @@ const routeWord = (router: string, ref: ObjectRef): string => {
 };
 
 /** The objects that carry traffic, as the user names them: `httproute/checkout`, `alb/checkout`, or `replicas`. */
-export const routeNames = ({ router, routes }: Target): readonly string[] =>
-  routes.length === 0 ? [router] : routes.map((ref) => `${routeWord(router, ref)}/${ref.name}`);
+export const routeNames = ({ router, routes, selectors }: Target): readonly string[] =>
+  routes.length === 0 || selectors !== undefined
+    ? [router]
+    : routes.map((ref) => `${routeWord(router, ref)}/${ref.name}`);
 
 export const VERIFICATION_LEVELS: Readonly<Record<VerificationLevel, string>> = {
   V0: 'written to the route',

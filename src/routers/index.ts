@@ -14,6 +14,7 @@ import { kuma } from './kuma.ts';
 import { nginx } from './nginx/nginx.ts';
 import { openshift } from './openshift.ts';
 import { replicas } from './replicas.ts';
+import { selector } from './selector.ts';
 import { skipper } from './skipper/skipper.ts';
 import { smi } from './smi.ts';
 import { traefik } from './traefik/traefik.ts';
@@ -23,6 +24,7 @@ export const routers: readonly TrafficRouter[] = [
   gatewayApi,
   istio,
   replicas,
+  selector,
   alb,
   nginx,
   traefik,

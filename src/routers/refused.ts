@@ -70,7 +70,8 @@ export const REFUSED_ROUTES: readonly RefusedRoute[] = [
 export const WORDS_INSTEAD: readonly { readonly words: readonly string[]; readonly advice: string }[] = [
   {
     words: ['service', 'services', 'svc'],
-    advice: 'a Service cannot split traffic by weight. Use the route in front of it, or `replicas`',
+    advice:
+      'a Service cannot split traffic by weight. Use the route in front of it, `replicas`, or `selector` for blue-green',
   },
   {
     words: ['deployment', 'deployments', 'deploy', 'replicaset', 'pod', 'pods'],

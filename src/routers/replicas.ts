@@ -106,18 +106,22 @@ const plan: TrafficRouter['plan'] = (cache, target, want, guard, original) => {
 /** The name prefix of a Deployment's pods. The API server truncates `generateName` to 58 characters. */
 const podPrefix = (deployment: string): string => `${deployment}-`.slice(0, 58);
 
-/** Ready canary pods in the Service's slices; a pod with two address families is in two of them. */
-const readyEndpoints = (slices: readonly KubeObject[], target: Target): number => {
+/** Ready pods in the Service's slices; a pod with two address families is in two of them. */
+export const readyEndpoints = (
+  slices: readonly KubeObject[],
+  target: Target,
+): { readonly canary: number; readonly others: number } => {
   const [canary, stable] = [podPrefix(target.canaryDeployment), podPrefix(target.deployment)];
   // A pair may be called `checkout` beside a stable `checkout-primary`.
   const isStables = (pod: string): boolean => stable.length > canary.length && pod.startsWith(stable);
   const ready = slices.flatMap((slice) =>
     (asKind('EndpointSlice', slice).endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready !== false && conditions?.terminating !== true)
-      .map(({ targetRef }) => targetRef?.name ?? '')
-      .filter((pod) => pod.startsWith(canary) && !isStables(pod)),
+      .map(({ targetRef }) => targetRef?.name ?? ''),
   );
-  return new Set(ready).size;
+  const pods = [...new Set(ready)];
+  const ofCanary = pods.filter((pod) => pod.startsWith(canary) && !isStables(pod)).length;
+  return { canary: ofCanary, others: pods.length - ofCanary };
 };
 
 const readiness = (cache: ObjectCache, target: Target, canary: KubeObject | null, wanted: number): Verification => {
@@ -130,7 +134,7 @@ const readiness = (cache: ObjectCache, target: Target, canary: KubeObject | null
   const slices = slicesRef(target);
   // A poll that left the slices out has only the Deployment's word.
   if (slices !== null && !cache.lists.has(refKey(slices))) return { kind: 'reached', rung: 'V1' };
-  const endpoints = slices === null ? wanted : readyEndpoints(listIn(cache, slices), target);
+  const endpoints = slices === null ? wanted : readyEndpoints(listIn(cache, slices), target).canary;
   return endpoints === wanted
     ? { kind: 'reached', rung: 'V2' }
     : pending(`${wanted} canary endpoints in Service ${target.service} (currently ${endpoints})`);

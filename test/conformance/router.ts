@@ -408,7 +408,8 @@ export const routerConformance = (fixture: RouterFixture): void => {
 
     describe('the way back for somebody else', () => {
       // Where weight 0 takes the entry out, there is none to return from before the first weight, nor after a return.
-      const keepsEntry = router.abilities.zeroWeightEntry || router.abilities.unit === 'pods';
+      const { zeroWeightEntry, unit } = router.abilities;
+      const keepsEntry = zeroWeightEntry || unit === 'pods' || target.selectors !== undefined;
       const entered = keepsEntry ? 0 : first;
 
       test('made at the first entry, returns all traffic from every weight, and works again or is refused', () => {

@@ -56,16 +56,22 @@ const kindsNamed = (written: string, { routeKinds }: Catalogue): readonly RouteK
   );
 };
 
+/** Routers that work on the Service or the pods themselves, and so take no name. */
+const NAMELESS = ['replicas', 'selector'] as const;
+
+const nameless = (word: string | undefined): (typeof NAMELESS)[number] | undefined =>
+  NAMELESS.find((one) => one === word);
+
 const firstWord = ({ aliases, kind }: RouteKind): string => aliases[0] ?? kind.toLowerCase();
 
 const isLikeKind = (word: string, { routeKinds, wordsInstead }: Catalogue): boolean =>
   wordsInstead.some(({ words }) => words.includes(word)) ||
-  nearest(word, [...routeKinds.flatMap(({ aliases }) => aliases), 'replicas']) !== null ||
+  nearest(word, [...routeKinds.flatMap(({ aliases }) => aliases), ...NAMELESS]) !== null ||
   kindsNamed(word, { routeKinds, wordsInstead, presets: [] }).length > 0;
 
 const unknownKind = (word: string, { routeKinds }: Catalogue): string => {
-  const words = [...routeKinds.map(firstWord), 'replicas'];
-  const best = nearest(word, [...routeKinds.flatMap(({ aliases }) => aliases), 'replicas']);
+  const words = [...routeKinds.map(firstWord), ...NAMELESS];
+  const best = nearest(word, [...routeKinds.flatMap(({ aliases }) => aliases), ...NAMELESS]);
   const known = best === null ? '. Valid values:' : `. Did you mean \`${best}\`? Valid values:`;
   return `Unknown route kind ${quote(word)}${known} ${listed(words)}`;
 };
@@ -113,8 +119,8 @@ const readLine = (part: Part, catalogue: Catalogue, report: Report): Route | nul
     .split('/')
     .map((piece) => piece.trim());
   const word = kindText.toLowerCase();
-  if (word === 'replicas') {
-    report(part.place, '`replicas` takes no name and cannot be combined with other routes');
+  if (nameless(word) !== undefined) {
+    report(part.place, `${quote(word)} takes no name and cannot be combined with other routes`);
     return null;
   }
   const kind = kindOf(word, name, catalogue);
@@ -144,10 +150,11 @@ const readLine = (part: Part, catalogue: Catalogue, report: Report): Route | nul
   return !kind.ok || wrongName !== null ? null : { kind: firstWord(kind.value), name, router: kind.value.router };
 };
 
-/** `replicas`, or `KIND/NAME`, several in lines or between commas, all of one adapter. null after reporting every mistake. */
+/** `replicas`, `selector`, or `KIND/NAME`, several in lines or between commas, all of one adapter. null after reporting every mistake. */
 export const readRoute = (tree: Tree, catalogue: Catalogue, report: Report): RouteChoice | null => {
   const parts = piecesOf(tree);
-  if (parts.length === 1 && parts[0]?.text.toLowerCase() === 'replicas') return { kind: 'replicas' };
+  const kind = parts.length === 1 ? nameless(parts[0]?.text.toLowerCase()) : undefined;
+  if (kind !== undefined) return { kind };
   if (parts.length === 0) {
     report(tree.place, 'The route is empty. Use `KIND/NAME` or `replicas`');
     return null;

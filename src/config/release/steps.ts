@@ -1,4 +1,4 @@
-import type { Step } from '../../rollout/model/spec.ts';
+import type { RouteChoice, Spec, Step } from '../../rollout/model/spec.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { STEP_KEYS } from '../inputs/config-file-shape.ts';
 import { reportKeys } from '../metrics/metrics.ts';
@@ -79,8 +79,10 @@ const MOST_STEPS = 100;
 const BLUE_GREEN_DEFAULT: readonly BasisPoints[] = [500];
 const KEEP_STABLE_DEFAULT_MS = 600 * SECOND;
 
+type SplitBy = 'router' | 'replicas' | 'selector';
+
 /** The steps, from `steps` or from `weights` and `interval`; null after reporting every mistake. */
-export const readSteps = (reading: Reading, splitBy: 'router' | 'replicas'): readonly Step[] | null => {
+export const readSteps = (reading: Reading, splitBy: SplitBy): readonly Step[] | null => {
   const list = reading.given('steps');
   const given = list === null ? fromWeights(reading, splitBy) : fromList(list, reading);
   if (list !== null) reportBoth(reading, list);
@@ -95,10 +97,33 @@ export const readSteps = (reading: Reading, splitBy: 'router' | 'replicas'): rea
       'Weight `100` is unreachable with `route: replicas`, because stable keeps its pods. End below 100',
     );
   }
-  reportZeroWeight(steps, reading);
+  if (splitBy === 'selector') reportShares(steps, reading);
+  else reportZeroWeight(steps, reading);
   warnOfShort(steps, reading);
   warnOfShares(steps, reading);
   return steps;
+};
+
+/** A Service selects one version or the other. */
+const reportShares = (steps: readonly Step[], reading: Reading): void => {
+  const weights = steps.map(({ weight }) => formatPercent(weight)).join(', ');
+  if (weights === '0, 100') return;
+  const advice = reading.given('steps') === null ? 'Remove `weights`' : 'Use one step for each';
+  reading.report(
+    placeOfSteps(reading),
+    `\`route: selector\` switches all traffic at once, so the weights must be \`0, 100\`, not ${quote(weights)}. ${advice}`,
+  );
+};
+
+/** Weights that the user chose need a router, and so does everything that selects requests. */
+export const readSelectorFallback = (
+  reading: Reading,
+  route: RouteChoice | null,
+  steps: readonly Step[] | null,
+): Pick<Spec, 'fallsBackToSelector'> => {
+  const needsRouter = ['weights', 'steps', 'match', 'preview', 'mirror'].some((name) => reading.given(name) !== null);
+  // Of the default weights, only those of blue-green end at 100.
+  return route === null && !needsRouter && steps?.at(-1)?.weight === ALL_TRAFFIC ? { fallsBackToSelector: true } : {};
 };
 
 /** At weight 0, only requests that opt in reach the canary. */
@@ -153,16 +178,27 @@ const warnOfShort = (steps: readonly Step[], reading: Reading): void => {
   );
 };
 
-const fromWeights = (reading: Reading, splitBy: 'router' | 'replicas'): readonly Step[] | null => {
-  const isBlueGreen = choiceOf(reading, 'strategy', ['canary', 'blue-green'], 'canary') === 'blue-green';
+const fromWeights = (reading: Reading, splitBy: SplitBy): readonly Step[] | null => {
+  const isSwitch = splitBy === 'selector';
+  const isBlueGreen =
+    choiceOf(reading, 'strategy', ['canary', 'blue-green'], isSwitch ? 'blue-green' : 'canary') === 'blue-green';
+  if (isSwitch && !isBlueGreen)
+    return reportStrategy(
+      reading,
+      '`route: selector` switches all traffic at once. Set `strategy: blue-green`, or use `route: replicas` for a canary',
+    );
   const intervalMs = durationOf(reading, 'interval', INTERVAL_DEFAULT_MS, SECOND);
   const keepMs = durationOf(reading, 'keep-stable', KEEP_STABLE_DEFAULT_MS, SECOND);
   const given = reading.given('weights');
   const usual = splitBy === 'replicas' ? REPLICAS_WEIGHTS_DEFAULT : WEIGHTS_DEFAULT;
   if (given !== null && reading.broken(given.tree.place.path)) return null;
   if (!isBlueGreen) reportKept(reading);
-  else if (splitBy === 'replicas') return reportPods(reading);
-  const fallback = isBlueGreen ? BLUE_GREEN_DEFAULT : usual;
+  else if (splitBy === 'replicas')
+    return reportStrategy(
+      reading,
+      '`blue-green` sends all traffic to one version, but with `route: replicas` stable keeps receiving traffic. Use `route: selector`',
+    );
+  const fallback = isSwitch ? [0] : isBlueGreen ? BLUE_GREEN_DEFAULT : usual;
   const weights = given === null ? fallback : readWeights(piecesOf(given.tree), given.tree.place, reading.report);
   const steps = weights?.map((weight) => ({ weight, intervalMs, approval: false })) ?? null;
   if (steps === null || !isBlueGreen) return steps;
@@ -181,12 +217,8 @@ const reportKept = (reading: Reading): void => {
     );
 };
 
-const reportPods = (reading: Reading): null => {
-  const place = reading.given('strategy')?.tree.place ?? placeOfSteps(reading);
-  reading.report(
-    place,
-    '`blue-green` needs a router that can send all traffic to one version. With `route: replicas`, stable keeps receiving traffic',
-  );
+const reportStrategy = (reading: Reading, message: string): null => {
+  reading.report(reading.given('strategy')?.tree.place ?? placeOfSteps(reading), message);
   return null;
 };
 

@@ -1,5 +1,5 @@
 // Rules of routes, by router, and of the paths that bypass them.
-import { error, type Rule, warning } from './rule.ts';
+import { error, note, type Rule, warning } from './rule.ts';
 
 export const ROUTES_CATALOG = {
   'route-unreadable': error(
@@ -383,6 +383,22 @@ export const ROUTES_CATALOG = {
   'traefik-conflicting-settings': error(
     'route-unsupported',
     'Two rules reach the Service with different settings, and Traefik would use one set for both. Give them the same settings.',
+  ),
+  'selector-chosen': note(
+    'route-not-found',
+    "No route points to the Service, so blue-green switches the Service's selector. Set `route: selector` to skip discovery.",
+  ),
+  'selector-overlap': error(
+    'route-unsupported',
+    "The Service selects both versions. Add a label to its selector that only stable's pods have.",
+  ),
+  'selector-switch-delayed': warning(
+    'route-unsupported',
+    'A load balancer, a `Local` traffic policy or DNS follows a selector switch late, and requests may fail.',
+  ),
+  'selector-metric-by-service': warning(
+    'route-unsupported',
+    'With `route: selector`, both versions serve through one Service. Select metrics by pod or Deployment.',
   ),
   'replicas-stable-missing': error(
     'deployment-not-found',

@@ -99,6 +99,8 @@ export const outsideText = (rollout: Rollout): string | null => {
   const outside = outsideOf(rollout);
   if (outside === null) return null;
   const rate = `${formatNumber(Number(outside.perSecond.toPrecision(2)), '')} requests/s`;
+  if (rollout.plan.target.selectors !== undefined)
+    return `${rate} still reached stable after the selector switch, on open connections or through another Service. These clients got the new version only when stable was updated. The figure includes health checks if the metric counts them`;
   const when =
     outside.at === ALL_TRAFFIC
       ? 'bypassed the route and reached stable while the canary weight was 100%'
@@ -106,8 +108,8 @@ export const outsideText = (rollout: Rollout): string | null => {
   return `${rate} ${when}. These requests were not split, and got the new version only when stable was updated. The figure includes health checks if the metric counts them`;
 };
 
-const ofRoute = ({ routes }: Target): string =>
-  `all traffic on the ${routes.length === 0 ? 'Service' : routes.length === 1 ? 'route' : 'routes'}`;
+const ofRoute = ({ routes, selectors }: Target): string =>
+  `all traffic on the ${routes.length === 0 || selectors !== undefined ? 'Service' : routes.length === 1 ? 'route' : 'routes'}`;
 
 /** What a plan can say that the canary gets: not everything, where there is another way to stable's pods. */
 export const allOfPlan = ({ beside, target }: Pick<Plan, 'beside' | 'target'>): string =>

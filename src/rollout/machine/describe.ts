@@ -397,7 +397,8 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
       ? `Routing requests with ${cohortText(traffic.wanted.cohort)} to the canary`
       : traffic.wanted.mirror > 0
         ? `Mirroring ${formatWeight(traffic.wanted.mirror)} of requests to the canary`
-        : `Setting canary weight to ${formatWeight(traffic.wanted.canary)}`,
+        : (switchText(plan, traffic.wanted.canary) ??
+          `Setting canary weight to ${formatWeight(traffic.wanted.canary)}`),
   bake: ({ traffic, plan, step, skipsSteps }) =>
     `Canary weight is ${formatWeight(traffic.wanted.canary)} (${traffic.rung === null ? 'not verified' : VERIFIED[traffic.rung]}). ${skipsSteps ? 'Analysing the canary once before skipping the remaining steps' : `Holding for ${formatDuration(plan.steps[step]?.intervalMs ?? 0)}`}`,
   capacity: ({ skipsSteps }) =>
@@ -438,6 +439,13 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   'release-autoscaler': ({ plan }) =>
     isPaused(plan) ? `Resuming ${autoscalerText(plan)}` : `Restoring the replica limits of ${autoscalerText(plan)}`,
   unclaim: () => "Removing this rollout's annotations",
+};
+
+const switchText = ({ target: { selectors, service } }: Plan, weight: number): string | null => {
+  if (selectors === undefined) return null;
+  return weight === 0
+    ? `Service ${service} still selects stable. The canary has no users yet`
+    : `Switching the selector of Service ${service} to the canary. Open connections stay on stable`;
 };
 
 const isPaused = ({ target }: Plan): boolean => target.autoscaler?.ref.kind === 'ScaledObject';

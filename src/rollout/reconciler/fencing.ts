@@ -72,7 +72,8 @@ export const isRollbackClosed = (object: KubeObject | null, guard: Guard): boole
  * Service's own mark. null when it is so already or one of the Services is missing.
  */
 export const lastResortRequest = (seen: ObjectCache, target: Target, guard: Guard): Request | null => {
-  if (target.canaryService === null || target.service === null) return null;
+  // With `route: selector` no user goes through the canary Service.
+  if (target.canaryService === null || target.service === null || target.selectors !== undefined) return null;
   const ref = objectRef(SERVICE, target.namespace, target.canaryService);
   const canary = objectIn(seen, ref);
   const ofService = selectorOf(objectIn(seen, objectRef(SERVICE, target.namespace, target.service)));

@@ -2,7 +2,7 @@ import { withoutReadings } from '../../analysis/comparing.ts';
 import { NONE_UNSHARED } from '../../analysis/metric-state.ts';
 import { closed } from '../../analysis/overdispersion.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';
-import { groupOf, refText } from '../../kube/objects/objects.ts';
+import { groupOf, refText, SERVICE } from '../../kube/objects/objects.ts';
 import type { SavedRollout } from '../../ports/state-store.ts';
 import { parseJson } from '../../util/shape.ts';
 import { type MetricState, type Rollout, rolloutSchema, type Stream } from '../model/rollout.ts';
@@ -128,8 +128,9 @@ const foreignIn = ({ plan, step, metrics }: Rollout, bounds: StateBounds): strin
   if (target.namespace !== bounds.namespace || target.deployment !== bounds.deployment) {
     return `the state belongs to ${target.namespace}/${target.deployment}`;
   }
+  const routeKinds = target.selectors === undefined ? bounds.routeKinds : [SERVICE];
   const route = target.routes.find(
-    (ref) => ref.namespace !== bounds.namespace || !bounds.routeKinds.some((kind) => isSameKind(kind, ref)),
+    (ref) => ref.namespace !== bounds.namespace || !routeKinds.some((kind) => isSameKind(kind, ref)),
   );
   if (route !== undefined) return `the state lists ${route.kind} ${route.namespace}/${route.name} as a route`;
   const strange = (target.made ?? []).find((ref) => !bounds.routeKinds.some((kind) => groupOf(kind) === groupOf(ref)));

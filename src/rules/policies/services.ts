@@ -340,7 +340,7 @@ export const onStableAlone = (
 ): readonly Finding[] => {
   const copied = copiedKindOf(type);
   const { service, canaryService, namespace } = target;
-  if (service === null || canaryService === null) return [];
+  if (service === null || canaryService === null || target.selectors !== undefined) return [];
   const isOn = (name: string) => (policy: KubeObject) => targetServices(policy, namespace).includes(name);
   if (policies.some(isOn(canaryService))) return [];
   const attach = `Attach one to Service ${canaryService} too. It can reference the Service before the Service exists.`;

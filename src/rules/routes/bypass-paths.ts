@@ -71,7 +71,10 @@ const ownAddress = (service: KubeObject): string | null => {
 /** The Service that the route leads to has an address of its own, whose callers no weight reaches. */
 const ofLoadBalancer = (target: Target, services: readonly KubeObject[]): readonly Finding[] =>
   services
-    .filter(({ metadata }) => target.canaryService !== null && metadata.name === target.service)
+    .filter(
+      ({ metadata }) =>
+        target.canaryService !== null && target.selectors === undefined && metadata.name === target.service,
+    )
     .filter((service) => ownAddress(service) !== null)
     .map((service) =>
       finding(
@@ -305,10 +308,10 @@ export const bypassPaths: ClusterRule = {
   ],
   find: (situation, cache) => {
     const services = servicesOf(situation, cache);
-    // Where pods are the weight, whatever leads to the pods of both is split.
+    // Where pods are the weight or the selector is switched, whatever leads to the Service reaches the canary.
     const canary = podLabels(cache, situation.target)?.canary ?? {};
     const unsplit =
-      situation.spec.route?.kind === 'replicas'
+      situation.spec.route?.kind === 'replicas' || situation.target.selectors !== undefined
         ? services.filter((one) => !isNamed(situation, one) && !selects(one, canary))
         : services;
     const all = pathsTo(situation, unsplit, cache);

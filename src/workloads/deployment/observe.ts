@@ -2,7 +2,15 @@
 import { asKind, type ContainerStatus } from '../../kube/objects/built-in.ts';
 import { conditionOf } from '../../kube/objects/conditions.ts';
 import { isSameId, pinnedId } from '../../kube/objects/image-id.ts';
-import { type KubeObject, listIn, listRef, NODE, type ObjectCache, refKey } from '../../kube/objects/objects.ts';
+import {
+  type KubeObject,
+  listIn,
+  listRef,
+  NODE,
+  type ObjectCache,
+  objectIn,
+  refKey,
+} from '../../kube/objects/objects.ts';
 import { containerStatusesOf, entriesOf, podSpecOf } from '../../kube/objects/pods.ts';
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
 import type { ArmStatus } from '../../rollout/model/rollout.ts';
@@ -22,6 +30,7 @@ import { hasBase, podNameBases } from './pods.ts';
 import { controllerUid } from './read/discovery.ts';
 import { worstPod } from './read/pod-problem.ts';
 import { livesOf } from './read/restarts.ts';
+import { serviceSelector } from './read/selectors.ts';
 import { conditionMessage, type Deployment, isRolledOut, items, plain } from './read/shape.ts';
 import { isNewVersion, restartlessHash, templateHash } from './read/template.ts';
 
@@ -122,6 +131,14 @@ const endpointsOf = (slices: readonly KubeObject[]): readonly Endpoint[] =>
       return { id: uid || (addresses?.[0] ?? ''), pod: { uid, name } };
     });
 
+const selectsCanary = (cache: ObjectCache, target: Target): boolean => {
+  const service = target.service === null ? null : objectIn(cache, serviceRef(target, target.service));
+  const selector = service && serviceSelector(service);
+  return (
+    target.selectors !== undefined && canonical(selector?.matchLabels ?? {}) === canonical(target.selectors.canary)
+  );
+};
+
 /**
  * The arm's serving pods in its EndpointSlices; null without a Service, or if the slices were not read. Slices of a
  * deleted Service linger until garbage collection, but get no traffic.
@@ -129,6 +146,8 @@ const endpointsOf = (slices: readonly KubeObject[]): readonly Endpoint[] =>
 const countEndpoints = (cache: ObjectCache, target: Target, arm: Arm): number | null => {
   const service = serviceOf(target, arm);
   if (service !== null && cache.objects.get(refKey(serviceRef(target, service))) === null) return 0;
+  // While its Service selects the canary, stable's ready pods are the endpoints that a switch back would get.
+  if (arm === 'stable' && selectsCanary(cache, target)) return deploymentIn(cache, target, arm)?.status.ready ?? 0;
   const slices = service === null ? null : slicesIn(cache, target, service);
   if (slices === null) return null;
   const all = endpointsOf(slices);

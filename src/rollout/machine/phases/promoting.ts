@@ -157,6 +157,7 @@ export const promoting: readonly StageRule[] = [
     applies: (rollout) =>
       isUpdated(rollout) &&
       returnsInSteps(rollout) &&
+      rollout.plan.abilities.granularity < ALL_TRAFFIC &&
       !canaryGone(rollout) &&
       !wasReset(rollout) &&
       someOnStable(rollout).canary > 0,

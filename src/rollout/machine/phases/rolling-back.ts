@@ -23,7 +23,8 @@ export const REFUSALS_BEFORE_LAST_RESORT = 3;
 export const usesLastResort = (rollout: Rollout): boolean =>
   rollout.traffic.wayBackRefusals >= REFUSALS_BEFORE_LAST_RESORT &&
   splitsRequests(rollout) &&
-  rollout.plan.target.canaryService !== null;
+  rollout.plan.target.canaryService !== null &&
+  rollout.plan.target.selectors === undefined;
 
 const stillInFlight = ({ open }: Rollout): boolean =>
   open.some((effect) => effect.kind === 'write' && effect.superseded);
