@@ -22,7 +22,7 @@ import { readImages } from './release/images.ts';
 import { readLoad } from './release/load.ts';
 import { readOthers, readRolloutPolicy } from './release/policy.ts';
 import { type Catalogue, readRoute } from './release/routes.ts';
-import { readSteps } from './release/steps.ts';
+import { readSelectorFallback, readSteps } from './release/steps.ts';
 import { readWatchdog } from './release/watchdog.ts';
 import { MINUTE, SECOND } from './text/durations.ts';
 import { choiceOf, durationOf, flagOf, nameOf, type Reading, soundOf } from './text/fields.ts';
@@ -109,12 +109,14 @@ export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
   const cohort = readCohorts(under('invalid-traffic-match', reading));
   const mirror = readMirror(under('invalid-mirror', reading));
   const splitBy = route?.kind === 'replicas' ? 'replicas' : 'router';
+  const steps = readSteps(under('invalid-steps', reading), route?.kind === 'selector' ? route.kind : splitBy);
   return {
     images: image === null ? null : readImages(image, under('invalid-image', reading)),
     service: nameOf(reading, 'service', 'label'),
     route,
     splitBy,
-    steps: readSteps(under('invalid-steps', reading), splitBy),
+    steps,
+    ...readSelectorFallback(reading, route, steps),
     ...readCanarySize(reading, splitBy),
     ...withPodsApart({
       ...readMetricsAndVendor(under('invalid-metric', reading), catalogue),

@@ -50,6 +50,7 @@ import { withAddress, withPreviewAndMirror } from './preview.ts';
 import { checkLateRbac, checkRbac, routePermissions } from './rbac.ts';
 import { rulePermissions, runRules } from './run-rules.ts';
 import { withDefaultCopies, withScrapedCopies } from './scraped-copies.ts';
+import { metricsByService, selectorFallback, withSelectors } from './selector.ts';
 import { plannedChecks, smokePermissions, tryChecks } from './smoke.ts';
 import { type CheckedMetrics, checkMetrics } from './validate-metrics.ts';
 import { nothingThere } from './validate-namespace.ts';
@@ -176,6 +177,11 @@ const withRoute = async (
   const { spec } = input;
   const name = first.target?.service ?? spec.service;
   const chosen = await routeOf(input, name, request, discovered);
+  const fallback = chosen.ok ? null : selectorFallback(spec, chosen.problem);
+  if (fallback !== null) {
+    const again = { request, discovered, first, permissions, ofManifest: [...ofManifest, fallback.note] };
+    return withRoute({ ...input, spec: fallback.spec }, again);
+  }
   const bySubsets = chosen.ok && chosen.value.router.bySubsets === true;
   const resolved = bySubsets ? await resolveIn(input, { ...request, bySubsets }, discovered) : first;
   const previewed =
@@ -264,11 +270,15 @@ const withTarget = async (
   if (read.kind === 'failed')
     return { kind: 'rejected', findings: [...early, problemFinding(read.problem, read.what, cluster.server)] };
   const seen = mergeCaches(discovered, read.seen);
-  const target = withAddress(given, router, seen);
+  const target = withSelectors(withAddress(given, router, seen), seen);
   const exists = (ref: (typeof routes)[number]): boolean => objectIn(seen, ref) !== null;
   const missing = await missingRoutes(cluster, routes, exists, signal, router.kinds, input.refused);
   if (missing.length > 0) return { kind: 'rejected', findings: [...early, ...missing] };
-  const routeFindings = [...occupiedNames(seen, target), ...router.check(seen, target)];
+  const routeFindings = [
+    ...occupiedNames(seen, target),
+    ...router.check(seen, target),
+    ...metricsByService(spec, target),
+  ];
   const [metrics, finest, admitted] = await Promise.all([
     checkMetrics(input, target, seen),
     finestWeights(input, router, target, seen),

@@ -301,7 +301,7 @@ const misfit = (variant: PresetVariant, target: Target): string | null => {
   const isByService = !used.includes('pods') && !used.includes('deployment');
   if (isByService && target.subsets !== undefined)
     return `requests are counted per Service, and Service ${target.service} also selects other workloads' pods`;
-  if (isByService && target.canaryService === null) {
+  if (isByService && (target.canaryService === null || target.selectors !== undefined)) {
     return target.service === null
       ? 'requests are counted per Service, and the workload has no Service'
       : `requests are counted per Service, and both versions are behind Service ${target.service}`;

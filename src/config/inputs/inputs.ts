@@ -204,7 +204,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         type: 'list',
         default: 'the only route to the Service',
         example: 'httproute/checkout',
-        description: 'The objects that split traffic, as `KIND/NAME`, or `replicas` to split by pod count.',
+        description: 'The objects that split traffic, as `KIND/NAME`. Without a router: `replicas` or `selector`.',
       }),
       input({
         name: 'service',
@@ -221,7 +221,8 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         default: 'canary',
         example: 'blue-green',
         description: 'The rollout strategy.',
-        details: '`blue-green` switches all traffic after a small first share (`weights`, default 5%).',
+        details:
+          '`blue-green` switches all traffic after a small first share (`weights`, default 5%). Without a route, it switches the Service selector.',
       }),
       input({
         name: 'keep-stable',

@@ -71,7 +71,7 @@ export const makePlan = (spec: Spec, facts: Facts): Result<Planned, Finding> => 
       ? podSteps(spec, facts)
       : ok({ steps: requestSteps(spec, facts).map((step) => resized(step, spec)), findings: [] });
   if (!steps.ok) return steps;
-  const uncompared = comparedWithNobody(spec.steps, facts.metrics);
+  const uncompared = comparedWithNobody(spec.steps, facts.metrics, facts.target.selectors !== undefined);
   if (uncompared !== null) return problem(uncompared);
   const plan: Plan = {
     target: facts.target,
@@ -109,18 +109,23 @@ const tooLate = (plan: Plan): Finding | null => {
 };
 
 /** At 100% stable gets no traffic, so neither a relative threshold nor counts that start there can be analysed. */
-const comparedWithNobody = (steps: readonly Step[], metrics: readonly MetricSpec[]): Finding | null => {
+const comparedWithNobody = (
+  steps: readonly Step[],
+  metrics: readonly MetricSpec[],
+  hasBaseline: boolean,
+): Finding | null => {
   const uncompared = (message: string, advice: string): Finding =>
     finding('weights-without-baseline', 'weights', message, advice);
   const relative = metrics.find((one) => one.kind === 'measured' && isRelative(one) && !one.dryRun);
   if (relative !== undefined && steps.some(({ weight }) => weight === ALL_TRAFFIC)) {
     return uncompared(
       `Metric ${relative.name} has a threshold relative to stable, but stable gets no traffic at 100%`,
-      'Keep the weights below 100, or use `max`',
+      hasBaseline ? 'Use an absolute threshold (`min` or `max`)' : 'Keep the weights below 100, or use `max`',
     );
   }
   const counted = metrics.find((one) => one.kind !== 'measured' && !one.dryRun);
-  if (counted !== undefined && steps.find(({ weight }) => weight > 0)?.weight === ALL_TRAFFIC) {
+  // With `route: selector`, the step at weight 0 measures stable's baseline.
+  if (counted !== undefined && !hasBaseline && steps.find(({ weight }) => weight > 0)?.weight === ALL_TRAFFIC) {
     return uncompared(
       `The first weight is 100%, so metric ${counted.name} has no stable traffic to compare with`,
       'Start with a small weight',
