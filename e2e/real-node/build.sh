@@ -2,14 +2,14 @@
 # Fetches the node's programs and builds the image layers, into the cache of e2e/stack.
 #
 #   build.sh                  everything
-#   build.sh runtime express  some steps: `runtime` is the node's own programs, the others are layers
+#   build.sh runtime express  some steps: `runtime` is the node's own programs, `helm` the runner's, the others are layers
 #
 # A step is skipped while its stamp (a hash of its pins, its function and its app's files) is current.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 
 # From conda-forge. Debian's Prometheus has no Kubernetes service discovery.
-PROMETHEUS=2.34.0 COREDNS=1.8.4
+PROMETHEUS=2.34.0 COREDNS=1.8.4 HELM3=3.19.0 HELM4=4.2.0
 # From Debian, whose mirrors keep only the current version. They are unpacked, not installed, so that no service starts.
 RUNTIME=(containerd runc containernetworking-plugins docker-registry iptables libip4tc2 libip6tc2 libxtables12 libnftnl11
   libnetfilter-conntrack3 libnfnetlink0 libmnl0)
@@ -24,7 +24,7 @@ conda_program() { # conda_program NAME VERSION FILE
   local conda
   conda=$(command -v micromamba || command -v conda) || { echo "$1 comes from conda-forge: install micromamba or conda" >&2; exit 1; }
   "$conda" create --quiet --yes --prefix "$PWD/conda" --override-channels --channel conda-forge "$1=$2"
-  install -D "conda/bin/$1" "$3"
+  install -D "conda/bin/$(basename "$3")" "$3"
   rm -rf conda
 }
 
@@ -47,6 +47,11 @@ step_runtime() {
       "$lib" "$lib" "$CACHE/debian/usr/sbin/xtables-nft-multi" "$name" >"$CACHE/bin/$name"
     chmod +x "$CACHE/bin/$name"
   done
+}
+
+step_helm() {
+  conda_program kubernetes-helm "$HELM3" "$CACHE/helm3/helm"
+  conda_program kubernetes-helm "$HELM4" "$CACHE/helm4/helm"
 }
 
 # The steps below fill their working folder as a root file system. `layer` adds the shared libraries and packs it.
@@ -140,6 +145,7 @@ stamp_of() {
     declare -f "step_$1" layer program
     case $1 in
       runtime) echo "$COREDNS ${RUNTIME[*]}" ;;
+      helm) echo "$HELM3 $HELM4" ;;
       prometheus) echo "$PROMETHEUS" ;;
       nodejs) node --version ;;
       kubectl) cat "$BIN/.stamps/kubernetes" ;;
@@ -149,7 +155,7 @@ stamp_of() {
   } | sha256sum | cut -d' ' -f1
 }
 
-(($#)) || set -- runtime base kubectl traefik prometheus nodejs client express fastapi spring
+(($#)) || set -- runtime helm base kubectl traefik prometheus nodejs client express fastapi spring
 "$HERE/../stack/build.sh" kubernetes gatewayapi traefik
 [[ " $* " != *" runtime "* ]] || "$HERE/../stack/build.sh" etcd
 mkdir -p "$CACHE"/{bin,layers,stamps}

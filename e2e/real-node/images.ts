@@ -23,7 +23,12 @@ const IMAGES = {
   express: {
     layers: ['nodejs', 'express'],
     command: ['node', 'server.js'],
-    tags: ['v1', 'v2', 'hang', 'unauthorized', 'fail50', 'fail100', 'fail-pay'],
+    tags: ['v1', 'v2', 'hang', 'unauthorized', 'fail50', 'fail100', 'fail-pay', 'v3', 'bad-migration', 'bad-worker'],
+  },
+  queue: {
+    layers: [],
+    command: ['sh', '-c', 'trap exit TERM; sleep 2147483647 & wait'],
+    tags: ['v1', 'v2', 'fail100'],
   },
   fastapi: {
     layers: ['fastapi'],
@@ -36,7 +41,7 @@ const IMAGES = {
 export type ImageName = keyof typeof IMAGES;
 
 /** What every run needs beside its apps. */
-export const PLATFORM_IMAGES: readonly ImageName[] = ['pause', 'kubectl', 'traefik', 'prometheus', 'client'];
+export const PLATFORM_IMAGES: readonly ImageName[] = ['pause', 'kubectl', 'traefik', 'prometheus', 'client', 'queue'];
 
 export const layersOf = (names: readonly ImageName[]): readonly string[] => [
   ...new Set(['base', ...names.flatMap((name) => IMAGES[name].layers)]),

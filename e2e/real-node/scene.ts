@@ -22,6 +22,8 @@ export interface Setup {
   readonly workers?: number;
   readonly cpuLimit?: string;
   readonly hasProbe?: boolean;
+  /** Deploys the app with the team's own tools, instead of manifests/app.yaml. */
+  readonly deploy?: (namespace: string, images: Images) => Promise<void>;
   /** `direct`: through the app's Service and kube-proxy, not through Traefik. Absent: 20 requests/s through Traefik. */
   readonly loads?: readonly (Partial<Load> & { readonly direct?: boolean })[];
 }
@@ -43,9 +45,10 @@ export interface Release {
 
 export interface Scene extends Pick<Claims, 'claim'> {
   readonly images: Images;
+  readonly namespace: string;
   kubectl(args: readonly string[], input?: string): Promise<string>;
   /** Starts the quick start's workflow step for this image tag. */
-  start(tag: string, inputs?: Inputs, files?: Readonly<Record<string, string>>): RunningAction;
+  start(tag: string, inputs?: Inputs, files?: Readonly<Record<string, string>>, environment?: Inputs): RunningAction;
   /** Waits for the step and for its requests to end, and adds a row to the table. */
   finish(label: string, action: RunningAction): Promise<Release>;
   release(tag: string, inputs?: Inputs, files?: Readonly<Record<string, string>>): Promise<Release>;
@@ -153,13 +156,19 @@ export const openScene = async (
 ): Promise<Scene> => {
   await kubectl(['create', 'namespace', namespace]);
   const kubeconfig = await createAccount(namespace);
-  await deployApp(images, namespace, setup);
+  await (setup.deploy?.(namespace, images) ?? deployApp(images, namespace, setup));
   await startClient(images, namespace, setup);
   const samples: Scene['samples'] = (from, to) => samplesIn(namespace, from, to);
-  const start: Scene['start'] = (tag, inputs = {}, files = {}) => {
+  const start: Scene['start'] = (tag, inputs = {}, files = {}, environment = {}) => {
     const all = { ...QUICK_START, namespace, kubeconfig, image: images.byTag(setup.app, tag), ...inputs };
     // A runner need not have kubectl or any other tool.
-    const action = startAction(all, github, null, { ...ACTION, PATH: '', GITHUB_RUN_ID: String(Date.now()) }, files);
+    const action = startAction(
+      all,
+      github,
+      null,
+      { ...ACTION, PATH: '', GITHUB_RUN_ID: String(Date.now()), ...environment },
+      files,
+    );
     const limit = setTimeout(() => action.kill('SIGKILL'), LONGEST_RUN_MS);
     return { ...action, done: action.done.finally(() => clearTimeout(limit)) };
   };
@@ -171,7 +180,7 @@ export const openScene = async (
     return release;
   };
   return {
-    ...{ images, claim: claims.claim, start, finish, samples },
+    ...{ images, namespace, claim: claims.claim, start, finish, samples },
     kubectl: (args, input) => kubectl(['-n', namespace, ...args], input),
     keep: (name, text) => fs.writeFileSync(join(folder, name), text),
     release: (tag, inputs, files) => finish(tag, start(tag, inputs, files)),

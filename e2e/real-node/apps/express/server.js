@@ -3,16 +3,18 @@ const express = require('express');
 const promBundle = require('express-prom-bundle');
 
 /** @type {Record<string, string | undefined>} */
-const { VERSION, FAULT } = process.env;
+const { VERSION, FAULT, PAGE_SIZE, MAIL_KEY } = process.env;
+// The clients see which config answered them.
+const version = [VERSION, PAGE_SIZE, MAIL_KEY?.slice(0, 3)].filter(Boolean).join('+');
 
 const app = express();
 app.use(promBundle());
 app.get('/healthz', (_, response) => response.send('ok'));
 app.get('/api/:resource', (request, response) => {
-  response.set('x-version', VERSION);
+  response.set('x-version', version);
   if (FAULT === 'hang') return;
   if (FAULT === 'unauthorized') return void response.sendStatus(401);
-  const isBroken = FAULT === 'fail100' || (FAULT === 'fail50' && Math.random() < 0.5);
+  const isBroken = FAULT === 'fail100' || PAGE_SIZE === '0' || (FAULT === 'fail50' && Math.random() < 0.5);
   if (isBroken || (FAULT === 'fail-pay' && request.params.resource === 'pay'))
     throw new TypeError('total is undefined');
   setTimeout(() => response.json({ ok: true }), 20);

@@ -1,0 +1,3 @@
+image: ""
+pageSize: 20
+mailKey: ""
