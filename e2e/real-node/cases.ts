@@ -13,6 +13,7 @@ import {
 import { manifest } from './cluster.ts';
 import { rollbackReport } from './report.ts';
 import type { Scene, Setup } from './scene.ts';
+import { SHAPE_CASES } from './shapes.ts';
 import { lostRunner, missingRole } from './watchdog.ts';
 
 export interface Case extends Setup {
@@ -139,6 +140,7 @@ export const CASES: readonly Case[] = [
     isAlone: true,
     play: coldStart,
   },
+  ...SHAPE_CASES,
   { name: 'good', title: 'a good release', app: 'express', isShort: true, play: good },
   {
     name: 'keep-alive',

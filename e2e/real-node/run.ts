@@ -28,7 +28,7 @@ const readOptions = (): Options => {
   const options = { short: flag, list: flag, logs: text, kubeconfig: text, registry: text };
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   if (values.list) {
-    for (const { name, app, title } of CASES) console.log(`${name.padEnd(14)} ${app.padEnd(8)} ${title}`);
+    for (const { name, app, title } of CASES) console.log(`${name.padEnd(16)} ${app.padEnd(8)} ${title}`);
     process.exit(0);
   }
   const { kubeconfig = process.env['CANARY_E2E_KUBECONFIG'], registry = process.env['CANARY_E2E_REGISTRY'] } = values;
@@ -44,7 +44,7 @@ const readOptions = (): Options => {
 const main = ({ cases, logs, cluster }: Options): void => {
   keepBundle();
   const layers = layersOf([...PLATFORM_IMAGES, ...cases.map(({ app }) => app)]);
-  execFileSync(here('build.sh'), cluster === null ? ['runtime', ...layers] : layers, { stdio: 'inherit' });
+  execFileSync(here('build.sh'), [...(cluster === null ? ['runtime'] : []), 'helm', ...layers], { stdio: 'inherit' });
   const play = [here('play.ts'), cluster?.registry ?? REGISTRY, logs, ...cases.map(({ name }) => name)];
   const child =
     cluster === null

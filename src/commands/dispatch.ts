@@ -1,5 +1,6 @@
 // The entry points of a front end. Each goes to our own reconciler, or to the controller that owns the workload.
 
+import { createDriver } from '../application/driver.ts';
 import { NO_METRICS } from '../config/release/followed.ts';
 import { finishFollowed, steerFollowed } from '../external/commands.ts';
 import type { Following } from '../external/context.ts';
@@ -14,6 +15,7 @@ import type { ControlSpec } from '../rollout/model/spec.ts';
 import type { Dependencies } from '../rollout/reconciler/context.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import type { Ms } from '../util/units.ts';
+import { loadApplication } from './application.ts';
 import { pinStable, resolveMovingTags, withoutTagWarning } from './moving-tag.ts';
 import { finish, type Release, release, settleEarlier } from './release.ts';
 import { type Control, status, steer } from './steer.ts';
@@ -22,7 +24,8 @@ import { sweep } from './sweep.ts';
 /** The implementations of the ports, as the front end chose them. */
 export interface Adapters
   extends Omit<Dependencies, 'holder' | 'cancelled' | 'log' | 'locked' | 'progress' | 'watch' | 'notifier'>,
-    Pick<Control, 'storeOf' | 'listOpen'> {
+    Pick<Control, 'storeOf' | 'listOpen'>,
+    Pick<Release, 'files'> {
   readonly controllers: readonly ExternalController[];
 }
 
@@ -34,6 +37,7 @@ const dependenciesOf = (
   adapters: Adapters,
 ): Adapters & Dependencies & Following => ({
   ...adapters,
+  application: createDriver(adapters.files),
   holder: identity.holder,
   run: identity.run,
   cancelled,
@@ -55,7 +59,7 @@ export const runRelease = async (
   request: Pick<Release, 'spec' | 'sourcePermissions' | 'sourceNotices'>,
 ): Promise<Released> => {
   const { namespace: named, deployment, followed, metrics } = request.spec;
-  const namespace = named ?? adapters.cluster.defaultNamespace;
+  const namespace = named ?? (await adapters.files.namespaceOf(deployment)) ?? adapters.cluster.defaultNamespace;
   const store = adapters.storeOf({ namespace, deployment });
   const given = { ...dependenciesOf(host, adapters), ...request, rolloutId: host.identity.rolloutId, store };
   const native = (ended: Released): Released => {
@@ -69,7 +73,9 @@ export const runRelease = async (
   };
   const resolved = followed === undefined ? await resolveMovingTags(given) : { input: given, pins: [], unmoved: [] };
   if ('outcome' in resolved) return native(resolved);
-  const input = { ...given, ...resolved.input };
+  const loaded = await loadApplication(resolved.input, namespace);
+  if ('outcome' in loaded) return loaded;
+  const input = { ...given, ...resolved.input, spec: loaded };
   const settled = followed === undefined ? await settleEarlier(input) : undefined;
   if (settled !== undefined && 'outcome' in settled) return native(settled);
   const { owner, unread } = await findOwner(input, namespace);
@@ -90,7 +96,8 @@ export const runControl = async (
   sender: Sender,
 ): Promise<Released> => {
   const { command, engine } = spec;
-  const input = { ...dependenciesOf(host, adapters), ...sender, spec };
+  const namespace = spec.namespace ?? (await adapters.files.namespaceOf(spec.deployment ?? ''));
+  const input = { ...dependenciesOf(host, adapters), ...sender, spec: { ...spec, namespace } };
   const reread = host.files.readForController();
   const following = { ...input, spec: reread === null || 'images' in reread ? spec : reread };
   if (command !== 'status' && command !== 'sweep')

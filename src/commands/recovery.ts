@@ -6,6 +6,7 @@ import type { SavedRollout, StateStore } from '../ports/state-store.ts';
 import { canBeUndone, isAtDeploy } from '../rollout/machine/commands.ts';
 import { cannotEndThere, isAtGate, untilText } from '../rollout/machine/gates.ts';
 import { heldUntil } from '../rollout/machine/held-canary.ts';
+import { isIncomplete } from '../rollout/machine/phases/application.ts';
 import type { Command } from '../rollout/model/command.ts';
 import type { Outcome, Subject } from '../rollout/model/outcome.ts';
 import type { Run } from '../rollout/model/plan.ts';
@@ -15,6 +16,7 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import { isRerun, isSameRun, type RunAttempt, repeats } from '../rollout/model/run-order.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Dependencies } from '../rollout/reconciler/context.ts';
+import { isRollback } from '../rollout/reconciler/last-release.ts';
 import { HEARTBEAT_MS } from '../rollout/reconciler/progress-log.ts';
 import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { type Held, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
@@ -56,7 +58,15 @@ export const repeatedRollback = ({ spec, run }: Arriving, last: LastRelease, sub
 export interface Recovery extends Dependencies {
   readonly spec: Pick<
     Spec,
-    'command' | 'images' | 'manifest' | 'deployment' | 'workload' | 'lockWaitMs' | 'onExpired' | 'conduct'
+    | 'application'
+    | 'command'
+    | 'images'
+    | 'manifest'
+    | 'deployment'
+    | 'workload'
+    | 'lockWaitMs'
+    | 'onExpired'
+    | 'conduct'
   >;
   readonly store: StateStore;
   readonly run: Run;
@@ -181,11 +191,19 @@ const resumeBy = ({ run, commandId }: Recovery): Command => ({
 
 /** Whether an open rollout is the very release that is asked for. */
 export const isSame = (
-  { command, images, manifest, workload }: Pick<Spec, 'command' | 'images' | 'manifest' | 'workload'>,
+  {
+    application,
+    command,
+    images,
+    manifest,
+    workload,
+  }: Pick<Spec, 'application' | 'command' | 'images' | 'manifest' | 'workload'>,
   { plan }: Pick<Rollout, 'plan'>,
 ): boolean => {
   const { target } = plan;
   if (workload !== target.succeeds?.workload) return false;
+  if (target.application !== undefined || application?.digest !== undefined)
+    return command === 'rollback' ? isRollback(target) : target.application?.digest === application?.digest;
   if (manifest !== null) return target.manifest === manifestHash(manifest);
   if (target.manifest !== undefined) return false;
   if ((command === 'rollback') !== (target.template !== null)) return false;
@@ -203,7 +221,7 @@ export const isSame = (
 const isOver = (input: Recovery, taken: Rollout, { outcome }: Released): boolean => {
   if (outcome.kind !== 'finished' || input.cancelled.aborted) return true;
   const { phase } = outcome.rollout;
-  if (phase === 'halted' || phase === 'left') return true;
+  if ((phase === 'halted' && !isIncomplete(outcome.rollout)) || phase === 'left') return true;
   return isSame(input.spec, taken) && (taken.phase !== 'rolling-back' || phase === 'promoted');
 };
 

@@ -1,3 +1,4 @@
+import type { Application } from '../application/application.ts';
 import { withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, warningText } from '../findings/finding.ts';
 import { savedFindings } from '../findings/saved.ts';
@@ -28,6 +29,7 @@ import { type Released, reconcileToEnd, released } from '../rollout/reconciler/r
 import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
+import { checkApplication, runDirectly } from './application.ts';
 import { lockHeld, olderRunWarning, overtaken, recoverOpenRollout, repeatedRollback } from './recovery.ts';
 
 /** Everything one release works with. */
@@ -40,6 +42,8 @@ export interface Release extends Dependencies {
   /** What a plan tells of the sources. */
   readonly sourceNotices: readonly Finding[];
   readonly store: StateStore;
+  /** The chart or the manifests of a whole release. */
+  readonly files: Application;
 }
 
 /** As long as a rollout under way bears with an API server: it is restarted, or sheds load. */
@@ -101,8 +105,9 @@ const attempt = async (input: Release, known?: Settled): Promise<Released> => {
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const subject = subjectOf(input, namespace);
   const signal = input.cancelled;
-  const found = await withWorkflows(input, preflight({ ...input, namespace, now: input.clock.now(), signal }));
-  const checked = await withJobs(input, found);
+  const checked = await checkApplication(input, namespace, async (one) =>
+    withJobs(one, await withWorkflows(one, preflight({ ...one, namespace, now: input.clock.now(), signal }))),
+  );
   // First: checks that were given up would look like a cluster that cannot be reached.
   if (signal.aborted)
     return released(rejection('cancelled', 'The workflow run was cancelled before anything was changed', subject));
@@ -110,6 +115,7 @@ const attempt = async (input: Release, known?: Settled): Promise<Released> => {
   if (checked.kind !== 'ready' && checked.kind !== 'first' && (await hasBegun(input))) return attempt(input);
   if (checked.kind === 'rejected') return released(refused(checked.findings, subject));
   if (checked.kind === 'unchanged') return released(unchanged(input.spec, subject, checked.left));
+  if (checked.kind === 'direct') return runDirectly(input, checked, namespace, () => lock(input, namespace));
   if (checked.kind === 'first') return createFirst(input, checked, namespace);
   if (input.spec.command === 'plan') {
     const reason: Reason = { code: 'planned', text: 'The plan was created. Nothing was changed', metric: null };

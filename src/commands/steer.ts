@@ -111,6 +111,9 @@ export const steer = async (
   if (rollout !== null && found.lock !== null && wasGiven(rollout, name, run)) return reconcileHere(steering);
   const wrong = whyNot(steering, found.saved, found.lock !== null);
   if (wrong !== null) return rejectedWith(input, 'command-refused', refusalText(wrong));
+  const goesOn = rollout !== null && found.lock === null && (name === 'resume' || name === 'promote');
+  const lacking = goesOn ? await input.application?.lacks(rollout) : null;
+  if (lacking != null) return rejectedWith(input, 'command-refused', lacking);
   return found.lock === null ? reconcileHere(steering) : hand(steering);
 };
 

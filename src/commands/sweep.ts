@@ -149,6 +149,7 @@ const noteOf = ({ phase, reason, metrics, committedAt, traffic }: Rollout): stri
         ? 'Paused. There was no data to analyse'
         : 'Paused. The canary is healthy';
     default:
+      if (reason?.code === 'release-incomplete') return `Stable has the new version and all traffic. ${reason.text}`;
       return `Could not be recovered: ${reason?.text ?? ''}`;
   }
 };

@@ -35,6 +35,7 @@ export const controlSpec = (reading: Reading, parts: Parts, command: ControlSpec
         failOnRollback,
         ...(jobs && { jobs }),
         ...(parts.load && { load: parts.load }),
+        ...(parts.application && { application: parts.application }),
       };
 };
 

@@ -14,6 +14,7 @@ import {
 import { readAnalysis } from './metrics/analysis.ts';
 import { readMetrics } from './metrics/metrics.ts';
 import { withPodsApart } from './metrics/pods-preset.ts';
+import { readApplication } from './release/application.ts';
 import { readCanarySize } from './release/canary-size.ts';
 import { readChecks } from './release/checks.ts';
 import { readCohorts, readMirror } from './release/cohort.ts';
@@ -110,8 +111,10 @@ export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
   const mirror = readMirror(under('invalid-mirror', reading));
   const splitBy = route?.kind === 'replicas' ? 'replicas' : 'router';
   const steps = readSteps(under('invalid-steps', reading), route?.kind === 'selector' ? route.kind : splitBy);
+  const images = image === null ? null : readImages(image, under('invalid-image', reading));
   return {
-    images: image === null ? null : readImages(image, under('invalid-image', reading)),
+    images,
+    ...readApplication(reading, images),
     service: nameOf(reading, 'service', 'label'),
     route,
     splitBy,

@@ -1,4 +1,5 @@
 // Assembles the spec of a release, and refuses inputs that conflict with each other or with the kind of release.
+
 import { atInput } from '../findings/position.ts';
 import type { ImageChange, RouteChoice, Spec } from '../rollout/model/spec.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
@@ -8,6 +9,7 @@ import { withNameChecks } from './metrics/query-checks.ts';
 import { selectsByVersion } from './metrics/syntax.ts';
 import type { Parts } from './parts.ts';
 import { readSources, reportWithoutSource } from './providers/providers.ts';
+import { hasOwnVersion, reportApplicationConflicts } from './release/application.ts';
 import { NO_METRICS_WARNING, readFollowed } from './release/followed.ts';
 import { deploymentsHint, onlyDeployment, readManifest } from './release/manifest.ts';
 import { reportUnreachable, warnOfLateApproval } from './release/policy.ts';
@@ -125,11 +127,12 @@ const LOST =
 export const releaseSpec = (reading: Reading, parts: Parts, command: Spec['command']): Spec | null => {
   const { splitBy, images: given, steps, metrics: written, store, ...rest } = parts;
   const isFile = command !== 'rollback' && reading.given('manifest') !== null;
-  if (command !== 'rollback' && !isFile) requireInput(reading, 'image', LOST);
+  const needsImage = !isFile && !hasOwnVersion(reading);
+  if (command !== 'rollback' && needsImage) requireInput(reading, 'image', LOST);
   const images =
     command === 'rollback'
       ? noVersion(under('conflicting-inputs', reading))
-      : isFile && reading.given('image') === null
+      : !needsImage && reading.given('image') === null
         ? []
         : given;
   const ofManifest = command === 'rollback' ? null : onlyDeployment(reading, images ?? []);
@@ -153,6 +156,7 @@ export const releaseSpec = (reading: Reading, parts: Parts, command: Spec['comma
   if (sources.scrape === null && parts.judgement.mode !== 'dry-run') reportSameCounts(reading, metrics ?? []);
   if (reading.follows !== true) reportBetween(under('conflicting-inputs', reading), parts);
   reportPair(under('conflicting-inputs', reading), deployment, parts.canaryDeployment);
+  reportApplicationConflicts(under('conflicting-inputs', reading), parts.conduct);
   reportInPlace(under('conflicting-inputs', reading), parts);
   const own = {
     ...ownRoute(under('conflicting-inputs', reading), parts, command, deployment),

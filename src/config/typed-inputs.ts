@@ -61,12 +61,12 @@ const built = (value: unknown): readonly string[] | null => {
 };
 
 /** The config file may have a list there, and so may an input: `toJSON(…)` of an expression, or lines with `- `. */
-const LISTS = ['image', 'route', 'weights', 'allow', 'copy', 'approvers'];
+const LISTS = ['image', 'apply', 'followers', 'migrations', 'route', 'weights', 'allow', 'copy', 'approvers'];
 const AS_LIST = /^\s*(?:\[[\s\S]*\]|(?:-\s+\S.*\s*)+)$/;
 
 /** Normalises an input: strips surrounding quotes, and parses list syntax. */
 export const typedInput = (name: string, text: string): Tree => {
-  if (inputNamed(name)?.secret === true || name.endsWith('-ca')) return inputTree(name, text);
+  if (inputNamed(name)?.secret === true || name === 'helm' || name.endsWith('-ca')) return inputTree(name, text);
   const bare = unquoted(text);
   const images = name === 'image' && bare.trim().startsWith('{') ? imagesInJson(bare) : null;
   if (images !== null)

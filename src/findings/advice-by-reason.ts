@@ -53,6 +53,8 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'metrics-unreachable': 'Check the address of the metrics provider, and that the runner can reach it',
   'metric-not-found': 'Check the metric names and labels, and that stable gets requests',
   'metric-invalid': 'Correct the query, and run again',
+  'migration-failed': 'Check the logs of the Job and the state of the database, then run again',
+  'release-incomplete': 'Fix the cause and run again, or undo the release with `command: rollback`',
   'promote-failed': null,
   'stable-not-updated': null,
   'hold-expired': 'To release it, run the workflow again, and resume it within `hold`',

@@ -2,6 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { systemClock } from '../adapters/clock.ts';
 import { createHttp } from '../adapters/http/http.ts';
 import { proxyFor } from '../adapters/http/proxy.ts';
+import { createTools } from '../adapters/tools.ts';
+import { openApplication } from '../application/application.ts';
 import type { Adapters } from '../commands/dispatch.ts';
 import { readWorkflowFile } from '../config/release/workflow-file.ts';
 import { hiderOf } from '../config/secrets/without-credentials.ts';
@@ -14,7 +16,7 @@ import { createOutbox, type Outbox } from '../github/outbox.ts';
 import { buildReporters, type Reporters, type ReportSettings } from '../github/reporters.ts';
 import { createWaits, type Waits } from '../github/time-budget.ts';
 import { createWorkflows, ownRef } from '../github/workflows.ts';
-import { connect } from '../kube/client/cluster.ts';
+import { type ConnectedCluster, connect } from '../kube/client/cluster.ts';
 import { shortHash } from '../kube/objects/fencing-tokens.ts';
 import { openReceivers } from '../notifiers/notify.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -75,7 +77,7 @@ export interface Reporting {
 }
 
 /** What releases and commands have in common. */
-type Asked = Pick<Spec | ControlSpec, 'namespace' | 'deployment' | 'podLogs' | 'sources'> &
+type Asked = Pick<Spec | ControlSpec, 'application' | 'namespace' | 'deployment' | 'podLogs' | 'sources'> &
   Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs' | 'load'>>;
 
 const reportSettingsOf = (run: Invocation, settings: Settings, asked: Asked | null, named: Named): ReportSettings => {
@@ -252,7 +254,12 @@ export const hostOf = (run: Invocation, reporting: Reporting, asked: Asked, clus
   };
 };
 
-export const adaptersOf = (run: Invocation, reporting: Reporting, asked: Asked, cluster: Cluster): Adapters => ({
+export const adaptersOf = (
+  run: Invocation,
+  reporting: Reporting,
+  asked: Asked,
+  cluster: ConnectedCluster,
+): Adapters => ({
   cluster,
   routers,
   refused: REFUSED_ROUTES,
@@ -264,6 +271,7 @@ export const adaptersOf = (run: Invocation, reporting: Reporting, asked: Asked, 
   watchdog: jobWatchdog(asked.watchdog ?? null),
   jobs: asked.jobs ?? [],
   load: createLoadSender(asked.load ?? null, { cluster, http: createHttp({ environment: run.environment }) }),
+  files: openApplication({ cluster, clock: systemClock, spec: asked.application, tools: toolsOf(run, cluster) }),
   source: sourceOf(run, asked, cluster),
   readsLogs: asked.podLogs !== 'off',
   presets: PRESETS,
@@ -272,6 +280,18 @@ export const adaptersOf = (run: Invocation, reporting: Reporting, asked: Asked, 
   storeOf: (target) => storeOf(cluster, target),
   listOpen: (namespace, signal) => listOpen(cluster, namespace, signal),
 });
+
+const toolsOf = (
+  { context, environment, namedPaths = [] }: Invocation,
+  cluster: ConnectedCluster,
+): ReturnType<typeof createTools> =>
+  createTools({
+    workspace: context.workspace ?? process.cwd(),
+    temporary: context.temporary,
+    environment,
+    namedPaths,
+    kubeconfig: cluster.exportKubeconfig,
+  });
 
 const workflowsOf = ({ context, environment }: Invocation, { github }: Reporting): Pick<Dependencies, 'workflows'> => {
   const { apiUrl, repository } = context;

@@ -35,6 +35,10 @@ export interface AccessQuestion {
   readonly name: string | null;
 }
 
+export interface ServedKind extends ResourceKind {
+  readonly isNamespaced: boolean;
+}
+
 export type WatchEvent = { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly object: KubeObject };
 
 /** The API server. No write is retried inside: the caller re-reads and re-plans. Reads may be retried by the transport. */
@@ -96,6 +100,8 @@ export interface Cluster {
     types: readonly Pick<ResourceKind, 'apiVersion' | 'plural'>[],
     signal: AbortSignal,
   ): Promise<CallResult<readonly (readonly string[])[]>>;
+  /** All kinds of these API versions. A version that is not served has none. */
+  kinds(apiVersions: readonly string[], signal: AbortSignal): Promise<CallResult<readonly ServedKind[]>>;
   /** The last lines of a container, or those of the last `seconds` among them; hostile text. */
   logs(
     pod: ObjectRef,

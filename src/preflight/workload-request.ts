@@ -39,7 +39,8 @@ const selectsByService = ({ metrics }: Spec): boolean =>
   placeholdersIn(JSON.stringify(metrics)).some(({ name }) => name === 'service');
 
 const versionOf = ({ command, manifest, images, skipsAnalysis }: Spec): RequestedVersion => {
-  if (command === 'rollback') return { kind: 'previous', ...(skipsAnalysis && { isUrgent: true }) };
+  if (command === 'rollback' && manifest === null)
+    return { kind: 'previous', ...(skipsAnalysis && { isUrgent: true }) };
   return manifest === null ? { kind: 'images', images } : { kind: 'manifest', manifest, template: null };
 };
 

@@ -1,11 +1,14 @@
 // Assembles the pull request comment and the job summary.
+
 import { nextStep } from '../findings/advice-by-reason.ts';
+import { isIncomplete } from '../rollout/machine/phases/application.ts';
 import type { Entry } from '../rollout/model/journal.ts';
 import type { PodNote } from '../rollout/model/outcome.ts';
 import type { PodDiagnostics } from '../rollout/model/pod-diagnostics.ts';
 import type { ReasonCode } from '../rollout/model/reason.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
+import { applicationSection } from './application.ts';
 import { auditSection } from './audit.ts';
 import { commandsLine, leftBlocks } from './commands.ts';
 import { decisionSection, journalSection, podSection, savedNotesSection, warningSection } from './details.ts';
@@ -87,7 +90,7 @@ const nextBlock = (reason: ReasonCode): string | null => {
 
 /** Only pods that never became ready are reported. */
 const firstSections = (
-  { findings, role, subject, status, reason }: Situation & { readonly kind: 'first-release' },
+  { findings, role, subject, status, reason, application }: Situation & { readonly kind: 'first-release' },
   { pods, podLines }: Extras,
 ): readonly (Section | null)[] => [
   section(null, [
@@ -97,6 +100,7 @@ const firstSections = (
     status === 'planned' || status === 'promoted' ? null : nextBlock(reason.code),
     status === 'rolled-back' ? SEE_ROLLED_BACK : null,
   ]),
+  applicationSection(application),
   ...findingSections(findings),
   podSection(pods, podLines, 'Pod'),
   role === null ? null : section(say`RBAC permissions`, [markdownFence(role, 'yaml')]),
@@ -116,7 +120,7 @@ const rolloutSections = (
   section(null, [
     ...leftBlocks(rollout),
     leftHeldLine(rollout),
-    rollout.phase === 'halted' ? armLines(rollout) : null,
+    rollout.phase === 'halted' && !isIncomplete(rollout) ? armLines(rollout) : null,
     ...haltedLines(rollout),
   ]),
   section(null, dryRunLines(rollout)),
@@ -125,6 +129,7 @@ const rolloutSections = (
     rollout.steps.length === 0 && rollout.finishedAt !== null ? null : stepTable(rollout),
     commandsLine(rollout),
   ]),
+  applicationSection(rollout.plan.target.application),
   warningSection(rollout.warnings),
   auditSection(rollout),
   podSection(extras.pods, extras.podLines),

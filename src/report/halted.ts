@@ -1,5 +1,6 @@
 import { groupOf, type ObjectRef } from '../kube/objects/objects.ts';
 import { stateName } from '../kube/objects/state-name.ts';
+import { isIncomplete } from '../rollout/machine/phases/application.ts';
 import { isDeployedByUser, updatesUnderTraffic } from '../rollout/machine/phases/in-place.ts';
 import { isStableGone } from '../rollout/machine/transitions.ts';
 import type { CommandName } from '../rollout/model/command.ts';
@@ -7,6 +8,7 @@ import type { Autoscaler, ContainerImage, Pair, RevisionStrategy, Target } from 
 import type { ArmStatus, Rollout } from '../rollout/model/rollout.ts';
 import { formatTime, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type Json } from '../util/units.ts';
+import { INCOMPLETE_ADVICE } from './application.ts';
 import { accepts, annotateLine, canaryEnds, isPlainName, kubectlLine } from './commands.ts';
 import { markdownFence } from './escape.ts';
 import { code, type Inline, joined, prose, say, toMarkdown } from './inline.ts';
@@ -72,6 +74,7 @@ const copyWords = ({ companions }: Target): readonly string[] =>
 /** For `halted`: what is where, what a person can do, and the commands. The first ones only read. */
 export const haltedLines = (rollout: Rollout): readonly string[] => {
   if (rollout.phase !== 'halted') return [];
+  if (isIncomplete(rollout)) return [INCOMPLETE_ADVICE];
   if (rollout.reason?.code === 'lock-lost') {
     return [
       `**What to do.** ${toMarkdown(say`Nothing. This run has stopped, and the run that holds the lock continues the rollout. ${code('command: status')} shows its progress.`)}`,

@@ -343,8 +343,14 @@ const restOf = (rollout: Rollout): Inline => {
 
 const FIRST_ICONS = { 'rolled-back': '🔴', aborted: '⏹️', halted: '⛔' } as const;
 
-const firstLine = ({ status, subject, reason }: FirstRelease, now: Ms, cluster: string | null): Inline => {
+const firstLine = ({ status, subject, reason, application }: FirstRelease, now: Ms, cluster: string | null): Inline => {
   const deployment = deploymentIn(subject.deployment, cluster);
+  if (application !== undefined && application.isFirst !== true)
+    return status === 'planned'
+      ? say`⚪ ${deployment}: plan: its pods do not change, so the rest would be applied without a canary; nothing was changed`
+      : status === 'promoted'
+        ? say`🟢 ${deployment}: applied without a canary, because its pods do not change`
+        : say`${FIRST_ICONS[status]} ${deployment}: ${sentence(reason, now)}`;
   if (status === 'planned')
     return say`⚪ ${deployment}: plan: it does not exist yet and would be created without canary analysis; nothing was changed`;
   if (status === 'promoted') return say`🟢 ${deployment}: first release: created and ready, without canary analysis`;

@@ -23,6 +23,7 @@ import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../roll
 import { kindOf } from '../rollout/model/workload-kind.ts';
 import { formatAmount, formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../util/format.ts';
 import type { Arm, Ms } from '../util/units.ts';
+import { applicationSection } from './application.ts';
 import { type Section, section } from './document.ts';
 import { cut, markdownFence } from './escape.ts';
 import { controllerLine } from './external/sections.ts';
@@ -358,6 +359,7 @@ const providerLines = (plan: Plan, durationMs: Ms): readonly string[] => {
 export const planSections = (details: PlanDetails): readonly (Section | null)[] => [
   section(null, [subject(details.plan)]),
   ...findingSections(details.findings),
+  applicationSection(details.plan.target.application),
   section(null, [stepTable(details.plan)]),
   section(null, [
     `A healthy release takes at least ${formatDuration(details.durationMs)}${details.peak === null ? '' : ` and runs up to ${peakText(details.peak)}`}.`,

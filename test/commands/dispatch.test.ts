@@ -7,6 +7,7 @@ import type { Host, SavedRun } from '../../src/ports/host.ts';
 import type { Workload } from '../../src/ports/workload.ts';
 import type { RunAttempt } from '../../src/rollout/model/run-order.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
+import { noApplication } from '../fakes/application.ts';
 import { fakeClock } from '../fakes/clock.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { anObservation } from '../fakes/rollout.ts';
@@ -46,6 +47,7 @@ const run = async (objects: readonly KubeObject[], spec: Spec = aSpec(), attempt
     workloads: [workload],
     controllers: CONTROLLERS,
     clock: fakeClock(),
+    files: noApplication(cluster, fakeClock()),
     storeOf: () => aStore(),
     listOpen: async () => ({ kind: 'ok', value: [] }),
   };

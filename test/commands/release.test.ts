@@ -6,6 +6,7 @@ import type { Acquired, SavedRollout, StateStore } from '../../src/ports/state-s
 import type { Workload } from '../../src/ports/workload.ts';
 import { startRollout } from '../../src/rollout/machine/start.ts';
 import { reconcileToEnd } from '../../src/rollout/reconciler/run-to-end.ts';
+import { noApplication } from '../fakes/application.ts';
 import { fakeClock } from '../fakes/clock.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { anObservation } from '../fakes/rollout.ts';
@@ -29,6 +30,7 @@ const aRelease = (store: Partial<StateStore>): Release => ({
   workloads: [sampling],
   store: aStore(store),
   clock: fakeClock(),
+  files: noApplication(fakeCluster({ objects: [] }), fakeClock()),
   cancelled: new AbortController().signal,
   log: () => undefined,
   locked: () => undefined,

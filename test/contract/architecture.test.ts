@@ -17,7 +17,7 @@ const LAYERS: readonly (readonly string[])[] = [
   ['rollout/state'],
   ['rollout/reconciler'],
   ['preflight'],
-  ['external'],
+  ['external', 'application'],
   ['commands'],
   ['frontend'],
   ['action', 'cli'],
@@ -56,7 +56,7 @@ const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   hpagent: ['adapters'],
   // Reads only; writes are repeated by the reconciler, from a fresh read.
   'p-retry': ['adapters', 'kube/client'],
-  yaml: ['config', 'migrate', 'kube/kubeconfig', 'cli'],
+  yaml: ['config', 'application', 'migrate', 'kube/kubeconfig', 'cli'],
   zod: ['rollout/model', 'rollout/state', 'config', 'report', 'providers', 'external'],
   '@prometheus-io/lezer-promql': ['promql'],
   'fastest-levenshtein': ['util', 'providers', 'preflight'],

@@ -124,6 +124,7 @@ export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
     },
     podRequest: async () => ({ kind: 'ok', value: null }),
     can: async (questions) => ({ kind: 'ok', value: questions.map((question) => options.allowed?.(question) ?? true) }),
+    kinds: async () => ({ kind: 'ok', value: [] }),
     discover: async (types) => ({
       kind: 'ok',
       value: types.map((type) =>

@@ -19,7 +19,7 @@ const INSTEAD: readonly (readonly [names: RegExp, advice: string])[] = [
   ],
   [/^container(?:name)?$/, 'Use `image: CONTAINER=IMAGE`'],
   [/^(?:name|app(?:name)?|workload|release(?:name)?|deploymentname)$/, 'Use `deployment` to name the workload'],
-  [/^(?:chart|values?(?:files?)?)$/, 'Pass the output of `helm template` as `manifest`'],
+  [/^(?:chart|values?(?:files?)?)$/, 'Put your `helm upgrade` arguments in `helm`'],
   [/^(?:ingress|httproute|virtualservice)(?:name)?$/, 'Use `route: KIND/NAME` to name the object that splits traffic'],
   [/^dryrun$/, 'Use `command: plan` to run all checks without changing anything'],
   [/^(?:wait|atomic|autorollback)$/, 'Remove it. The action always waits for the rollout, and rolls back on failure'],

@@ -139,6 +139,46 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
           'The file must be in the workspace or `runner.temp`, and may be the output of `kustomize build` or `helm template`. Name and selector must match stable. `image` is optional and overrides its image.',
       }),
       input({
+        name: 'helm',
+        type: 'string',
+        example: 'upgrade --install shop ./chart --set image.tag=1.4.2',
+        description: 'The arguments of your `helm upgrade`, to release the whole chart.',
+        details:
+          'Needs Helm 3.13 or later on the runner. It runs without a shell, and `$NAME` is expanded. See [Helm](../guides/helm.md).',
+        inConfigFile: false,
+      }),
+      input({
+        name: 'apply',
+        type: 'list',
+        example: 'k8s/production',
+        description: 'Files, folders or kustomizations to release as a whole, as `kubectl apply` would.',
+        details:
+          'Paths or glob patterns in the workspace or `runner.temp`, up to 64 MiB each. See [manifests and workers](../guides/apply.md).',
+      }),
+      input({
+        name: 'followers',
+        type: 'list',
+        example: 'deployment/worker, cronjob/nightly',
+        description: 'Workloads that get `image` after the promotion, by name or by label selector.',
+        details:
+          'Deployments, StatefulSets, DaemonSets and CronJobs. Every container of the same repository gets the image, in stable too.',
+      }),
+      input({
+        name: 'migrations',
+        type: 'list',
+        example: 'job/migrate',
+        description: 'Jobs that must complete before the canary starts.',
+        details:
+          '`job/NAME` for a Job in `apply` or the chart, or the path of a Job manifest. Helm pre-upgrade hooks need no entry.',
+      }),
+      input({
+        name: 'prune',
+        type: 'string',
+        example: 'app.kubernetes.io/part-of=shop',
+        description:
+          'A label selector: applied objects that match it and are no longer in `apply` are deleted after the promotion.',
+      }),
+      input({
         name: 'config',
         type: 'path',
         default: '`.github/canary.yml` or `.yaml`, if present',

@@ -1,5 +1,6 @@
 // Every rule, by id. docs/reference/rules.md is generated from it.
 
+import { APPLICATION_CATALOG } from './application.ts';
 import { CLUSTER_CATALOG } from './cluster.ts';
 import { CONFIG_CATALOG } from './config.ts';
 import { EXTERNAL_CATALOG } from './external.ts';
@@ -16,6 +17,7 @@ export const RULES = {
   ...CONFIG_CATALOG,
   ...CLUSTER_CATALOG,
   ...WORKLOAD_CATALOG,
+  ...APPLICATION_CATALOG,
   ...ROUTES_CATALOG,
   ...STICKY_CATALOG,
   ...POLICIES_CATALOG,

@@ -1,11 +1,11 @@
 import type { IncomingMessage } from 'node:http';
 import type { Finding } from '../../findings/finding.ts';
-import type { AccessQuestion, CallResult, Cluster, WatchEvent } from '../../ports/cluster.ts';
+import type { AccessQuestion, CallResult, Cluster, ServedKind, WatchEvent } from '../../ports/cluster.ts';
 import { type Fields, isFields, parseJson } from '../../util/shape.ts';
 import { type Json, ok, type Result } from '../../util/units.ts';
 import type { Problem } from '../kubeconfig/document.ts';
 import type { LoadedKubeconfig } from '../kubeconfig/load.ts';
-import { shown } from '../kubeconfig/load.ts';
+import { loadKubeconfig, shown } from '../kubeconfig/load.ts';
 import { asGoWrites } from '../objects/json-patch.ts';
 import {
   groupOf,
@@ -44,6 +44,8 @@ export interface ConnectedCluster extends Cluster {
   readonly chosenBy: string;
   /** Why another may have been meant. */
   readonly warnings: readonly Finding[];
+  /** The cluster and the current credentials of this connection, for Helm. */
+  readonly exportKubeconfig: () => string;
 }
 
 /** A client of the API server that the kubeconfig names. Sends nothing yet; its calls never reject. */
@@ -57,6 +59,10 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, Probl
     server: sender.session().loaded.server,
     chosenBy: chosenBy(sender.session().loaded),
     warnings: sender.session().loaded.warnings,
+    exportKubeconfig: () => {
+      const fresh = loadKubeconfig(options);
+      return (fresh.ok ? fresh.value : sender.session().loaded).exported();
+    },
     read: async (ref, signal) =>
       nameOf(asObject(await requestJson(get(objectPath(ref), acceptFor(ref)), signal), ref), ref),
     list: (ref, signal) => listAll(requestJson, ref, signal),
@@ -76,6 +82,10 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, Probl
     podRequest: podRequester(sender, options),
     can: (questions, signal) => can(requestJson, questions, signal),
     discover: (types, signal) => discover(requestJson, types, signal),
+    kinds: async (apiVersions, signal) => {
+      const found = await all(apiVersions.map((version) => kindsOf(requestJson, version, signal)));
+      return found.kind === 'ok' ? { kind: 'ok', value: found.value.flat() } : found;
+    },
     logs: (pod, container, lines, previous, signal, seconds) => {
       const span = seconds === undefined ? {} : { sinceSeconds: seconds, limitBytes: LARGEST_POD_ANSWER_BYTES };
       const query = { container, tailLines: lines, previous: String(previous), limitBytes: LONGEST_LOG_BYTES, ...span };
@@ -165,7 +175,11 @@ const continueToken = (metadata: unknown): string | null =>
 
 const writeCall = (request: Request, dryRun: boolean): Call => {
   const common = { contentType: request.contentType, accept: 'application/json' };
-  const query = { fieldManager: FIELD_MANAGER, fieldValidation: 'Strict', dryRun: dryRun ? 'All' : null };
+  const query = {
+    fieldManager: FIELD_MANAGER,
+    fieldValidation: request.isLenient ? 'Ignore' : 'Strict',
+    dryRun: dryRun ? 'All' : null,
+  };
   const body = asGoWrites(request.body);
   switch (request.verb) {
     case 'create':
@@ -347,11 +361,12 @@ const discover = async (
   const groups = [...new Set(types.map(({ apiVersion }) => groupIn(apiVersion)))];
   const found = await groupVersions(requestJson, groups, signal);
   if (found.kind !== 'ok') return found;
-  const plurals = await all(found.value.map((version) => pluralsOf(requestJson, version, signal)));
-  if (plurals.kind !== 'ok') return plurals;
+  const kinds = await all(found.value.map((version) => kindsOf(requestJson, version, signal)));
+  if (kinds.kind !== 'ok') return kinds;
   const versionsOf = ({ apiVersion, plural }: Type): readonly string[] =>
     found.value.filter(
-      (version, index) => groupIn(version) === groupIn(apiVersion) && plurals.value[index]?.includes(plural) === true,
+      (version, index) =>
+        groupIn(version) === groupIn(apiVersion) && kinds.value[index]?.some((one) => one.plural === plural) === true,
     );
   return { kind: 'ok', value: types.map(versionsOf) };
 };
@@ -399,13 +414,21 @@ const versionsIn = (group: string, found: Fields): readonly string[] => {
 };
 
 /** A group may be listed whose version is gone by the time it is asked for. */
-const pluralsOf = async (
+const kindsOf = async (
   requestJson: RequestJson,
   version: string,
   signal: AbortSignal,
-): Promise<CallResult<readonly string[]>> => {
+): Promise<CallResult<readonly ServedKind[]>> => {
   const found = await requestJson(get(versionPath(version)), signal);
   if (found.kind === 'missing') return { kind: 'ok', value: [] };
   if (found.kind !== 'ok') return found;
-  return { kind: 'ok', value: listOf(found.value['resources']).map((resource) => String(resource['name'])) };
+  const kinds = listOf(found.value['resources'])
+    .filter(({ name }) => !String(name).includes('/'))
+    .map(({ name, kind, namespaced }) => ({
+      apiVersion: version,
+      kind: String(kind),
+      plural: String(name),
+      isNamespaced: namespaced === true,
+    }));
+  return { kind: 'ok', value: kinds };
 };

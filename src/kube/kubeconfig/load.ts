@@ -4,6 +4,7 @@ import { type Finding, finding } from '../../findings/finding.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { credentialsIn } from './credentials.ts';
 import { type Fields, fields, invalid, type KubeconfigDocument, type Problem, textOf } from './document.ts';
+import { exportKubeconfig } from './export.ts';
 import { findKubeconfig, HOME_CONFIG, type Sources } from './files.ts';
 import { impersonation, type OwnCredential, ownCredential, tokenOf } from './user.ts';
 
@@ -30,6 +31,8 @@ export interface LoadedKubeconfig {
   readonly warnings: readonly Finding[];
   /** For redaction. */
   readonly secrets: readonly string[];
+  /** This context alone, with its credentials, as a kubeconfig for another program. */
+  readonly exported: () => string;
 }
 
 const ONE_DOCUMENT =
@@ -99,6 +102,7 @@ const toLoaded = (chosen: ChosenContext, options: KubeconfigOptions): Omit<Loade
     authHint: own === null && hasOnlyPassword(user) ? NO_PASSWORDS : null,
     warnings: chosen.warnings,
     secrets: credentialsIn({ cluster, user, proxy }),
+    exported: () => exportKubeconfig({ ...cluster, server }, user, chosen.namespace),
   };
 };
 

@@ -78,6 +78,8 @@ export interface Request {
   readonly ref: ObjectRef;
   /** Of a patch. */
   readonly subresource?: 'status';
+  /** Unknown fields are dropped instead of refused, as with Helm 3. */
+  readonly isLenient?: true;
   readonly contentType: 'application/json' | 'application/json-patch+json' | 'application/merge-patch+json';
   readonly body: Json;
 }

@@ -211,9 +211,10 @@ const nextStage = (rollout: Rollout, now: Ms): Rollout => {
     case 'progressing':
       return stepOver(rollout, now);
     case 'promoting':
-      return rollout.undoes
-        ? end(rollout, 'rolled-back', rollout.reason, now)
-        : end(rollout, 'promoted', completed(rollout), now);
+      if (rollout.undoes) return end(rollout, 'rolled-back', rollout.reason, now);
+      return rollout.application?.failure === undefined
+        ? end(rollout, 'promoted', completed(rollout), now)
+        : end(rollout, 'halted', rollout.application.failure, now);
     default:
       return end(rollout, 'rolled-back', rollout.reason, now);
   }

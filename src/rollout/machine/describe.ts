@@ -141,6 +141,8 @@ const stepPassed = (before: Rollout, event: Event, after: Rollout): readonly Ent
 
 const troubleOf = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
   if (event.kind === 'written' && event.outcome.kind !== 'done') {
+    // The rollback that follows logs it.
+    if (event.outcome.code === 'migration-failed') return [];
     return [entry(before, event.now, `Could not apply a change: ${event.outcome.reason}`, 'warning')];
   }
   if (event.kind === 'observe-failed' && before.stage.trouble !== event.reason) {
@@ -361,6 +363,7 @@ const VERIFIED: Readonly<Record<VerificationLevel, string>> = {
 };
 
 const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => string>>> = {
+  'yield-traffic': () => 'The chart has the route or the autoscaler, so traffic returns to stable before Helm runs',
   claim: ({ plan }) => `Annotating the objects of ${plan.target.namespace}/${plan.target.deployment} for this rollout`,
   'canary-service': ({ plan }) => `Creating Service ${plan.target.canaryService}`,
   pin: ({ plan }) => `Pinning traffic to ${plan.target.succeeds?.stable}`,

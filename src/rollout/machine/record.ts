@@ -12,6 +12,7 @@ import {
   type StageName,
   type WriteOutcome,
 } from '../model/rollout.ts';
+import { recordAdvance } from './application.ts';
 import { foldArrivals, readsArrivals } from './arrivals.ts';
 import { foldOutside, outsideMetrics } from './bypass-traffic.ts';
 import { foldLives, foldSamples } from './metrics.ts';
@@ -136,6 +137,8 @@ type Write = Extract<Effect, { kind: 'write' }>;
 const recordWrite = (rollout: Rollout, effect: Write, outcome: WriteOutcome, now: Ms): Rollout => {
   // A forward write was in flight when the rollback started. Whatever its result, the rollback must be sent again.
   if (effect.superseded) return sendAgain(rollout, now);
+  if (outcome.kind === 'done' && outcome.advanced !== undefined)
+    return recordAdvance(rollout, outcome.advanced, outcome.notes, now);
   const { stage } = rollout;
   if (outcome.kind === 'done') {
     const write = { kind: 'done', at: now } as const;

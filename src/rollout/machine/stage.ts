@@ -32,6 +32,7 @@ export const ruleOf = (rollout: Rollout): StageRule | null =>
 const NEW_WEIGHT: readonly StageName[] = [
   'end-cohort',
   'shift',
+  'yield-traffic',
   'return-some',
   'return-all',
   'keep-canary',

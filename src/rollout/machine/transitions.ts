@@ -1,6 +1,7 @@
 import type { Ms } from '../../util/units.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Effect, Observation, Rollout, TerminalPhase } from '../model/rollout.ts';
+import { isIncomplete, isUpgrading } from './phases/application.ts';
 import { isCleaning } from './phases/cleaning.ts';
 import { type Failover, failoverWarning, isFailover } from './phases/failover.ts';
 import { canaryGone, isInPlace, speaksAgainstStable } from './phases/in-place.ts';
@@ -79,7 +80,7 @@ const isBeyondCancel = (rollout: Rollout): boolean => {
   const { phase, stage } = rollout;
   if (phase === 'rolling-back' || isKeeping(stage.name) || rollout.undoes) return true;
   if (phase !== 'promoting' || rollout.committedAt === null) return false;
-  if (isFailover(stage.name)) return true;
+  if (isFailover(stage.name) || isUpgrading(rollout)) return true;
   return isReturning(stage.name) ? canaryGone(rollout) : isCleaning(stage.name);
 };
 
@@ -102,7 +103,10 @@ export const end = (rollout: Rollout, phase: TerminalPhase, reason: Reason | nul
   ...refreshRecord(rollout, now, RECORD_VERDICT[phase]),
   phase,
   reason,
-  reopensAs: isTerminal(rollout.phase) || phase === 'promoted' || phase === 'rolled-back' ? null : rollout.phase,
+  reopensAs:
+    isTerminal(rollout.phase) || isIncomplete({ ...rollout, phase }) || phase === 'promoted' || phase === 'rolled-back'
+      ? null
+      : rollout.phase,
   checks: false,
   finishedAt: (phase === 'rolled-back' ? rollout.held?.since : undefined) ?? now,
   open: [],

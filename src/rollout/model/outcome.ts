@@ -1,5 +1,6 @@
 import type { Finding } from '../../findings/finding.ts';
 import type { Ms } from '../../util/units.ts';
+import type { PlannedApplication } from './application.ts';
 import type { Forecast } from './forecast.ts';
 import type { Plan } from './plan.ts';
 import type { PodDiagnostics } from './pod-diagnostics.ts';
@@ -58,6 +59,8 @@ export interface FirstRelease {
   readonly findings: readonly Finding[];
   /** `planned`: the Role that allows it, as YAML. */
   readonly role: string | null;
+  /** A whole application that is released without a canary, the first time or later. */
+  readonly application?: PlannedApplication;
 }
 
 /** One open rollout, for `status` and `sweep`. */

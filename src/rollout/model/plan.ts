@@ -10,6 +10,7 @@ import {
   SERVICE,
 } from '../../kube/objects/objects.ts';
 import type { Json } from '../../util/units.ts';
+import { applicationSchema } from './application.ts';
 import { plannedCheckSchema, plannedWorkflowSchema } from './checks.ts';
 import { cohortSchema, PLAIN_ADDRESS } from './cohort-text.ts';
 import type { PlannedController } from './external.ts';
@@ -176,6 +177,8 @@ const targetFields = z.object({
   selectors: z.object({ stable: strings, canary: strings }).exactOptional(),
   /** The canary is the next stable: nothing is updated, and no traffic returns. Absent: stable is a Deployment that is updated. */
   succeeds: revisionStrategy.exactOptional(),
+  /** The rest of the release, with `helm`, `apply` or `followers`. */
+  application: applicationSchema.exactOptional(),
   /** Run URL and commit, as annotations of what is created. */
   annotations: strings,
 });

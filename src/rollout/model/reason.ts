@@ -46,6 +46,8 @@ export const REASONS = {
   'metrics-unreachable': 'The metrics provider is unreachable, or rejected the credentials.',
   'metric-not-found': 'A metric has no data for stable.',
   'metric-invalid': 'The metrics provider rejected a query, or returned several series instead of one.',
+  'migration-failed': 'A migration Job or a pre-upgrade hook failed before the canary started.',
+  'release-incomplete': 'Stable has the new version, but a follower, a hook or another object failed or is still due.',
   'promote-failed': 'The promotion could not continue. The healthy version keeps serving.',
   'stable-not-updated': 'Stable does not run the analysed image.',
   'hold-expired': 'The rollout was paused for longer than `hold`.',

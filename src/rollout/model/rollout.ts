@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import type { Ms } from '../../util/units.ts';
+import type { Json, Ms } from '../../util/units.ts';
+import { type ApplicationProgress, type ApplicationStep, applicationProgressSchema } from './application.ts';
 import { askedWorkflowSchema, type SmokeOutcome, type WorkflowOutcome } from './checks.ts';
 import { type Asked, type Command, ROLLOUT_COMMANDS } from './command.ts';
 import type { Followed } from './external.ts';
@@ -17,7 +18,7 @@ import {
 import { type ArmStatus, digestsSchema, type Observation, observationSchema, type Progress } from './observation.ts';
 import { type ContainerImage, type Plan, planSchema } from './plan.ts';
 import { podsStateSchema } from './pods-state.ts';
-import { type ReasonCode, reasonCode, reasonSchema } from './reason.ts';
+import { type Reason, type ReasonCode, reasonCode, reasonSchema } from './reason.ts';
 import type { Question, Sample } from './sample.ts';
 import { basisPoints, count, duration, elapsed, type Infer, instant, perArm, text, widened } from './schema.ts';
 import { type Traffic, trafficSchema, verificationLevel } from './traffic.ts';
@@ -28,6 +29,7 @@ import { type Traffic, trafficSchema, verificationLevel } from './traffic.ts';
 const STAGE_NAMES = [
   // preparing
   'claim',
+  'prepare-application',
   'hold-autoscaler',
   'canary-service',
   'companions',
@@ -52,6 +54,9 @@ const STAGE_NAMES = [
   'capacity',
   'all-traffic',
   'commit',
+  'yield-traffic',
+  'yield-route',
+  'yield-autoscaler',
   'read-stable',
   'await-stable',
   'update-stable',
@@ -76,6 +81,8 @@ const STAGE_NAMES = [
   'remove-service',
   'remove-companions',
   'release-autoscaler',
+  'finish-application',
+  'clean-up-application',
   'unclaim',
 ] as const;
 type StageName = (typeof STAGE_NAMES)[number];
@@ -147,6 +154,7 @@ export type Intent =
   /** The dead man's switch in the cluster. */
   | { readonly kind: 'watchdog' }
   | { readonly kind: 'workload'; readonly stage: WorkloadStage }
+  | { readonly kind: 'application'; readonly step: ApplicationStep }
   | { readonly kind: 'traffic'; readonly want: Traffic }
   | { readonly kind: 'way-back' }
   | { readonly kind: 'last-resort' }
@@ -296,6 +304,8 @@ export const rolloutSchema = z.object({
   load: loadStateSchema.exactOptional(),
   /** Restarts and failing probes of both arms; absent: no pods were read yet. */
   pods: podsStateSchema.exactOptional(),
+  /** The tasks of a whole application; absent: none has run. */
+  application: applicationProgressSchema.exactOptional(),
   /** Effects that are open, which are never saved, and the number of the next. */
   open: widened<readonly Effect[]>(z.tuple([])),
   nextEffect: count,
@@ -314,8 +324,18 @@ export type Unwatched = Rollout['unwatched'][number];
 
 // --- events and effects -----------------------------------------------------
 
+/** A part of an application's step. The write is repeated once the progress is saved. */
+export interface ApplicationAdvance {
+  readonly progress: ApplicationProgress;
+  readonly waitingFor: string | null;
+  /** Stable's pod template as Helm wrote it. */
+  readonly template?: Json;
+  /** Why stable cannot be updated. The promotion is undone. */
+  readonly undoes?: Reason;
+}
+
 export type WriteOutcome =
-  | { readonly kind: 'done'; readonly notes: readonly string[] }
+  | { readonly kind: 'done'; readonly notes: readonly string[]; readonly advanced?: ApplicationAdvance }
   /** `final`: asking again cannot help (the mark is gone, the request is invalid, a right is missing). */
   | { readonly kind: 'refused'; readonly code: ReasonCode; readonly reason: string; readonly final: boolean }
   | { readonly kind: 'failed'; readonly code: ReasonCode; readonly reason: string };

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { ATTACHED_KINDS } from '../../kube/objects/attached-kinds.ts';
 import type { BasisPoints, Json, Ms } from '../../util/units.ts';
+import type { ApplicationSpec } from './application.ts';
 import { providerSchema } from './buckets.ts';
 import type { JobCheck, SmokeCheck, WorkflowCheck } from './checks.ts';
 import type { CommandName } from './command.ts';
@@ -19,6 +20,8 @@ export interface Spec extends FollowedSpec {
   readonly images: readonly ImageChange[];
   /** The new version as a whole template, instead of images; null: none. */
   readonly manifest: Manifest | null;
+  /** Absent: only the Deployment is released. */
+  readonly application?: ApplicationSpec;
   readonly deployment: string;
   /** The adapter for what is released, by its name; absent: a Deployment. */
   readonly workload?: string;
@@ -166,6 +169,8 @@ export type WatchdogSpec = Infer<typeof watchdogSchema>;
 
 /** A command on rollouts that are open, as the user wrote it. */
 export interface ControlSpec extends FollowedControlSpec {
+  /** For a whole release that this command has to finish. */
+  readonly application?: ApplicationSpec;
   readonly command: CommandName | 'status' | 'sweep';
   /** null (`status`, `sweep`): every rollout of the namespace. */
   readonly deployment: string | null;

@@ -1,4 +1,5 @@
 import { type Guard, guardOf } from '../../kube/objects/fencing-tokens.ts';
+import type { ApplicationDriver } from '../../ports/application.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { LoadSender } from '../../ports/load-sender.ts';
@@ -27,6 +28,7 @@ export interface Routing {
 export interface ReconcileContext
   extends Pick<
     Dependencies,
+    | 'application'
     | 'cluster'
     | 'workload'
     | 'watchdog'
@@ -65,6 +67,7 @@ export interface Dependencies extends Routing {
   /** Those in this job's own `checks`. */
   readonly jobs?: readonly JobCheck[];
   readonly load?: LoadSender;
+  readonly application?: ApplicationDriver;
   readonly clock: Clock;
   /** Fires when a person or the runner cancels: the rollback is sent at once. */
   readonly cancelled: AbortSignal;
@@ -101,6 +104,7 @@ export const contextOf = (
   ...(dependencies.workflows === undefined ? {} : { workflows: dependencies.workflows }),
   jobs: dependencies.jobs ?? [],
   ...(dependencies.load === undefined ? {} : { load: dependencies.load }),
+  ...(dependencies.application === undefined ? {} : { application: dependencies.application }),
   clock: dependencies.clock,
   readsLogs: dependencies.readsLogs !== false,
   guard: guardOf(plan.target.namespace, plan.target.deployment, token, plan.target.rolloutId),

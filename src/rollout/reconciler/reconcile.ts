@@ -7,6 +7,7 @@ import { isTerminal } from '../machine/stage.ts';
 import { isJob } from '../model/checks.ts';
 import type { Command } from '../model/command.ts';
 import type { Effect, Event, Rollout, WriteOutcome } from '../model/rollout.ts';
+import { advanceApplication } from './application.ts';
 import type { ReconcileContext } from './context.ts';
 import { type Left, leftOnceDone, leftOnceSent } from './foreign-change.ts';
 import { pollJob, pollWorkflow } from './jobs.ts';
@@ -239,10 +240,12 @@ const written = async (
   const remember = (seen: ObjectCache): void => {
     memory.seen = seen;
   };
-  const signal = AbortSignal.timeout(WRITE_DEADLINE_MS);
   const isWanted = (): boolean =>
     holdsLock(context) &&
     memory.open.some((open) => open.id === effect.id && !(open.kind === 'write' && open.superseded));
+  const advanced = effect.kind === 'write' ? await advanceApplication(context, rollout, effect.intent, isWanted) : null;
+  if (advanced !== null) return advanced;
+  const signal = AbortSignal.timeout(WRITE_DEADLINE_MS);
   const { left, seen } = memory;
   if (effect.kind === 'resize') {
     const intent = { kind: 'workload', stage: { kind: 'raise-autoscaler' } } as const;

@@ -3,6 +3,7 @@
 import type { PodNote } from '../../ports/reporter.ts';
 import type { StateStore } from '../../ports/state-store.ts';
 import { heldUntil } from '../machine/held-canary.ts';
+import { isIncomplete } from '../machine/phases/application.ts';
 import type { AskedWorkflow } from '../model/checks.ts';
 import type { Outcome } from '../model/outcome.ts';
 import type { Event, Rollout } from '../model/rollout.ts';
@@ -69,7 +70,7 @@ const REMOVE_MS = 20_000;
 const putAway = async (store: StateStore, context: ReconcileContext, rollout: Rollout): Promise<string | null> => {
   // Who lost the lock writes nothing more.
   if (rollout.reason?.code === 'lock-lost') return null;
-  const isOpen = rollout.phase === 'halted' || rollout.phase === 'left';
+  const isOpen = (rollout.phase === 'halted' && !isIncomplete(rollout)) || rollout.phase === 'left';
   if (!isOpen) await removeWatchdog(context, rollout.plan, AbortSignal.timeout(REMOVE_MS));
   const why = await releaseLock({ ...context, store }, isOpen || heldUntil(rollout) !== null ? rollout : 'delete');
   return why === null ? null : `Could not clean up the state ConfigMap and the Lease: ${why}`;

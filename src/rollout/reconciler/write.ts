@@ -96,6 +96,8 @@ export const requestsFor = (
       return ok(present([lastResortRequest(seen, target, guard)]));
     case 'restore-route':
       return ok(router.restore(seen, target, original, guard));
+    case 'application':
+      return ok([]);
     case 'watchdog':
       return ok(watchdogRequests(context, rollout.plan, seen));
     case 'workload':

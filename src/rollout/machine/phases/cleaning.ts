@@ -1,5 +1,6 @@
 import type { Rollout, StageName, WorkloadStage } from '../../model/rollout.ts';
 import { kindOf } from '../../model/workload-kind.ts';
+import { cleanUpApplication, finishApplication } from './application.ts';
 import {
   canaryBecomesStable,
   freshObservation,
@@ -78,6 +79,8 @@ export const cleaning: readonly StageRule[] = [
     intent: () => ({ kind: 'workload', stage: { kind: 'release-autoscaler' } }),
     onFailure: 'go-on',
   }),
+  finishApplication,
+  cleanUpApplication,
   stage('unclaim', 'promote-failed', { intent: () => ({ kind: 'unclaim' }), onFailure: 'go-on' }),
 ];
 

@@ -2,6 +2,7 @@ import { copiedResourcesOf } from '../../../kube/objects/managed.ts';
 import { hasMatch } from '../../model/cohort.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { weightOnly } from '../../model/traffic.ts';
+import { prepareApplication } from './application.ts';
 import { loadStage } from './load.ts';
 import {
   canaryBecomesStable,
@@ -36,6 +37,8 @@ const hasPreviewPod = ({ plan }: Rollout): boolean => plan.target.preview?.own !
 /** The new version beside the stable one, without a request on it yet. */
 export const preparing: readonly StageRule[] = [
   stage('claim', 'refused-by-cluster', { intent: () => ({ kind: 'claim' }) }),
+  // Before anything is held or counted on: a migration can take long.
+  prepareApplication,
   // Before pods are counted on: from here on stable is not scaled below its start.
   stage('hold-autoscaler', 'autoscaler', {
     applies: ({ plan }) => plan.target.autoscaler !== null,

@@ -7,6 +7,7 @@ import type { Traffic } from '../../model/traffic.ts';
 import { isDrained } from '../drain.ts';
 import { stableTooSmall } from '../sizing.ts';
 import { bakeWaits, uncountedStable, unreportedByProvider } from '../step-gate.ts';
+import { applicationDeadline, helmOwnsRoute, yieldingToHelm } from './application.ts';
 import { cleaning } from './cleaning.ts';
 import { failovers } from './failover.ts';
 import { canaryGone, fullReplicas, isDeployedByUser, isInPlace, keptWeight } from './in-place.ts';
@@ -23,7 +24,7 @@ import {
 } from './rule.ts';
 
 /** Everything goes to the canary before stable is updated. */
-const takesAllOf = (plan: Plan): boolean => plan.abilities.allTraffic && !isInPlace(plan);
+const takesAllOf = (plan: Plan): boolean => plan.abilities.allTraffic && !isInPlace(plan) && !helmOwnsRoute(plan);
 const takesAll = ({ plan }: Rollout): boolean => takesAllOf(plan);
 /** Stable is a Deployment of its own. Else the canary, which has all traffic, is stable from the point of no return on. */
 const isUpdated = (rollout: Rollout): boolean => !canaryBecomesStable(rollout);
@@ -46,6 +47,8 @@ const revert = ({ plan }: Rollout): WorkloadStage => ({
 // A rolling update may bring pods up one after the other, and the canary serves all users meanwhile. One that is stuck is
 // found by the Deployment's own progress deadline.
 const rollingUpdateMs = ({ timings, stableReplicas }: Plan): Ms => timings.readyMs * Math.max(1, stableReplicas);
+
+const HELM_ROLLBACK_MS: Ms = 10 * 60_000;
 
 const stableMissing = (rollout: Rollout): string | null => {
   const observed = freshObservation(rollout);
@@ -91,6 +94,9 @@ const returnDeadline = (plan: Plan): Ms =>
 const wasReset = ({ plan, observation }: Rollout): boolean =>
   plan.conduct.until?.kind === 'promotion' && takesAllOf(plan) && observation?.restored === true;
 
+/** Stable got all traffic back before Helm ran. */
+const wasYielded = ({ plan, traffic }: Rollout): boolean => helmOwnsRoute(plan) && traffic.wanted.canary === 0;
+
 /** The stages in which the updated stable gets traffic for the first time. */
 export const isReturning = (name: StageName): boolean => name === 'return-some' || name === 'return-all';
 
@@ -119,9 +125,11 @@ export const promoting: readonly StageRule[] = [
     deadlineMs: ({ timings }) => timings.verifyMs,
   }),
   stage('commit', 'promote-failed', { intent: () => ({ kind: 'commit' }), onFailure: 'halt' }),
+  ...yieldingToHelm,
   stage('update-stable', 'promote-failed', {
     applies: isUpdated,
     intent: () => ({ kind: 'workload', stage: { kind: 'update-stable' } }),
+    deadlineMs: (plan) => applicationDeadline(plan),
     onFailure: 'halt',
   }),
   // After `until: promotion` somebody else updates stable; the two are entered by name.
@@ -150,7 +158,7 @@ export const promoting: readonly StageRule[] = [
     intent: (rollout) => (isDeployedByUser(rollout) ? null : { kind: 'workload', stage: revert(rollout) }),
     watches: revert,
     waitingFor: (rollout, now) => stableMissing(rollout) ?? stableTooSmall(rollout, now),
-    deadlineMs: rollingUpdateMs,
+    deadlineMs: (plan) => rollingUpdateMs(plan) + (plan.target.application?.helm === undefined ? 0 : HELM_ROLLBACK_MS),
     onFailure: 'halt',
   }),
   stage('return-some', 'promote-failed', {
@@ -168,7 +176,7 @@ export const promoting: readonly StageRule[] = [
     onFailure: 'halt',
   }),
   stage('return-all', 'promote-failed', {
-    applies: (rollout) => isUpdated(rollout) && !wasReset(rollout),
+    applies: (rollout) => isUpdated(rollout) && !wasReset(rollout) && !wasYielded(rollout),
     wants: (rollout) => trafficWith(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: (rollout, now) => unverified(rollout, now) ?? (returnsInSteps(rollout) ? unjudged(rollout, now) : null),

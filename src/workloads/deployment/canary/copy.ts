@@ -1,6 +1,7 @@
 // Builds the canary's Deployment and Service from stable's.
 
 import { asKind } from '../../../kube/objects/built-in.ts';
+import { withConfigCopies } from '../../../kube/objects/config-names.ts';
 import { fitName, type Guard, markField } from '../../../kube/objects/fencing-tokens.ts';
 import { DEPLOYMENT, type KubeObject, objectRef, POD, type Request, SERVICE } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
@@ -54,7 +55,7 @@ const canaryTemplate = (stable: Deployment, target: Target): Fields => {
       labels: canaryLabels(labels, target.relabel),
       ...(metadata['annotations'] === undefined ? {} : { annotations: untracked(texts(metadata['annotations'])) }),
     },
-    spec: podSpecWithImages(fieldsOf(template['spec']), target.images),
+    spec: withConfigCopies(podSpecWithImages(fieldsOf(template['spec']), target.images), target.application?.copies),
   };
 };
 

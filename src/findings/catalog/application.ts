@@ -1,0 +1,64 @@
+import { error, type Rule, warning } from './rule.ts';
+
+export const APPLICATION_CATALOG = {
+  'helm-arguments': error(
+    'invalid-config',
+    'The input `helm` is not one `helm upgrade` command. It runs without a shell, so pipes and `$(…)` do not work, and the cluster comes from `kubeconfig` and `context`.',
+  ),
+  'helm-failed': error(
+    'invalid-config',
+    'Helm could not render the chart or read the release. Run the same command with `--dry-run=server` to see the full error.',
+  ),
+  'helm-release-pending': error(
+    'lock-held',
+    'Another Helm operation on the release is running or was interrupted. Wait for it, or run `helm rollback`.',
+  ),
+  'helm-hook-changes-config': warning(
+    'invalid-config',
+    'A pre-upgrade hook replaces a ConfigMap or Secret that stable reads, so stable gets the change untested. Give the hook an object of its own.',
+  ),
+  'program-not-installed': error(
+    'invalid-config',
+    '`helm` needs Helm 3.13 or later on the runner, and a kustomization needs `kubectl` or `kustomize`. Install it in an earlier step.',
+  ),
+  'apply-unreadable': error(
+    'invalid-config',
+    'A path in `apply` or `migrations` is missing, too large or not Kubernetes YAML, or a kustomization does not build. Fix the file that the message names.',
+  ),
+  'application-deployment-missing': error(
+    'invalid-config',
+    'The chart or the manifests do not have the Deployment that `deployment` names, or have it in another namespace. Name the Deployment that gets the canary.',
+  ),
+  'application-kind-unknown': error(
+    'refused-by-cluster',
+    'The cluster does not serve the kind of an object in the release. Install its CRD, or fix `apiVersion`.',
+  ),
+  'application-object-refused': error(
+    'refused-by-cluster',
+    'The API server refused the dry run of an object in the release. Fix the object. If it is a Job that must run again, name it in `migrations`.',
+  ),
+  'application-too-large': error(
+    'invalid-config',
+    'A release can change at most 2,000 objects. Release the rest in a separate step.',
+  ),
+  'follower-invalid': error(
+    'invalid-config',
+    'An entry of `followers` matches no Deployment, StatefulSet, DaemonSet or CronJob that runs the repository of `image`. Fix the name or the selector.',
+  ),
+  'migration-missing': error(
+    'invalid-config',
+    'An entry of `migrations` names a Job that the release does not have, or a file with other objects than Jobs. Write `job/NAME` or the path of a Job manifest.',
+  ),
+  'rollback-needs-helm': error(
+    'invalid-config',
+    'Helm made the last release, so only Helm can roll all of it back. Give `command: rollback` the same `helm` input.',
+  ),
+  'rollback-no-helm-revision': error(
+    'nothing-to-roll-back',
+    'The Helm release has no earlier successful revision. Release the earlier version with `command: run`.',
+  ),
+  'rollback-incomplete': warning(
+    'nothing-to-roll-back',
+    'A rollback does not undo migrations. With `apply` it also keeps Secrets and new objects, and does not restore pruned objects. Undo these by hand if needed.',
+  ),
+} satisfies Record<string, Rule>;

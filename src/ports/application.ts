@@ -1,0 +1,33 @@
+import type { ApplicationStep } from '../rollout/model/application.ts';
+import type { Rollout, WriteOutcome } from '../rollout/model/rollout.ts';
+import type { Environment } from './host.ts';
+
+export type ProgramResult =
+  | { readonly kind: 'exited'; readonly code: number; readonly stdout: string; readonly stderr: string }
+  | { readonly kind: 'not-installed' };
+
+export type ManifestFiles =
+  | { readonly kind: 'files'; readonly files: readonly { readonly path: string; readonly text: string }[] }
+  | { readonly kind: 'kustomization'; readonly folder: string }
+  | { readonly kind: 'refused'; readonly why: string };
+
+/** The programs and files of the machine that the release runs on. */
+export interface Tools {
+  readonly environment: Environment;
+  /** Without a shell, in the workspace. `helm` gets the cluster and the credentials of the action. */
+  run(program: 'helm' | 'kubectl' | 'kustomize', args: readonly string[]): Promise<ProgramResult>;
+  /** A file, a folder or a glob pattern. */
+  manifests(path: string): ManifestFiles;
+}
+
+/** Carries out the parts of a rollout that concern the rest of the application. */
+export interface ApplicationDriver {
+  /** Does what can be done now. null: the step is complete. `isWanted` is asked before each task. */
+  advance(
+    rollout: Rollout,
+    step: ApplicationStep,
+    options: { readonly isWanted: () => boolean; readonly log: (text: string) => void },
+  ): Promise<WriteOutcome | null>;
+  /** Why this job could not promote the rollout; null: it can. */
+  lacks(rollout: Rollout): Promise<string | null>;
+}

@@ -1,0 +1,27 @@
+import { canonical } from '../../util/shape.ts';
+import type { Ms } from '../../util/units.ts';
+import type { ApplicationAdvance, Rollout } from '../model/rollout.ts';
+import { enterNamed } from './stage.ts';
+
+const POLL_MS: Ms = 1_000;
+
+/** The stage's write stays due. New progress is a new revision, so it is saved before the next task runs. */
+export const recordAdvance = (
+  rollout: Rollout,
+  { progress, waitingFor, template, undoes }: ApplicationAdvance,
+  notes: readonly string[],
+  now: Ms,
+): Rollout => {
+  const { plan, stage, revision, warnings } = rollout;
+  const advanced: Rollout = {
+    ...rollout,
+    application: progress,
+    plan: template === undefined ? plan : { ...plan, target: { ...plan.target, template } },
+    revision: canonical(progress) === canonical(rollout.application) ? revision : revision + 1,
+    warnings: [...warnings, ...notes],
+    stage: { ...stage, trouble: waitingFor, troubleCode: null, retryAt: waitingFor === null ? now : now + POLL_MS },
+  };
+  return undoes === undefined
+    ? advanced
+    : enterNamed({ ...advanced, reason: undoes, undoes: true }, 'revert-stable', now);
+};

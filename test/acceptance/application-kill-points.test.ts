@@ -1,0 +1,93 @@
+import { describe, expect, test } from 'vitest';
+import type { Call } from '../../sandbox/cluster/requests.ts';
+import { diagonal } from '../many.ts';
+import { GOOD } from './shop.ts';
+import { entriesOf, give, stateOf, weightsOf } from './steering.ts';
+import { expectNothingLeft, FORMS, type Form, inWholeShop, type Whole } from './whole.ts';
+
+const OTHER = 'registry.example/checkout:1.4.3';
+const LIMIT_MS = 180_000;
+
+/** The stage, and the first write in it at which the runner dies; `helm`: while Helm runs. */
+const POINTS: readonly (readonly [stage: string, write: string, forms: RegExp])[] = [
+  ['prepare-application', 'create configmaps', /apply|helm/],
+  ['prepare-application', 'create secrets', /apply|helm/],
+  ['prepare-application', 'create jobs', /./],
+  ['canary-service', 'create services', /./],
+  ['yield-traffic', 'patch httproutes', /route/],
+  ['yield-route', 'patch httproutes', /route/],
+  ['update-stable', 'patch configmaps', /apply/],
+  ['update-stable', 'patch secrets', /apply/],
+  ['update-stable', 'patch deployments', /./],
+  ['update-stable', 'helm', /helm/],
+  ['remove-canary', 'delete deployments', /./],
+  ['finish-application', 'patch deployments', /./],
+  ['finish-application', 'patch deployments worker', /apply|followers/],
+  ['clean-up-application', 'delete secrets', /apply|helm/],
+];
+
+const dieAt = async (shop: Whole, stage: string, write: string, isLost: boolean): Promise<void> => {
+  const die = new AbortController();
+  const isDue = (): boolean => !die.signal.aborted && stateOf(shop)?.stage.name === stage;
+  const matches = ({ verb, resource, name, dryRun }: Call): boolean => {
+    const isState = name === 'canary-rollout-checkout';
+    if (dryRun || isState || !`${verb} ${resource} ${name}`.startsWith(write) || !isDue()) return false;
+    die.abort();
+    return isLost;
+  };
+  shop.cluster.faults.push({ matches, answer: { kind: 'silence' } });
+  shop.cluster.context.store.listeners.add(() => {
+    if (write === 'helm' && shop.app.helm?.history.at(-1)?.status === 'pending-upgrade' && isDue()) die.abort();
+  });
+  const dead = await shop.deploy(GOOD, {}, { die: die.signal });
+  expect(dead.signal, dead.stdout).toBe('SIGKILL');
+};
+
+const expectReleased = async (shop: Whole, form: Form, image: string): Promise<void> => {
+  const next = await shop.deploy(image);
+  const tag = image.split(':')[1];
+  expect(next.code, next.stdout).toBe(0);
+  expect(shop.versions()).toEqual([tag, tag, form === 'followers' ? '1.4.1' : tag]);
+  expect(shop.app.helm?.history.at(-1)?.status ?? 'deployed').toBe('deployed');
+  expectNothingLeft(shop);
+};
+
+const RECOVERIES = {
+  'the same release, which migrates once': async (shop: Whole, form: Form): Promise<void> => {
+    await expectReleased(shop, form, GOOD);
+    expect(shop.app.migrations).toEqual([GOOD]);
+  },
+  'another release': (shop: Whole, form: Form): Promise<void> => expectReleased(shop, form, OTHER),
+  'a sweep without the files, which says what is due': async (shop: Whole, form: Form): Promise<void> => {
+    const swept = await give(shop, 'sweep', { deployment: '' });
+    const [entry] = entriesOf(swept);
+    const [web, worker, config] = shop.versions();
+    expect(weightsOf(shop)[1], swept.stdout).toBeNull();
+    expectNothingLeft(shop);
+    // Stable never keeps the config of another version.
+    if (form !== 'followers') expect(config).toBe(web);
+    if (web !== worker)
+      expect(entry, swept.stdout).toMatchObject({ failed: true, note: expect.stringContaining('Deployment worker') });
+    await expectReleased(shop, form, GOOD);
+  },
+};
+
+const cases = FORMS.flatMap((form) =>
+  diagonal(
+    POINTS.filter(([, , forms]) => forms.test(form)),
+    Object.entries(RECOVERIES).flatMap(([by, recover]) => [true, false].map((isLost) => ({ by, recover, isLost }))),
+    ([stage, write], recovery) => ({ form, stage, write, ...recovery }),
+  ),
+);
+
+describe.concurrent('a whole release whose runner dies', () => {
+  test.each(cases)(
+    '$form, at $write in $stage (lost: $isLost), is recovered by $by',
+    ({ form, stage, write, isLost, recover }) =>
+      inWholeShop(form, async (shop) => {
+        await dieAt(shop, stage, write, isLost);
+        await recover(shop, form);
+      }),
+    LIMIT_MS,
+  );
+});

@@ -1,0 +1,73 @@
+// A shop that is released as a whole application.
+import { expect } from 'vitest';
+import { installApplication, KEPT_ANNOTATIONS, MAIL_KEY, type Via, type WholeApp } from '../../sandbox/application.ts';
+import { tagOf } from '../../sandbox/cluster/behaviour.ts';
+import { type KubeObject, viewSpec, type WorkloadSpec } from '../../sandbox/cluster/objects.ts';
+import type { RunOptions } from '../../sandbox/runner/index.ts';
+import { shopObjects } from '../../sandbox/shop.ts';
+import { type Inputs, inShop, type Release, type Shop } from './shop.ts';
+
+/** `helm-route`: the chart has the route too. */
+export type Form = Via | 'helm-route';
+export const FORMS: readonly Form[] = ['apply', 'helm', 'helm-route', 'followers'];
+
+export interface Whole extends Shop {
+  readonly app: WholeApp;
+  deploy(image: string, inputs?: Inputs, run?: Partial<RunOptions>): Promise<Release>;
+  /** The tags of web and worker, and the version of the ConfigMap. */
+  versions(): readonly string[];
+}
+
+export const imageIn = (workload: KubeObject): string =>
+  viewSpec<WorkloadSpec>(workload).template.spec.containers[0]?.image ?? '';
+
+export const settingsOf = ({ cluster }: Shop, name = 'settings'): string =>
+  (cluster.get('v1', 'ConfigMap', 'shop', name)?.['data'] as { VERSION?: string } | undefined)?.VERSION ?? '';
+
+const SECRETS = [MAIL_KEY, btoa(MAIL_KEY)];
+
+/** Also checks that no user is lost, and that the Secret's value is in no output and no ConfigMap. */
+export const inWholeShop = (form: Form, body: (shop: Whole) => Promise<void>): Promise<void> =>
+  inShop({ objects: [] }, async (shop) => {
+    const objects = shopObjects();
+    if (form === 'helm') shop.cluster.apply(objects.slice(2));
+    const app = installApplication(
+      shop.cluster,
+      form === 'helm-route' ? 'helm' : form,
+      form === 'helm' ? objects.slice(0, 2) : objects,
+    );
+    const shown: string[] = [];
+    const deploy: Whole['deploy'] = async (image, inputs = {}, run = {}) => {
+      const release = await shop.release(
+        { ...app.inputs(image), ...inputs },
+        { ...app.run, timeoutMs: 600_000, ...run },
+      );
+      shown.push(release.everything);
+      return release;
+    };
+    const versions = (): readonly string[] => [
+      ...['checkout', 'worker'].map((name) => tagOf(imageIn(shop.object('Deployment', name)))),
+      settingsOf(shop),
+    ];
+    try {
+      await shop.ready('shop', 'checkout');
+      await shop.until('the gateway', () => shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length === 3);
+      shop.traffic.start({ rps: 20, target: 'httproute/checkout' });
+      await shop.measured();
+      await body({ ...shop, app, deploy, versions });
+    } finally {
+      app.close();
+    }
+    const saved = shop.cluster.writes().filter(({ resource }) => resource !== 'secrets');
+    const texts = [...shown, JSON.stringify(saved)];
+    expect(SECRETS.filter((secret) => texts.some((text) => text.includes(secret)))).toEqual([]);
+    expect(shop.traffic.report().lostBy).toEqual({});
+  })();
+
+export const expectNothingLeft = (shop: Shop): void => {
+  const left = shop
+    .remains()
+    .filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text) && !KEPT_ANNOTATIONS.some((key) => text.startsWith(key)));
+  expect(left).toEqual([]);
+  expect(shop.cluster.list('v1', 'Secret', 'shop').map(({ metadata }) => metadata.name)).toEqual(['mail']);
+};

@@ -1,0 +1,54 @@
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { createTools } from '../../src/adapters/tools.ts';
+import type { Tools } from '../../src/ports/application.ts';
+
+const toolsWith = (files: Readonly<Record<string, string>>): Tools & { readonly root: string } => {
+  const root = mkdtempSync(join(tmpdir(), 'tools-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, name)), { recursive: true });
+    writeFileSync(join(root, name), text, { mode: 0o755 });
+  }
+  const environment = { PATH: join(root, 'bin'), HELM_KUBETOKEN: 'other', KUBECONFIG: 'other' };
+  return {
+    root,
+    ...createTools({ workspace: join(root, 'repo'), temporary: null, environment, kubeconfig: () => 'ours\n' }),
+  };
+};
+
+test("Helm gets its arguments without a shell, and only the action's kubeconfig, which is removed afterwards", async () => {
+  const script =
+    '#!/bin/sh\nread -r config <"$KUBECONFIG"; printf "%s\\n" "$KUBECONFIG" "$config" "$HELM_KUBETOKEN" "$1"';
+  const tools = toolsWith({ 'bin/helm': script, 'repo/a': '' });
+  const result = await tools.run('helm', ['$HOME; *']);
+  const [path = '', ...rest] = result.kind === 'exited' ? result.stdout.split('\n') : [];
+  expect([existsSync(path), ...rest]).toEqual([false, 'ours', '', '$HOME; *', '']);
+  expect(await tools.run('kustomize', [])).toEqual({ kind: 'not-installed' });
+});
+
+test('a path is a file, a folder without its subfolders, a glob or a kustomization, inside the workspace', () => {
+  const names = [
+    'k8s/b.yml',
+    'k8s/a.yaml',
+    'k8s/notes.md',
+    'k8s/more/c.yaml',
+    'prod/kustomization.yaml',
+    '../outside.yaml',
+  ];
+  const tools = toolsWith(Object.fromEntries(names.map((name) => [`repo/${name}`, 'a: 1'])));
+  symlinkSync(join(tools.root, 'outside.yaml'), join(tools.root, 'repo/link.yaml'));
+  const read = (path: string): unknown => {
+    const found = tools.manifests(path);
+    return found.kind === 'files' ? found.files.map((file) => file.path) : found.kind;
+  };
+  expect(['k8s', 'k8s/**/*.yaml', 'k8s/b.yml'].map(read)).toEqual([
+    ['k8s/a.yaml', 'k8s/b.yml'],
+    ['k8s/a.yaml', 'k8s/more/c.yaml'],
+    ['k8s/b.yml'],
+  ]);
+  expect(['prod', 'prod/kustomization.yaml'].map(read)).toEqual(['kustomization', 'kustomization']);
+  expect(['none', '../outside.yaml', 'link.yaml'].map(read)).toEqual(['refused', 'refused', 'refused']);
+});

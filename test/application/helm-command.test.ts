@@ -1,0 +1,45 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: shell syntax
+import { expect, test } from 'vitest';
+import { readHelmCommand } from '../../src/application/helm/command.ts';
+import { splitWords } from '../../src/application/helm/words.ts';
+
+const ENVIRONMENT = { SHA: 'abc', KEY: 'two words; $(x)', EMPTY: '' };
+
+test.each([
+  ['a  b\nc \\\n d', ['a', 'b', 'c', 'd']],
+  ['tag="$SHA" key=$KEY', ['tag=abc', 'key=two words; $(x)']],
+  ["'$SHA; `x`' \"\\$SHA\" a\\ b ''", ['$SHA; `x`', '$SHA', 'a b', '']],
+  ['${SHA}-1 ${EMPTY:-none} "a\\.b=c"', ['abc-1', 'none', 'a\\.b=c']],
+  ['a # a comment\n b#c', ['a', 'b#c']],
+])('%j is split as a shell would', (line, words) => {
+  expect(splitWords(line, ENVIRONMENT)).toEqual({ ok: true, value: { words, unset: [] } });
+});
+
+test('release, namespace and timeout are found among the flags', () => {
+  const read = readHelmCommand(
+    'helm upgrade -i -f a.yaml --timeout 1m30s -nshop --wait --atomic=false web ./chart --set image.tag=abcdef0,key=hunter2 --set x=$NONE',
+    {},
+  );
+  expect(read).toMatchObject({
+    value: { release: 'web', namespace: 'shop', timeoutMs: 90_000, secrets: ['hunter2'], unset: ['NONE'] },
+  });
+  expect(read.ok && [read.value.args[0], read.value.has('--wait'), read.value.has('--atomic')]).toEqual([
+    'upgrade',
+    true,
+    false,
+  ]);
+});
+
+test.each([
+  'upgrade web . --set a=$(cat hunter2)',
+  'upgrade web . && echo hunter2',
+  'upgrade web . --set "a=hunter2',
+  'upgrade web . --kube-token hunter2',
+  'upgrade web . --dry-run',
+  'uninstall web',
+  'upgrade --install',
+])('%j is refused without quoting a value', (line) => {
+  const read = readHelmCommand(line, {});
+  expect(read).toMatchObject({ problem: [{ rule: 'helm-arguments' }] });
+  expect(JSON.stringify(read)).not.toContain('hunter2');
+});
