@@ -1,25 +1,31 @@
 import { type ConfigFinding, findingAt } from '../findings/position.ts';
-import { ENVIRONMENTS, type Environment, environmentsIn, overlaid } from './fleet/environments.ts';
+import { ENVIRONMENTS, type Environment, environmentsIn, isSameName, overlaid } from './fleet/environments.ts';
+import { isSameService, SERVICES, type Service, servicesIn, unchosen } from './fleet/services.ts';
 import { namesIn } from './fleet/settings.ts';
 import { inputInstead } from './hints/input-aliases.ts';
 import { FILE_KEY_NAMES } from './inputs/config-file-shape.ts';
 import { INPUTS, inputNamed } from './inputs/inputs.ts';
 import { holdsCredentials } from './providers/prometheus-address.ts';
 import { unquoted } from './text/quotes.ts';
-import { type Entry, inputTree, type MapTree, type Place, parseYaml } from './text/tree.ts';
+import { type Entry, inputTree, type MapTree, type Parsed, type Place, parseYaml } from './text/tree.ts';
 import { listed, nearest, quote, suggestion } from './text/words.ts';
 
 export interface ConfigFile {
   /** Relative to the workspace, as annotations need it. */
   readonly path: string;
   readonly text: string;
+  /** The text as YAML, where it is read once for each service and environment. */
+  readonly parsed?: Parsed;
 }
 
 export interface FileRead {
-  /** null when the file cannot be read as YAML, or lacks the environment. */
+  /** null when the file cannot be read as YAML, lacks the environment, or no service is selected. */
   readonly tree: MapTree | null;
   readonly issues: readonly ConfigFinding[];
   readonly environments?: readonly Environment[];
+  readonly services?: readonly Service[];
+  /** The one that `deployment` selects. */
+  readonly service?: Service | undefined;
 }
 
 type Inputs = Readonly<Record<string, string>>;
@@ -27,9 +33,9 @@ type Inputs = Readonly<Record<string, string>>;
 const CREDENTIAL = /token|password|passwd|secret|credential|authorization|bearer|api-?key|private-?key|headers?$/i;
 const INPUT_NAMES = INPUTS.map((one) => one.name);
 
-/** The config file as a map of the keys that it may hold, as they are in the environment of the inputs; every other key is a mistake. */
+/** The config file as a map of the keys that it may hold, for the environment and service of the inputs; every other key is a mistake. */
 export const readFile = (file: ConfigFile, inputs: Inputs = {}): FileRead => {
-  const { tree, issues } = parseYaml(file.path, file.text, '');
+  const { tree, issues } = file.parsed ?? parseYaml(file.path, file.text, '');
   const start: Place = { file: file.path, line: 1, column: 1, path: '' };
   const empty: MapTree = { kind: 'map', entries: [], place: start };
   if (tree === null) return { tree: issues.length > 0 ? null : empty, issues };
@@ -48,31 +54,69 @@ export const readFile = (file: ConfigFile, inputs: Inputs = {}): FileRead => {
 /** '': none. */
 export const requestedEnvironment = (inputs: Inputs): string => unquoted(inputs['environment'] ?? '').trim();
 
+const requestedDeployment = (inputs: Inputs, defaults: readonly Entry[]): string => {
+  const inFile = defaults.find(({ key }) => key === 'deployment')?.value;
+  return inputs['deployment']?.trim() || (inFile?.kind === 'scalar' ? inFile.text.trim() : '');
+};
+
+const isRelease = (inputs: Inputs): boolean => /^(?:run|plan|)$/i.test(unquoted(inputs['command'] ?? '').trim());
+
+/** Each layer overrides the one before: the top level, its environment, the service, and the service's environment. */
 const readKeys = (tree: MapTree, text: string, inputs: Inputs): FileRead => {
-  const { all, chosen, issues } = environmentsIn(tree, requestedEnvironment(inputs));
+  const environment = requestedEnvironment(inputs);
+  const { all, chosen, issues } = environmentsIn(tree, environment);
+  const services = servicesIn(
+    tree,
+    all.map(({ name }) => name),
+  );
+  const base = tree.entries.filter(({ key }) => key !== ENVIRONMENTS && key !== SERVICES);
+  const defaults = overlaid(base, chosen ?? [], text);
+  const deployment = requestedDeployment(inputs, defaults);
+  const service = services.all.find(({ name }) => isSameService(name, deployment));
+  const own = [service, service?.environments.find(({ name }) => isSameName(name, environment))].map(
+    (layer) => layer?.entries ?? [],
+  );
   const open = openKeys(inputs['config-keys']);
-  const base = tree.entries.filter(({ key }) => key !== ENVIRONMENTS);
-  const written = [...base, ...(chosen ?? [])];
-  const wrong = written.flatMap((entry) => {
+  const written = [...base, ...(chosen ?? []), ...own.flat()];
+  const missing = unchosen(services, deployment, isRelease(inputs));
+  const entries = own.reduce((below, layer) => overlaid(below, layer, text), defaults);
+  const isUnknown = chosen === null || (deployment === '' && missing.length > 0);
+  return {
+    tree: isUnknown ? null : { ...tree, entries: entries.filter(({ key }) => open.keys.includes(key)) },
+    issues: [
+      issues,
+      services.issues,
+      missing,
+      open.issues,
+      keyIssues(written, open.keys),
+      credentialIssues(written),
+    ].flat(),
+    environments: all,
+    services: services.all,
+    service,
+  };
+};
+
+const keyIssues = (written: readonly Entry[], open: readonly string[]): readonly ConfigFinding[] =>
+  written.flatMap((entry) => {
     const invalid = placeProblem(entry) ?? keyProblem(entry);
-    const message = invalid ?? fixedProblem(entry, open.keys);
+    const message = invalid ?? fixedProblem(entry, open);
     return message === null
       ? []
       : [findingAt(invalid === null ? 'config-key-fixed' : 'invalid-config-key', entry.place, message)];
   });
-  const entries = overlaid(base, chosen ?? [], text).filter(({ key }) => open.keys.includes(key));
-  return {
-    tree: chosen === null ? null : { ...tree, entries },
-    issues: [...issues, ...open.issues, ...wrong, ...credentialIssues(written)],
-    environments: all,
-  };
-};
 
 const placeProblem = ({ key, value }: Entry): string | null => {
   if (key === ENVIRONMENTS)
     return '`environments` cannot be nested. Use `<<: *anchor` to share keys between environments';
-  const isLikely = value.kind === 'map' && (/^envs?$/.test(key) || nearest(key, [ENVIRONMENTS]) !== null);
-  return isLikely ? `Unknown key ${quote(key)}. Did you mean \`${ENVIRONMENTS}\`?` : null;
+  if (key === SERVICES)
+    return '`services` must be a top-level key. For one service in one environment, use `services.NAME.environments`';
+  if (value.kind !== 'map') return null;
+  const isEnvironments = /^envs?$/.test(key) || nearest(key, [ENVIRONMENTS]) !== null;
+  const isServices = /^(?:apps|deployments)$/.test(key) || nearest(key, [SERVICES]) !== null;
+  if (!isEnvironments && !isServices) return null;
+  const problem = inputNamed(key)?.inConfigFile ? `${quote(key)} cannot be a map` : `Unknown key ${quote(key)}`;
+  return `${problem}. Did you mean \`${isEnvironments ? ENVIRONMENTS : SERVICES}\`?`;
 };
 
 const fixedProblem = ({ key }: Entry, open: readonly string[]): string | null =>
@@ -127,7 +171,7 @@ const suggestible = (key: string): readonly string[] =>
 const openKeys = (text = ''): { readonly keys: readonly string[]; readonly issues: readonly ConfigFinding[] } => {
   if (['', 'all'].includes(text.trim())) return { keys: FILE_KEY_NAMES, issues: [] };
   const tree = inputTree('config-keys', text);
-  const names = namesIn(tree).filter((name) => name !== 'none' && name !== 'environments');
+  const names = namesIn(tree).filter((name) => !['none', ENVIRONMENTS, SERVICES].includes(name));
   const issues = names
     .filter((name) => !FILE_KEY_NAMES.includes(name))
     .map((name) =>

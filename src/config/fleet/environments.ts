@@ -25,9 +25,9 @@ export interface Environments {
 /** GitHub's own environments, whose name is usually passed on, do not differ by their capitals either. */
 export const isSameName = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();
 
-const isEmpty = (tree: Tree): boolean => tree.kind === 'scalar' && tree.value === null;
+export const isEmpty = (tree: Tree): boolean => tree.kind === 'scalar' && tree.value === null;
 
-const environmentOf = ({ key, value }: Entry): Environment => {
+export const overridesOf = ({ key, value }: Entry): Environment => {
   const own = relocated(value, (place) => ({ ...place, path: place.path.slice(value.place.path.length + 1) }));
   return { name: key, entries: own.kind === 'map' ? own.entries : [] };
 };
@@ -71,7 +71,7 @@ export const environmentsIn = (file: MapTree, name: string): Environments => {
   const tree = entryOf(file, ENVIRONMENTS)?.value;
   if (tree === undefined) return { all: [], chosen: [], issues: [] };
   const issues = formIssues(tree);
-  const all = tree.kind === 'map' ? tree.entries.slice(0, MOST).map(environmentOf) : [];
+  const all = tree.kind === 'map' ? tree.entries.slice(0, MOST).map(overridesOf) : [];
   const chosen = name === '' ? [] : (all.find((one) => isSameName(one.name, name))?.entries ?? null);
   if (chosen !== null || all.length === 0) return { all, chosen, issues };
   const known = all.map((one) => one.name);

@@ -36,6 +36,9 @@ export const CONFIG_CATALOG = {
   'invalid-environment': invalid(
     '`environments` is malformed, or lacks the requested `environment`. Make it a map by name.',
   ),
+  'invalid-service': invalid(
+    '`services` in the config file is malformed, or lacks the requested `deployment`. Make it a map by Deployment name.',
+  ),
   'environment-not-chosen': suspect('The config file has `environments`, but none applies. Set `environment`.'),
   'environment-name-unexpanded': suspect(
     '`environment` contains a variable that nothing expanded. Use a workflow expression.',
