@@ -41,7 +41,7 @@ export interface ConfigText {
   readonly isOfJob?: (path: string) => boolean;
   /** The release is run by an external controller. */
   readonly follows?: boolean;
-  /** It is read for the job of another environment, which may have more inputs. */
+  /** It is read for the job of another environment or service, which may have more inputs. */
   readonly isPartial?: true;
 }
 
@@ -65,13 +65,8 @@ const issuesIn = (read: ConfigRead): readonly ConfigFinding[] => ('issues' in re
 
 const withOthers = (read: ConfigRead, text: ConfigText, catalogue: Catalogue): ConfigRead => {
   const command = 'spec' in read ? read.spec.command : 'control' in read ? read.control.command : 'run';
-  const others = otherEnvironments(text, { command, known: issuesIn(read) }, (inputs) =>
-    issuesIn(
-      readAll(
-        { inputs, unknownInputs: [], file: text.file, follows: text.follows ?? false, isPartial: true },
-        catalogue,
-      ),
-    ),
+  const others = otherEnvironments(text, { command, known: issuesIn(read) }, (inputs, file) =>
+    issuesIn(readAll({ inputs, unknownInputs: [], file, follows: text.follows ?? false, isPartial: true }, catalogue)),
   );
   const warnings = [...read.warnings, ...others.warnings];
   if (others.issues.length === 0) return { ...read, warnings };

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { type ConfigFinding, findingAt } from '../../findings/position.ts';
+import { overridesSchemas } from '../fleet/schema.ts';
 import { withoutUnit } from '../text/durations.ts';
 import { decreaseProblem, increaseProblem, objectiveProblem, ratioProblem } from '../text/ratios.ts';
 import { type MapTree, plain, type Tree, treeAt } from '../text/tree.ts';
@@ -319,7 +320,7 @@ const READ_KEYS: Readonly<Record<string, z.ZodType>> = {
 export const configJsonSchema = (): Record<string, unknown> => {
   const shapes = Object.fromEntries(Object.entries(FILE_KEYS).map(([key, shape]) => [key, shape.optional()]));
   const schema = z.toJSONSchema(z.strictObject(shapes), { target: 'draft-7' });
-  const properties = { ...schema.properties, environments: environmentsSchema(FILE_KEY_NAMES) };
+  const properties = { ...schema.properties, ...overridesSchemas(FILE_KEY_NAMES) };
   return { ...schema, properties, title: 'Canary Rollout configuration' };
 };
 
@@ -347,17 +348,3 @@ export const shapeIssues = (name: string, tree: Tree): readonly ConfigFinding[] 
 };
 
 const hasKey = (tree: MapTree, key: string): boolean => tree.entries.some((entry) => entry.key === key);
-
-/** The JSON Schema of `environments`, whose keys are those at the top of the file. */
-const environmentsSchema = (keys: readonly string[]): object => ({
-  description: 'Overrides per environment, selected by the `environment` input. `null` unsets a key.',
-  type: 'object',
-  minProperties: 1,
-  additionalProperties: {
-    type: ['object', 'null'],
-    additionalProperties: false,
-    properties: Object.fromEntries(
-      keys.map((key) => [key, { anyOf: [{ $ref: `#/properties/${key}` }, { type: 'null' }] }]),
-    ),
-  },
-});

@@ -79,7 +79,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         example: 'checkout',
         description: 'The name of the stable Deployment, or `ksvc/NAME` for a Knative Service.',
         details:
-          'Optional for `status` and `sweep`, which then cover the namespace, and when `manifest` has only one Deployment.',
+          'Optional for `status` and `sweep`, which then cover the namespace, and when `manifest` has only one Deployment. Selects the entry of `services` in the config file.',
       }),
       input({
         name: 'namespace',
@@ -705,6 +705,14 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         default: '`summary`, or `off` in public repositories',
         example: 'comment',
         description: "Where to show the canary's error logs and the last log lines of failing pods.",
+      }),
+      input({
+        name: 'services',
+        type: 'list',
+        example: 'cart, checkout',
+        description: 'Every Deployment that this commit releases, to report them in one comment.',
+        details: 'Write `NAMESPACE/NAME` if they are in different namespaces. Needs `cluster-name` and `namespace`.',
+        inConfigFile: false,
       }),
       input({
         name: 'fail-on-rollback',

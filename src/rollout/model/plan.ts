@@ -234,6 +234,8 @@ const run = z.object({
   cluster: z.string().min(1).max(100).exactOptional(),
   /** All clusters of the release, wave by wave; absent: this one reports by itself. */
   clusters: z.array(z.array(text)).exactOptional(),
+  /** All Deployments of the commit, as `namespace/name`; absent: this one reports by itself. */
+  services: z.array(text).exactOptional(),
   environment: text.exactOptional(),
   /** Whichever run ends it reports to GitHub what runs then. */
   isRecorded: flag,
