@@ -93,6 +93,7 @@ const reportSettingsOf = (run: Invocation, settings: Settings, asked: Asked | nu
       ...named,
     },
     clusters: settings.clusters,
+    services: settings.services,
     comment: settings.comment,
     commitStatus: settings.commitStatus,
     podLogs: asked?.podLogs ?? 'off',
@@ -329,7 +330,7 @@ const storeOf = (cluster: Cluster, { namespace, deployment }: OpenRollout): Stat
 /** What runs where: deployment records, and the page. */
 export interface Fleet {
   /** What a rollout keeps of this run's inputs, for whichever run ends it. */
-  readonly kept: Pick<Run, 'cluster' | 'clusters' | 'environment' | 'isRecorded'>;
+  readonly kept: Pick<Run, 'cluster' | 'clusters' | 'services' | 'environment' | 'isRecorded'>;
   readonly records: Reporter;
   connected(cluster: Cluster): void;
   /** Writes the page where one is asked for. The outcome is another only where that failed. */
@@ -345,9 +346,10 @@ interface Parts {
   readonly now: () => Ms;
 }
 
-const keptOf = ({ clusterName, clusters, environment, isRecorded }: Settings): Fleet['kept'] => ({
+const keptOf = ({ clusterName, clusters, services, environment, isRecorded }: Settings): Fleet['kept'] => ({
   ...(clusterName === undefined ? {} : { cluster: clusterName }),
   ...(clusters === undefined ? {} : { clusters }),
+  ...(services === undefined ? {} : { services }),
   ...(environment === undefined ? {} : { environment }),
   ...(isRecorded === undefined ? {} : { isRecorded }),
 });

@@ -63,6 +63,7 @@ export type Wanted = 'auto' | 'true' | 'false';
 export interface ReportSettings {
   readonly target: ReportTarget;
   readonly clusters?: Run['clusters'];
+  readonly services?: Run['services'];
   readonly comment: Wanted;
   readonly commitStatus: Wanted;
   readonly podLogs: Spec['podLogs'];
@@ -121,7 +122,7 @@ export const buildReporters = (parts: Parts): Reporters => {
   return { all: [summary, ...all], commentUrl, reportPath: summary.path };
 };
 
-/** A release in several clusters is reported together, in place of the comment and the status of each. */
+/** A release of several clusters or services is reported together, in place of the comment and the status of each. */
 const onGitHub = (
   parts: Parts & { readonly client: GitHubClient },
   comment: CommentReporter | null,

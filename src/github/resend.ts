@@ -3,7 +3,7 @@ import { formatTime } from '../util/format.ts';
 import { listOf } from '../util/shape.ts';
 import { type Ms, ok } from '../util/units.ts';
 import { createClient, type GitHubClient, type GitHubProblem, isTransient, problemText, STATUS } from './client.ts';
-import { ALL_CLUSTERS, SHARED_MARKER } from './clusters/reporter.ts';
+import { isCombined } from './clusters/groups.ts';
 import type { RunContext } from './context.ts';
 import { field, textAt } from './json.ts';
 import { type Unsent, watched } from './outbox.ts';
@@ -79,7 +79,7 @@ const attempt = async (
 
 /**
  * Skips a write where a later step or job has reported since `at`: post steps run in reverse order, so "paused" would
- * replace "promoted". Reports of all clusters are exempt, because they are drawn from the statuses as they are now.
+ * replace "promoted". Reports of all clusters or services are exempt, because they are drawn from the statuses as they are now.
  */
 const unlessSuperseded = (client: GitHubClient, at: Ms): GitHubClient => {
   const own = new Set<unknown>();
@@ -113,7 +113,7 @@ const unlessSuperseded = (client: GitHubClient, at: Ms): GitHubClient => {
     ...client,
     call: (route, parameters) => {
       const { sha, context, comment_id: id, body } = parameters;
-      const isOfAll = String(context).endsWith(`(${ALL_CLUSTERS})`) || String(body).startsWith(SHARED_MARKER);
+      const isOfAll = isCombined(String(context), String(body));
       if (isOfAll || own.has(id) || own.has(`${sha} ${context}`)) return client.call(route, parameters);
       if (route === STATUS) return status(route, parameters);
       return (route.startsWith('PATCH ') ? comment : client.call)(route, parameters);

@@ -43,9 +43,10 @@ export const statusOfRelease = (situation: Situation): ControllerStatus | null =
   return status === 'paused' ? 'waiting' : status;
 };
 
-export interface ClusterRow {
-  readonly cluster: string;
-  /** From 1; null: it reports on the commit, and is not among `clusters`. */
+/** A cluster, or a service of a monorepo. */
+export interface Row {
+  readonly name: string;
+  /** From 1; null: it belongs to no wave of `clusters`. */
   readonly wave: number | null;
   readonly standing: ControllerStatus;
   /** Hostile text. */
@@ -57,23 +58,25 @@ export interface ClustersReport {
   readonly namespace: string;
   readonly deployment: string;
   readonly commit: string;
-  readonly rows: readonly ClusterRow[];
+  readonly rows: readonly Row[];
 }
 
-export const worstOf = (rows: readonly ClusterRow[]): ControllerStatus =>
+export const worstOf = (rows: readonly Row[]): ControllerStatus =>
   WORST_FIRST.find((standing) => rows.some((row) => row.standing === standing)) ?? 'not-started';
 
 const NAMED = 3;
+
+export const firstNames = (names: readonly string[]): string =>
+  `${names.slice(0, NAMED).join(', ')}${names.length > NAMED ? ` and ${names.length - NAMED} more` : ''}`;
 
 /** `🔴 checkout: rolled back in us-east · done in 1 of 3 clusters, 1 not started` */
 export const clustersLine = ({ deployment, rows }: ClustersReport): Inline => {
   const worst = worstOf(rows);
   const { sign, words } = STANDINGS[worst];
   const those = (standing: ControllerStatus): readonly string[] =>
-    rows.filter((row) => row.standing === standing).map(({ cluster }) => cluster);
+    rows.filter((row) => row.standing === standing).map(({ name }) => name);
   if (worst === 'done' && rows.length > 1) return say`${sign} ${deployment}: done in all ${rows.length} clusters`;
-  const names = those(worst);
-  const where = `${names.slice(0, NAMED).join(', ')}${names.length > NAMED ? ` and ${names.length - NAMED} more` : ''}`;
+  const where = firstNames(those(worst));
   if (rows.length === 1) return say`${sign} ${deployment}: ${words} in ${where}`;
   const done = `done in ${those('done').length} of ${rows.length} clusters`;
   if (worst === 'not-started') return say`${STANDINGS.running.sign} ${deployment}: ${done} · ${words} in ${where}`;
@@ -81,41 +84,59 @@ export const clustersLine = ({ deployment, rows }: ClustersReport): Inline => {
   return say`${sign} ${deployment}: ${words} in ${where} · ${done}${behind === 0 ? '' : `, ${behind} not started`}`;
 };
 
-const tableOf = (rows: readonly ClusterRow[], isWhole: (row: ClusterRow) => boolean): string => {
+const tableOf = (column: string, rows: readonly Row[], isWhole: (row: Row) => boolean): string => {
   const hasWaves = rows.some(({ wave }) => wave !== null && wave > 1);
   const lines = rows.map((row) =>
     [
       say`${STANDINGS[row.standing].sign}`,
       ...(hasWaves ? [say`${row.wave ?? ''}`] : []),
-      code(row.cluster),
+      code(row.name),
       say`${isWhole(row) ? cut(row.text, 140) : STANDINGS[row.standing].words}`,
       (isWhole(row) ? runLink(row.runUrl ?? '') : null) ?? NOTHING,
     ].map(toMarkdown),
   );
-  const header = ['', ...(hasWaves ? ['Wave'] : []), 'Cluster', 'Status', 'Report'];
+  const header = ['', ...(hasWaves ? ['Wave'] : []), column, 'Status', 'Report'];
   return markdownTable([header, ...lines], { alignDelimiters: false });
 };
 
-const isBad = ({ standing }: ClusterRow): boolean => ['failure', 'error'].includes(STANDINGS[standing].state);
+const isBad = ({ standing }: Row): boolean => ['failure', 'error'].includes(STANDINGS[standing].state);
 
 const MIXED =
   'Clusters that are done keep the new version. Use `command: rollback` to revert them. The report of each run has its metrics and next steps.';
 
+interface Table {
+  readonly headline: Inline;
+  readonly subject: string;
+  readonly commit: string;
+  readonly column: string;
+  readonly rows: readonly Row[];
+  /** Shown if some rows are done and others failed. */
+  readonly mixed: string;
+}
+
 /**
- * The comment of all clusters, without its marker. Nothing but the rows goes into it, not even the time: every job must make
- * the same of them. Where it would be too long, rows lose their sentences; none is left out.
+ * A comment that several jobs share, without its marker. It depends only on the rows, not even on the time, so that every
+ * job renders the same text. If it is too long, rows lose their descriptions; none is left out.
  */
-export const renderClusters = (report: ClustersReport): string => {
-  const { namespace, deployment, commit, rows } = report;
+export const renderRows = ({ headline, subject, commit, column, rows, mixed }: Table): string => {
   const isMixed = rows.some(isBad) && rows.some(({ standing }) => standing === 'done');
-  const withRows = (isWhole: (row: ClusterRow) => boolean): string =>
+  const withRows = (isWhole: (row: Row) => boolean): string =>
     `${[
-      `### ${toMarkdown(clustersLine(report))}`,
-      toMarkdown(say`${code(`${namespace}/${deployment}`)} · commit ${code(commit.slice(0, 7))}`),
-      tableOf(rows, isWhole),
-      ...(isMixed ? [MIXED] : []),
+      `### ${toMarkdown(headline)}`,
+      toMarkdown(say`${code(subject)} · commit ${code(commit.slice(0, 7))}`),
+      tableOf(column, rows, isWhole),
+      ...(isMixed ? [mixed] : []),
       ...(rows.some(({ standing }) => standing === 'rolled-back') ? [SEE_ROLLED_BACK] : []),
     ].join('\n\n')}\n`;
   const fitting = [() => true, isBad].map(withRows).find((text) => text.length <= COMMENT_LIMIT.maximum);
   return fitting ?? withRows(() => false);
 };
+
+export const renderClusters = (report: ClustersReport): string =>
+  renderRows({
+    ...report,
+    headline: clustersLine(report),
+    subject: `${report.namespace}/${report.deployment}`,
+    column: 'Cluster',
+    mixed: MIXED,
+  });

@@ -74,6 +74,7 @@ const COMPANIONS: Readonly<Record<string, Inputs>> = {
   'watchdog-service-account': WATCHDOG,
   'watchdog-after': WATCHDOG,
   clusters: examplesOf('cluster-name'),
+  services: examplesOf('cluster-name'),
   'deployment-record': examplesOf('environment'),
   page: STATUS,
   'page-history': STATUS,

@@ -73,6 +73,7 @@ describe('the catalogue of inputs', () => {
         'command',
         'config',
         'namespace',
+        'services',
         'prometheus-headers',
         'prometheus-login',
         'store',

@@ -61,12 +61,36 @@ const jobOf = (client: GitHubClient, cluster: string, clusters = WAVES): Job => 
   };
 };
 
+/** A matrix job of a monorepo. `name` and `services` are `namespace/deployment`. */
+const release = async (
+  client: GitHubClient,
+  name: string,
+  services: readonly string[],
+  [last, ...progress]: readonly [Rollout, ...Rollout[]],
+  cluster = 'eu',
+): Promise<void> => {
+  const [context, [namespace = '', deployment = '']] = [aContext(), name.split('/')];
+  const rest = { comment: 'auto', own: null, now: () => at('10:10:00'), isNews: () => true } as const;
+  const target = { namespace, deployment, cluster };
+  const reporter = createClustersReporter({ ...rest, client, context, target, warn: expect.fail });
+  const here = ({ plan, ...rollout }: Rollout): Rollout => ({
+    ...rollout,
+    plan: {
+      ...plan,
+      target: { ...plan.target, namespace, deployment },
+      run: { ...plan.run, id: context.runId, cluster, services },
+    },
+  });
+  for (const rollout of progress) await reporter.report(here(rollout), []);
+  await reporter.conclude({ kind: 'finished', rollout: here(last) }, [], []);
+};
+
 const signs = ({ comments }: GitHub): readonly string[] =>
   comments.map(({ body }) =>
-    [...body.matchAll(/^\| (\S+) \|[^`\n]*`(\w+)`/gm)].map(([, sign, name]) => `${name} ${sign}`).join(', '),
+    [...body.matchAll(/^\| (\S+) \|[^`\n]*`([\w/]+)`/gm)].map(([, sign, name]) => `${name} ${sign}`).join(', '),
   );
-const states = ({ statuses }: GitHub): readonly string[] =>
-  statuses.filter(({ context }) => context === ALL).map(({ state }) => state);
+const states = ({ statuses }: GitHub, name = ALL): readonly string[] =>
+  statuses.filter(({ context }) => context === name).map(({ state }) => state);
 
 afterEach(() => void vi.useRealTimers());
 
@@ -164,12 +188,60 @@ describe('the report of all clusters', () => {
       text: '<b>|@ann '.repeat(15),
       runUrl: 'javascript:/actions/runs/1',
     } as const;
-    const rows = Array.from({ length: 256 }, (_, index) => ({ ...row, cluster: `${index}`.padEnd(63, 'x') }));
+    const rows = Array.from({ length: 256 }, (_, index) => ({ ...row, name: `${index}`.padEnd(63, 'x') }));
     const [few = '', all = ''] = [rows.slice(0, 2), rows].map((some) =>
       renderClusters({ namespace: 'shop', deployment: 'checkout', commit: 'c0ffee', rows: some }),
     );
 
     expect(few).not.toMatch(/<b>|@ann|javascript/);
     expect([all.length < 65_000, all.match(/^\| 🔴/gm)?.length]).toEqual([true, 256]);
+  });
+});
+
+describe('the report of all services', () => {
+  const SERVICES = ['shop/search', 'shop/cart', 'shop/checkout'];
+  const COMBINED = 'canary-rollout/shop (all services in eu)';
+
+  test('is one comment with every result, in whatever order the requests of parallel jobs arrive', async () => {
+    const inAnyOrder = fc.asyncProperty(fc.scheduler(), fc.boolean(), async (order, hasProgress) => {
+      const github = await aGitHub();
+      const client = clientOf(github, (route) => order.schedule(Promise.resolve(), route));
+      const jobs = SERVICES.map((name) =>
+        release(client, name, SERVICES, [
+          name === 'shop/cart' ? rolledBack : promoted,
+          ...(hasProgress ? [aRollout()] : []),
+        ]),
+      );
+      await order.waitFor(Promise.all(jobs));
+
+      expect(signs(github)).toEqual(['cart 🔴, checkout 🟢, search 🟢']);
+      expect(states(github, COMBINED).at(-1)).toBe('failure');
+      expect(states(github, COMBINED)).not.toContain('success');
+    });
+
+    await fc.assert(inAnyOrder, { numRuns: cases(60, 3000) });
+  });
+
+  test('is pending until every job has reported, and keeps the rows that a re-run no longer lists', async () => {
+    const github = await aGitHub();
+    await release(clientOf(github), 'shop/search', SERVICES, [promoted]);
+    expect(signs(github)).toEqual(['cart ⚪, checkout ⚪, search 🟢']);
+
+    await release(clientOf(github), 'shop/cart', SERVICES, [rolledBack]);
+    await release(clientOf(github), 'shop/checkout', SERVICES, [promoted]);
+    await release(clientOf(github), 'shop/cart', ['shop/cart'], [promoted]);
+
+    expect(signs(github)).toEqual(['cart 🟢, checkout 🟢, search 🟢']);
+    expect(states(github, COMBINED)).toEqual(['pending', 'failure', 'failure', 'success']);
+  });
+
+  test('spans the listed namespaces, and is separate for other namespaces and clusters', async () => {
+    const github = await aGitHub();
+    const both = ['shop/cart', 'billing/cart'];
+    await release(clientOf(github), 'staging/cart', ['staging/cart'], [rolledBack]);
+    await release(clientOf(github), 'shop/cart', both, [rolledBack], 'us');
+    for (const name of both) await release(clientOf(github), name, both, [promoted]);
+
+    expect(signs(github)).toEqual(['cart 🔴', 'billing/cart ⚪, shop/cart 🔴', 'billing/cart 🟢, shop/cart 🟢']);
   });
 });

@@ -2,9 +2,11 @@ import { atInput } from '../../findings/position.ts';
 import { CLUSTER_NAME_RULE, isClusterName, MOST_CLUSTERS } from '../../rollout/model/cluster-name.ts';
 import type { Run } from '../../rollout/model/plan.ts';
 import { choiceOf, type Reading, scalarOf, textOf } from '../text/fields.ts';
+import { isDnsLabel, isDnsSubdomain } from '../text/names.ts';
 import { pathProblem, variableIn } from '../text/path.ts';
 import { linesOf, parseYaml, type ScalarTree, type Tree } from '../text/tree.ts';
 import { quote, suggestion, unfilled } from '../text/words.ts';
+import { MOST_SERVICES } from './services.ts';
 
 export interface HistorySource {
   readonly owner: string;
@@ -20,7 +22,7 @@ export interface PageSettings {
   readonly history: readonly HistorySource[] | null;
 }
 
-export interface FleetSettings extends Pick<Run, 'environment' | 'clusters' | 'isRecorded'> {
+export interface FleetSettings extends Pick<Run, 'environment' | 'clusters' | 'services' | 'isRecorded'> {
   readonly page?: PageSettings;
 }
 
@@ -28,6 +30,7 @@ export interface FleetSettings extends Pick<Run, 'environment' | 'clusters' | 'i
 export const readFleet = (reading: Reading, cluster: string | null): FleetSettings => {
   const environment = readEnvironment(reading);
   const clusters = readClusters(reading, cluster);
+  const services = readServices(reading, cluster);
   const page = readPage(reading);
   const isRecorded =
     choiceOf(reading, 'deployment-record', ['true', 'false'], 'false') === 'true' &&
@@ -36,6 +39,7 @@ export const readFleet = (reading: Reading, cluster: string | null): FleetSettin
   return {
     ...(environment === null ? {} : { environment }),
     ...(clusters === null ? {} : { clusters }),
+    ...(services === null ? {} : { services }),
     ...(isRecorded ? { isRecorded } : {}),
     ...(page === null ? {} : { page }),
   };
@@ -103,6 +107,50 @@ const readClusters = (reading: Reading, cluster: string | null): NonNullable<Run
   has(reading, 'cluster-name', "It identifies this job's entry in `clusters`");
   const isPlaced = has(reading, 'namespace', 'All `clusters` report under this name, even unreachable ones');
   return problems.length === 0 && cluster !== null && isPlaced ? waves : null;
+};
+
+/** `cart`, or `shop/cart`. */
+const isServiceName = (name: string): boolean => {
+  const [deployment = '', ...before] = name.split('/').reverse();
+  return isDnsSubdomain(deployment) && before.length <= 1 && before.every(isDnsLabel);
+};
+
+const serviceProblems = (reading: Reading, names: readonly string[]): readonly string[] =>
+  [
+    names.length === 0 ? '`services` is empty. List Deployments such as `cart, checkout`' : null,
+    names.length > MOST_SERVICES ? `Too many services (${names.length}). The maximum is ${MOST_SERVICES}` : null,
+    ...names
+      .filter((name) => !isServiceName(name))
+      .slice(0, 1)
+      .map(
+        (name) => `Invalid service ${quote(name)}. ${unfilled(name) ?? 'Use `DEPLOYMENT` or `NAMESPACE/DEPLOYMENT`'}`,
+      ),
+    reading.given('clusters') === null
+      ? null
+      : '`services` cannot be combined with `clusters`. Keep `services` for one comment per cluster, or `clusters` for one per service',
+    textOf(reading, 'commit-status') === 'false'
+      ? '`services` coordinates jobs through commit statuses. Remove `commit-status: false`'
+      : null,
+  ].filter((problem) => problem !== null);
+
+/** As `namespace/deployment`. */
+const readServices = (reading: Reading, cluster: string | null): readonly string[] | null => {
+  const tree = scalarOf(reading, 'services');
+  if (tree === null) return null;
+  const names = namesIn(tree);
+  const problems = [...serviceProblems(reading, names)];
+  has(reading, 'cluster-name', 'It keeps the rows of `services` apart from those of other clusters');
+  has(reading, 'namespace', 'All `services` report under their namespace, even if the cluster is unreachable');
+  const namespace = textOf(reading, 'namespace') ?? '';
+  const all = [...new Set(names.map((name) => (name.includes('/') ? name : `${namespace}/${name}`)))];
+  const own = textOf(reading, 'deployment')?.replace(/^[^/]*\//, '');
+  const isPlaced = isDnsLabel(namespace) && cluster !== null;
+  if (isPlaced && problems.length === 0 && own !== undefined && !all.includes(`${namespace}/${own}`))
+    problems.push(
+      `This job's Deployment, ${quote(`${namespace}/${own}`)}, is not in \`services\`${suggestion(own, names)}`,
+    );
+  for (const problem of problems) reading.report(tree.place, problem);
+  return isPlaced && problems.length === 0 ? all : null;
 };
 
 const readPage = (reading: Reading): PageSettings | null => {

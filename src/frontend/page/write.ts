@@ -5,7 +5,7 @@ import { quote } from '../../config/text/words.ts';
 import { atInput, findingAt } from '../../findings/position.ts';
 import type { GitHubClient, GitHubProblem } from '../../github/client.ts';
 import { problemText } from '../../github/client.ts';
-import { ALL_CLUSTERS } from '../../github/clusters/reporter.ts';
+import { ALL_CLUSTERS } from '../../github/clusters/groups.ts';
 import type { RunContext } from '../../github/context.ts';
 import { textAt } from '../../github/json.ts';
 import { nameOf } from '../../github/report-target.ts';

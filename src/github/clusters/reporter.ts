@@ -1,21 +1,8 @@
 import type { Reporter } from '../../ports/reporter.ts';
-import {
-  type ClusterRow,
-  type ClustersReport,
-  type ControllerStatus,
-  clustersLine,
-  renderClusters,
-  STANDINGS,
-  situationOf,
-  statusOfRelease,
-  worstOf,
-} from '../../report/clusters.ts';
+import { type ControllerStatus, STANDINGS, situationOf, statusOfRelease, worstOf } from '../../report/clusters.ts';
 import { withDocsLinks } from '../../report/docs-links.ts';
-import { markerText } from '../../report/escape.ts';
 import { statusDescription } from '../../report/headline.ts';
-import { toPlain } from '../../report/inline.ts';
 import { rolloutOf, type Situation } from '../../report/subject.ts';
-import { isClusterName, MOST_CLUSTERS } from '../../rollout/model/cluster-name.ts';
 import type { Outcome } from '../../rollout/model/outcome.ts';
 import { type Ms, ok, type Result } from '../../util/units.ts';
 import { createTrouble, type GitHubClient, type GitHubProblem } from '../client.ts';
@@ -23,16 +10,9 @@ import { commentFinder, type Found, findPlace, isLockHeld, NO_PULL_REQUEST, type
 import { type RunContext, resolveContext } from '../context.ts';
 import { latestOnly } from '../latest-only.ts';
 import { placeOf, type ReportTarget, targetOf } from '../report-target.ts';
-import {
-  type Commit,
-  type CommitStatusRead,
-  contextOf,
-  readStatuses,
-  statusSeen,
-  targetIn,
-  withStatus,
-} from '../status.ts';
+import { type Commit, type CommitStatusRead, contextOf, readStatuses, statusSeen, withStatus } from '../status.ts';
 import { statusText, withoutSubject } from '../status-text.ts';
+import { type Drawn, type Group, groupOf, type Lists, statusIn } from './groups.ts';
 
 interface Paced<Value> {
   /** Written at once, in place of whatever waits. */
@@ -64,11 +44,9 @@ const paced = <Value>(write: (value: Value) => Promise<void>, pauseMs: Ms): Pace
   };
 };
 
-export interface ClustersOptions extends Omit<WriterOptions, 'commented'> {
+export interface ClustersOptions extends Omit<WriterOptions, 'commented'>, Lists {
   readonly context: RunContext;
   readonly target: ReportTarget;
-  /** Of this run's inputs. A rollout knows its own. */
-  readonly clusters?: Shared['waves'] | undefined;
   /** The comment that the cluster would have by itself. */
   readonly own: Reporter | null;
   readonly isNews: (outcome: Outcome) => boolean;
@@ -82,37 +60,35 @@ export interface ClustersReporter extends Reporter {
 }
 
 interface Part {
-  readonly shared: Shared;
+  readonly group: Group;
   readonly cluster: string;
+  /** The name of its own commit status. */
+  readonly context: string;
   readonly standing: ControllerStatus;
 }
 
-/** null: it is no part of a release in several clusters. */
-const partOf = (situation: Situation, { target, clusters }: ClustersOptions): Part | null => {
-  const run = rolloutOf(situation)?.plan.run;
-  const waves = run === undefined ? clusters : run.clusters;
-  if (waves === undefined) return null;
-  const { namespace, deployment, cluster } = targetOf(situation, target);
-  const standing = statusOfRelease(situation);
-  if (namespace === null || deployment === '' || cluster === undefined || standing === null) return null;
-  return { shared: { namespace, deployment, waves }, cluster, standing };
+/** null: it reports by itself. A rollout has saved its own lists; before there is one, this run's inputs apply. */
+const partOf = (situation: Situation, options: ClustersOptions): Part | null => {
+  const { namespace, deployment, cluster } = targetOf(situation, options.target);
+  if (namespace === null || deployment === '' || cluster === undefined) return null;
+  const member = { namespace, deployment, cluster };
+  const group = groupOf(member, rolloutOf(situation)?.plan.run ?? options);
+  const standing = group === null ? null : statusOfRelease(situation);
+  return group === null || standing === null ? null : { group, cluster, context: contextOf(member), standing };
 };
 
 /**
- * For each cluster of the wave. A row costs four requests, and the workflows of a repository have 1000 an hour together: so
- * the progress of a wave takes about half of them at most, however large it is.
+ * For each parallel job. A row costs four requests, and the workflows of a repository have 1000 an hour together: so
+ * the progress of a group takes about half of them at most, however large it is.
  */
 const PAUSE_MS: Ms = 30_000;
-
-const pauseOf = ({ shared, cluster }: Part): Ms =>
-  PAUSE_MS * (shared.waves.find((wave) => wave.includes(cluster))?.length ?? 1);
 
 interface Row {
   readonly turns: Paced<Turn>;
   readonly standing: ControllerStatus;
 }
 
-/** A row for this cluster in the comment of all, and the commit status that is as bad as the worst. */
+/** A row for this cluster or service in the shared comment, and the commit status that is as bad as the worst. */
 export const createClustersReporter = (options: ClustersOptions): ClustersReporter => {
   const rows = new Map<string, Row>();
   let url: string | null = null;
@@ -122,13 +98,14 @@ export const createClustersReporter = (options: ClustersOptions): ClustersReport
   const show = (situation: Situation, alone: Turn['alone']): void => {
     const [part, place] = [partOf(situation, options), placeOf(situation, options.context)];
     if (part === null || place === null) return;
-    const { shared, cluster, standing } = part;
-    const key = JSON.stringify([place.sha, shared, cluster]);
+    const { group, cluster, context, standing } = part;
+    const key = JSON.stringify([place.sha, group.context, context]);
     const before = rows.get(key);
-    const turns = before?.turns ?? paced(createWriter({ ...options, commented }, place, shared), pauseOf(part));
+    const turns =
+      before?.turns ?? paced(createWriter({ ...options, commented }, place, group), PAUSE_MS * group.parallel);
     rows.set(key, { turns, standing });
     const line = statusDescription(situation, options.now(), cluster);
-    const word = { cluster, standing, line, runUrl: place.runUrl, isOnlyIfNew: isLockHeld(situation) };
+    const word = { context, standing, line, runUrl: place.runUrl, isOnlyIfNew: isLockHeld(situation) };
     const isLast = situation.kind !== 'running';
     turns[isLast || standing !== before?.standing ? 'now' : 'soon']({ word, isLast, alone });
   };
@@ -202,15 +179,9 @@ interface Turn {
   readonly alone: () => Promise<void>;
 }
 
-export const SHARED_MARKER = '<!-- canary-rollout-clusters:';
-
-/** Of a commit: the waves of two commits of one pull request may be under way together. */
-const markerOf = ({ namespace, deployment }: Shared, sha: string): string =>
-  `${SHARED_MARKER}${markerText(`${namespace}/${deployment}/${sha}`)} -->`;
-
 type Comment = (context: RunContext, text: string, isLast: boolean) => Promise<void>;
 
-const createComment = ({ client, comment, warn, commented }: WriterOptions, shared: Shared): Comment => {
+const createComment = ({ client, comment, warn, commented }: WriterOptions, group: Group): Comment => {
   const trouble = createTrouble('comment on the pull request', 'pull-requests: write', warn);
   let write: WriteShared | null = null;
   let isUnwanted = comment === 'false';
@@ -221,7 +192,7 @@ const createComment = ({ client, comment, warn, commented }: WriterOptions, shar
       if (!place.ok) return trouble.meet(place.problem);
       isUnwanted = place.value === null;
       if (place.value === null) return comment === 'true' ? trouble.say(NO_PULL_REQUEST) : undefined;
-      write = sharedComment(client, place.value, markerOf(shared, context.sha ?? ''));
+      write = sharedComment(client, place.value, group.marker(context.sha ?? ''));
     }
     const written = await write(text, isLast);
     return written.ok ? commented(written.value?.url ?? null) : trouble.meet(written.problem);
@@ -229,13 +200,13 @@ const createComment = ({ client, comment, warn, commented }: WriterOptions, shar
 };
 
 const RESTLESS =
-  'The combined report may be out of date, because other clusters kept updating while this job wrote it. The commit status of each cluster is current.';
+  'The combined report may be out of date, because other jobs kept updating while this job wrote it. The commit status of each job is current.';
 
-/** For one cluster's row on one commit. */
-const createWriter = (options: WriterOptions, place: RunContext, shared: Shared): ((turn: Turn) => Promise<void>) => {
+/** For one row on one commit. */
+const createWriter = (options: WriterOptions, place: RunContext, group: Group): ((turn: Turn) => Promise<void>) => {
   const { client, warn } = options;
-  const trouble = createTrouble('update the report of all clusters', 'statuses: write', warn);
-  const write = createComment(options, shared);
+  const trouble = createTrouble(`update the report of all ${group.kind}`, 'statuses: write', warn);
+  const write = createComment(options, group);
   let context = place;
   let written = '';
   return async ({ word, isLast, alone }) => {
@@ -246,7 +217,7 @@ const createWriter = (options: WriterOptions, place: RunContext, shared: Shared)
     if (repository === null || sha === null) return;
     const commit = { owner: repository.owner, repo: repository.name, sha };
     const comment: Board['comment'] = (text) => write(context, withDocsLinks(text, context.actionUrl), isLast);
-    const published = await publish({ client, commit, shared, comment }, word);
+    const published = await publish({ client, commit, group, comment }, word);
     written = published.ok && published.value ? word.line : '';
     if (published.ok) return isLast && !published.value ? trouble.say(RESTLESS) : undefined;
     trouble.meet(published.problem);
@@ -254,9 +225,9 @@ const createWriter = (options: WriterOptions, place: RunContext, shared: Shared)
   };
 };
 
-/** What a job has to say of its cluster. */
+/** A commit status to write. */
 interface Word {
-  readonly cluster: string;
+  readonly context: string;
   readonly standing: ControllerStatus;
   readonly line: string;
   readonly runUrl: string | null;
@@ -267,17 +238,17 @@ interface Word {
 interface Board {
   readonly client: GitHubClient;
   readonly commit: Commit;
-  readonly shared: Shared;
+  readonly group: Group;
   /** Keeps its trouble to itself: the statuses do not depend on it. */
   readonly comment: (text: string) => Promise<void>;
 }
 
 type Answer<Value> = Promise<Result<Value, GitHubProblem>>;
 
-const post = async ({ client, commit, shared }: Board, word: Word): Answer<CommitStatusRead> => {
+const post = async ({ client, commit }: Board, word: Word): Answer<CommitStatusRead> => {
   const answer = await client.call('POST /repos/{owner}/{repo}/statuses/{sha}', {
     ...commit,
-    context: contextOf({ ...shared, cluster: word.cluster }),
+    context: word.context,
     state: STANDINGS[word.standing].state,
     description: statusText(word.line),
     ...(word.runUrl === null ? {} : { target_url: withStatus(word.runUrl, word.standing) }),
@@ -286,29 +257,28 @@ const post = async ({ client, commit, shared }: Board, word: Word): Answer<Commi
 };
 
 /** It leads to the run of the worst. */
-const wordOfAll = (report: ClustersReport, runUrl: string | null): Word => {
-  const standing = worstOf(report.rows);
-  const worst = report.rows.find((row) => row.standing === standing);
-  return { cluster: ALL_CLUSTERS, standing, line: toPlain(clustersLine(report)), runUrl: worst?.runUrl ?? runUrl };
+const wordOfAll = ({ context }: Group, { rows, line }: Drawn, runUrl: string | null): Word => {
+  const standing = worstOf(rows);
+  return { context, standing, line, runUrl: rows.find((row) => row.standing === standing)?.runUrl ?? runUrl };
 };
 
 const isSaid = (status: CommitStatusRead | undefined, { standing, line }: Word): boolean =>
   status?.standing === standing && status.text === withoutSubject(line);
 
-/** A further round is needed only when another cluster had news during the one before. */
+/** A further round is needed only when another job had news during the one before. */
 const ROUNDS = 10;
 
 /**
- * GitHub has no conditional write of a comment, so no row is kept there. Each cluster has a commit status that only its job
+ * GitHub has no conditional write of a comment, so no row is kept there. Each row has a commit status that only its job
  * writes; the comment and the status of all are drawn from those. Whoever drew them reads the rows again, and draws again if
  * they changed: so the last to write has drawn the newest rows. false: they never stood still.
  */
 const publish = async (board: Board, word: Word): Answer<boolean> => {
-  const { client, commit, shared } = board;
+  const { client, commit, group } = board;
   if (word.isOnlyIfNew === true) {
     const before = await readStatuses(client, commit, 'latest');
     if (!before.ok) return before;
-    if (statusIn(before.value, shared, word.cluster) !== undefined) return ok(true);
+    if (statusIn(before.value, word.context) !== undefined) return ok(true);
   }
   const own = await post(board, word);
   if (!own.ok) return own;
@@ -319,50 +289,15 @@ const publish = async (board: Board, word: Word): Answer<boolean> => {
     const read = await readStatuses(client, commit, 'latest');
     if (!read.ok) return read;
     const statuses = [...written, ...read.value];
-    const report = { ...shared, commit: commit.sha, rows: rowsOf(shared, statuses) };
-    const text = renderClusters(report);
+    const report = group.draw(commit.sha, statuses);
+    const text = report.comment;
     if (text === drawn) return ok(true);
-    const all = wordOfAll(report, word.runUrl);
-    const isNews = !isSaid(statusIn(statuses, shared, ALL_CLUSTERS), all);
+    const all = wordOfAll(group, report, word.runUrl);
+    const isNews = !isSaid(statusIn(statuses, group.context), all);
     const [posted] = await Promise.all([isNews ? post(board, all) : null, board.comment(text)]);
     if (posted?.ok === false) return posted;
     if (posted !== null) written.push(posted.value);
     drawn = text;
   }
   return ok(false);
-};
-
-/** One release of a Deployment in several clusters. */
-interface Shared {
-  readonly namespace: string;
-  readonly deployment: string;
-  readonly waves: readonly (readonly string[])[];
-}
-
-/** No cluster can have this name. */
-export const ALL_CLUSTERS = 'all clusters';
-
-/** The newest; GitHub does not tell names apart by their capitals. */
-const statusIn = (
-  statuses: readonly CommitStatusRead[],
-  shared: Shared,
-  cluster: string,
-): CommitStatusRead | undefined => {
-  const name = contextOf({ ...shared, cluster }).toLowerCase();
-  return statuses.filter(({ context }) => context.toLowerCase() === name).toSorted((a, b) => b.id - a.id)[0];
-};
-
-/** A cluster that reports on the commit has its row whether it is listed or not: a list that lacks it must not hide a rollback. */
-const rowsOf = (shared: Shared, statuses: readonly CommitStatusRead[]): readonly ClusterRow[] => {
-  const rowOf = (cluster: string, wave: number | null): ClusterRow => {
-    const { standing = 'not-started', text = '', runUrl = null } = statusIn(statuses, shared, cluster) ?? {};
-    return { cluster, wave, standing, text: text || STANDINGS[standing].words, runUrl };
-  };
-  const listed = shared.waves.flatMap((wave, index) => wave.map((cluster) => rowOf(cluster, index + 1)));
-  const known = new Set(listed.map(({ cluster }) => cluster.toLowerCase()));
-  const others = [...new Set(statuses.map(({ context }) => targetIn(context)?.cluster ?? ''))]
-    .filter((name) => isClusterName(name) && !known.has(name.toLowerCase()) && statusIn(statuses, shared, name))
-    .sort()
-    .slice(0, MOST_CLUSTERS);
-  return [...listed, ...others.map((cluster) => rowOf(cluster, null))];
 };
