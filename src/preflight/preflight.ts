@@ -80,6 +80,8 @@ export interface PreflightInput
 
 type Input = PreflightInput & Pick<Situation, 'paths'>;
 
+export type { Input as InputWithPaths };
+
 export type Preflight =
   | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }
   /** `left`: what the manifest has beside the pod template, and the cluster has not. */
@@ -335,7 +337,7 @@ const withTarget = async (
  * With the routers and checks for what is released alone, and the kinds of route that these routers know. What splits its
  * traffic itself has a router of its own, which leads to nothing else.
  */
-const withAdaptersOfWorkload = async (given: PreflightInput): Promise<Input> => {
+export const withAdaptersOfWorkload = async (given: PreflightInput): Promise<Input> => {
   const { workload } = given.spec;
   const routers = given.routers.filter((router) => router.workload === workload);
   const checks = given.checks.filter(({ ofAll }) => workload === undefined || ofAll === true);
