@@ -5,6 +5,7 @@ import {
   groupOf,
   HORIZONTAL_POD_AUTOSCALER,
   listRef,
+  type ObjectCache,
   type Permission,
   type ResourceKind,
   SCALED_OBJECT,
@@ -17,7 +18,7 @@ import type { Watchdog } from '../ports/watchdog.ts';
 import type { WorkloadRequest } from '../ports/workload.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { CopiedKind, Spec } from '../rollout/model/spec.ts';
-import { readAll } from '../rollout/reconciler/observe.ts';
+import { EMPTY_CACHE, readAll } from '../rollout/reconciler/observe.ts';
 import { routeOf, routerNamed, withInferredService, withRoutes } from './choose-route.ts';
 import type { Chosen } from './find-route.ts';
 import { withPreviewAndMirror } from './preview.ts';
@@ -69,21 +70,22 @@ const presenceIn = async (
 interface Found {
   readonly target: Target | null;
   readonly chosen: Chosen | null;
+  readonly seen: ObjectCache;
 }
 
 /** Pre-flight's discovery, as far as the credentials allow. Its errors are pre-flight's to report. */
-const discover = async (input: NeedsInput, wanted: WorkloadRequest): Promise<Found> => {
+export const discoverTarget = async (input: NeedsInput, wanted: WorkloadRequest): Promise<Found> => {
   const { cluster, workload, spec, signal } = input;
   const read = await readAll(cluster, workload.discoveryReads(wanted), signal);
-  if (read.kind === 'failed') return { target: null, chosen: null };
+  if (read.kind === 'failed') return { target: null, chosen: null, seen: EMPTY_CACHE };
   const request = await withInferredService(input, wanted, read.seen);
   const first = workload.resolve(read.seen, request).target;
   const route = await routeOf(input, first?.service ?? spec.service, request, read.seen);
-  if (!route.ok) return { target: first && { ...first, router: '', routes: [] }, chosen: null };
+  if (!route.ok) return { target: first && { ...first, router: '', routes: [] }, chosen: null, seen: read.seen };
   const { router } = route.value;
   const resolved = router.bySubsets ? workload.resolve(read.seen, { ...request, bySubsets: true }).target : first;
   const previewed = resolved && withPreviewAndMirror(resolved, spec, router, input.routers).target;
-  return { target: previewed && withRoutes(previewed, route.value), chosen: route.value };
+  return { target: previewed && withRoutes(previewed, route.value), chosen: route.value, seen: read.seen };
 };
 
 const ofRouter = (
@@ -212,7 +214,7 @@ export const neededPermissions = async (
     ...(routerNamed(routers, spec.route) === null ? routers.flatMap((router) => router.kinds) : []),
   ]);
   const present = kinds.filter((kind) => presenceOf(COPIED[kind]) === 'some');
-  const found = await discover(input, withCopies(request, present, spec.surroundings.allow));
+  const found = await discoverTarget(input, withCopies(request, present, spec.surroundings.allow));
   const routes = ofRoute(input, found, presenceOf);
   const permissions = await withoutUnserved(input, [
     ...declared,

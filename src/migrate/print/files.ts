@@ -2,7 +2,7 @@ import type { ConfigFile } from '../../config/file.ts';
 import { expression, type Inputs, type Keys } from '../row.ts';
 import { CONFIG_PATH, yamlOf } from './check.ts';
 
-const CHECKOUT = 'actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1';
+export const CHECKOUT = 'actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1';
 
 export interface Naming {
   /** Fit for the name of a file. */

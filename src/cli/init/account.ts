@@ -1,0 +1,34 @@
+// The RBAC file: a ServiceAccount with its token, Roles and RoleBindings.
+import { fitName } from '../../kube/objects/fencing-tokens.ts';
+import { byNamespace, grantYaml, serviceAccountYaml } from '../../kube/objects/rbac.ts';
+import { type PreflightInput, permissionsOfRelease } from '../../preflight/preflight.ts';
+
+export const ACCOUNT = 'canary-rollout';
+
+const NAME_LIMIT = 253;
+
+export const userOf = (namespace: string): string => `system:serviceaccount:${namespace}:${ACCOUNT}`;
+
+const tokenYaml = (namespace: string): string => `# This token does not expire. Delete this Secret to revoke it.
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/service-account-token
+metadata:
+  name: ${ACCOUNT}
+  namespace: ${JSON.stringify(namespace)}
+  annotations: { kubernetes.io/service-account.name: ${ACCOUNT} }
+`;
+
+/** Deployments of a namespace share the ServiceAccount. Each has its own Roles, so that their files do not overwrite each other. */
+export const accountYaml = async (input: PreflightInput): Promise<string> => {
+  const { namespace, spec } = input;
+  const { permissions, watchdog } = await permissionsOfRelease(input);
+  const nameIn = (one: string): string =>
+    fitName([ACCOUNT, ...(one === namespace ? [] : [namespace]), spec.deployment].join('-'), NAME_LIMIT);
+  return [
+    `# RBAC for canary releases of ${namespace}/${spec.deployment}.\n${serviceAccountYaml(ACCOUNT, namespace)}`,
+    tokenYaml(namespace),
+    ...byNamespace(permissions, namespace).map(([one, own]) => grantYaml(own, one, userOf(namespace), nameIn(one))),
+    ...(watchdog === null ? [] : [watchdog]),
+  ].join('---\n');
+};

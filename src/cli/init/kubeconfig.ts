@@ -1,0 +1,66 @@
+// `kubeconfig`: wraps a ServiceAccount token into a kubeconfig for CI. kubectl reads the Secret: our client never reads Secret data.
+import { readFileSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
+import { stringify } from 'yaml';
+import { loadKubeconfig } from '../../kube/kubeconfig/load.ts';
+import { unconnected } from '../../rollout/model/rejection.ts';
+import { errorText } from '../../util/format.ts';
+import { EXIT } from '../exit-codes.ts';
+import type { Cli, Subcommand } from '../subcommand.ts';
+import { ACCOUNT } from './account.ts';
+import { stopped } from './release.ts';
+
+export const tokenCommand = (kubectl: string): string =>
+  `${kubectl} get secret ${ACCOUNT} -o go-template='{{.data.token | base64decode}}'`;
+
+const LOCAL =
+  /^(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1\]|10\.[\d.]+|192\.168\.[\d.]+|172\.(1[6-9]|2\d|3[01])\.[\d.]+)$/;
+
+const printKubeconfig = async (cli: Cli): Promise<number> => {
+  const { inputs, environment, log } = cli.run;
+  const { kubeconfig = null, context = null, namespace } = inputs.values;
+  const token = process.stdin.isTTY ? '' : (await text(process.stdin)).trim();
+  if (!/^[\w.~+/=-]+$/.test(token))
+    return stopped(cli, `Expected a token on standard input. Pipe it from: ${tokenCommand('kubectl -n NAMESPACE')}`);
+  const loaded = loadKubeconfig({ kubeconfig, context, environment, proxyFor: () => null });
+  if (!loaded.ok) return stopped(cli, unconnected(loaded.problem));
+  const { server, config } = loaded.value;
+  const { caData, caFile, skipTLSVerify, tlsServerName } = config.getCurrentCluster() ?? {};
+  let authority = caData;
+  try {
+    authority ||= caFile ? readFileSync(caFile, 'base64') : undefined;
+  } catch (error) {
+    return stopped(cli, `Cannot read the kubeconfig's certificate-authority file: ${errorText(error)}`);
+  }
+  if (LOCAL.test(new URL(server).hostname))
+    log.warning(`GitHub-hosted runners cannot reach ${server}. Use a self-hosted runner or a tunnel`);
+  const cluster = {
+    server,
+    'certificate-authority-data': authority,
+    'tls-server-name': tlsServerName || undefined,
+    'insecure-skip-tls-verify': skipTLSVerify || undefined,
+  };
+  const current = { cluster: 'cluster', user: ACCOUNT, namespace: namespace ?? loaded.value.namespace };
+  // Not through the terminal, which would mask the CA that the user's own kubeconfig also has.
+  process.stdout.write(
+    stringify(
+      {
+        ...{ apiVersion: 'v1', kind: 'Config', 'current-context': ACCOUNT },
+        clusters: [{ name: 'cluster', cluster }],
+        users: [{ name: ACCOUNT, user: { token } }],
+        contexts: [{ name: ACCOUNT, context: current }],
+      },
+      { lineWidth: 0 },
+    ),
+  );
+  return EXIT.ok;
+};
+
+export const KUBECONFIG: Subcommand = {
+  name: 'kubeconfig',
+  summary: 'Print a kubeconfig for CI, from a token on standard input',
+  details: 'It has the server and CA of the current context, and none of your own credentials.',
+  inputs: [],
+  examples: [['Store a token as the secret KUBECONFIG', '-n shop < token.txt | gh secret set KUBECONFIG']],
+  run: printKubeconfig,
+};

@@ -1,0 +1,79 @@
+// `rbac`: prints the ServiceAccount and permissions that a configuration needs.
+import { Option } from 'commander';
+import { configure } from '../../frontend/configure.ts';
+import { groupOf } from '../../kube/objects/objects.ts';
+import type { Cluster } from '../../ports/cluster.ts';
+import { routerNamed } from '../../preflight/choose-route.ts';
+import { misconfigured } from '../../rollout/model/rejection.ts';
+import type { Spec } from '../../rollout/model/spec.ts';
+import { routers } from '../../routers/index.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
+import { EXIT } from '../exit-codes.ts';
+import { withValues } from '../invocation.ts';
+import type { Cli, Subcommand } from '../subcommand.ts';
+import { accountYaml } from './account.ts';
+import { type Configured, preflightInput, reachCluster, type Stop, stopped } from './release.ts';
+
+/** The permissions do not depend on the image, but a configuration is invalid without one. */
+const ANY_IMAGE = 'app:next';
+
+const readConfiguration = ({ run }: Cli): Result<Configured, Stop> => {
+  const given = configure(withValues(run, { command: 'plan' }));
+  const { values } = run.inputs;
+  const read =
+    'spec' in given || 'image' in values || 'manifest' in values
+      ? given
+      : configure(withValues(run, { command: 'plan', image: ANY_IMAGE }));
+  return 'spec' in read ? ok(read) : problem(misconfigured('issues' in read ? read.issues : []));
+};
+
+const BUILT_IN_GROUPS = ['', 'apps', 'autoscaling', 'policy', 'networking.k8s.io', 'metrics.k8s.io'];
+
+/** `networking.istio.io` and `security.istio.io` are installed together. */
+const projectOf = (group: string): string => (group.endsWith('.k8s.io') ? group : group.split('.').slice(-2).join('.'));
+
+/** A cluster that serves the built-in kinds and those of the route's project, and in which nothing can be read. */
+const offlineCluster = ({ route, namespace }: Spec): Result<Cluster, Stop> => {
+  if (route === null || namespace === null)
+    return problem('--offline needs --namespace and a route, such as --route httproute/NAME or --route replicas');
+  const projects = (routerNamed(routers, route)?.kinds ?? []).map((kind) => projectOf(groupOf(kind)));
+  const isServed = (group: string): boolean => BUILT_IN_GROUPS.includes(group) || projects.includes(projectOf(group));
+  const denied = async () => ({ kind: 'forbidden', message: 'offline' }) as const;
+  return ok({
+    ...{ read: denied, list: denied, send: denied, proxy: denied, podProxy: denied, can: denied, logs: denied },
+    podRequest: denied,
+    defaultNamespace: namespace,
+    server: 'offline',
+    watch: async function* () {},
+    discover: async (types) => ({
+      kind: 'ok',
+      value: types.map((type) => (isServed(groupOf(type)) ? [type.apiVersion] : [])),
+    }),
+    credentialsExpireAt: () => null,
+  });
+};
+
+const printRbac = async (cli: Cli): Promise<number> => {
+  const read = readConfiguration(cli);
+  if (!read.ok) return stopped(cli, read.problem);
+  const { spec, settings } = read.value;
+  const cluster = cli.options['offline'] === true ? offlineCluster(spec) : await reachCluster(cli, settings);
+  if (!cluster.ok) return stopped(cli, cluster.problem);
+  const yaml = await accountYaml(preflightInput(cli, read.value, cluster.value));
+  if (cli.run.cancelled.aborted) return EXIT.interrupted;
+  cli.terminal.out(yaml.trimEnd());
+  return EXIT.ok;
+};
+
+export const RBAC: Subcommand = {
+  name: 'rbac',
+  summary: 'Print the ServiceAccount and Roles that a configuration needs',
+  details: 'Reads the route, the autoscaler and the policies from the cluster, and changes nothing.',
+  inputs: 'all',
+  options: [new Option('--offline', 'Do not connect. Rules that depend on the cluster are marked as conditional.')],
+  examples: [
+    ['Update the permissions after a change to .github/canary.yml', '-n shop | kubectl apply -f -'],
+    ['Without a cluster', 'checkout -n shop --route httproute/checkout --offline'],
+  ],
+  run: printRbac,
+};

@@ -1,0 +1,65 @@
+// What `init` and `rbac` share: the connection, and pre-flight's input for a configuration.
+import { systemClock } from '../../adapters/clock.ts';
+import type { Settings } from '../../config/settings.ts';
+import { adaptersOf, connectTo, reportingOf, token } from '../../frontend/compose.ts';
+import { earlyWarnings } from '../../frontend/early-warnings.ts';
+import { runOf } from '../../github/context.ts';
+import { DEPLOYMENT } from '../../kube/objects/objects.ts';
+import type { Cluster } from '../../ports/cluster.ts';
+import type { PreflightInput } from '../../preflight/preflight.ts';
+import { sourcePermissions } from '../../providers/index.ts';
+import { endpointPermissions } from '../../providers/web/index.ts';
+import type { Outcome } from '../../rollout/model/outcome.ts';
+import { refused, unconnected } from '../../rollout/model/rejection.ts';
+import type { Spec } from '../../rollout/model/spec.ts';
+import { problemFinding } from '../../rules/cluster/api-errors.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
+import { EXIT } from '../exit-codes.ts';
+import { printOutcome } from '../print.ts';
+import type { Cli } from '../subcommand.ts';
+
+export const INTERRUPTED = Symbol('interrupted');
+
+/** Why a command stops: a rejection to report, an error message, or Ctrl-C. */
+export type Stop = Outcome | string | typeof INTERRUPTED;
+
+/** Prints the reason, and returns the exit code. */
+export const stopped = (cli: Cli, stop: Stop): number => {
+  if (stop === INTERRUPTED || cli.run.cancelled.aborted) {
+    cli.terminal.err('Interrupted. Nothing was written');
+    return EXIT.interrupted;
+  }
+  if (typeof stop === 'string') cli.terminal.err(`Error: ${stop}`, 'red');
+  else printOutcome(cli, { outcome: stop, pods: [] });
+  return EXIT.rejected;
+};
+
+/** The cluster of the kubeconfig, once it has answered. */
+export const reachCluster = async ({ run }: Cli, settings: Settings): Promise<Result<Cluster, Stop>> => {
+  const cluster = connectTo(run, { settings, early: earlyWarnings(run) }, token());
+  if (!cluster.ok) return problem(unconnected(cluster.problem));
+  const answer = await cluster.value.discover([DEPLOYMENT], run.cancelled);
+  return answer.kind === 'ok'
+    ? ok(cluster.value)
+    : problem(refused([problemFinding(answer, 'API discovery', cluster.value.server)], null));
+};
+
+export interface Configured {
+  readonly spec: Spec;
+  readonly settings: Settings;
+}
+
+export const preflightInput = ({ run }: Cli, { spec, settings }: Configured, cluster: Cluster): PreflightInput => {
+  const namespace = spec.namespace ?? cluster.defaultNamespace;
+  return {
+    ...adaptersOf(run, reportingOf(run, settings, spec), spec, cluster),
+    spec,
+    namespace,
+    rolloutId: token(),
+    run: runOf(run.context),
+    sourcePermissions: [...sourcePermissions(spec.sources), ...endpointPermissions(spec, namespace)],
+    sourceNotices: [],
+    now: systemClock.now(),
+    signal: run.cancelled,
+  };
+};
