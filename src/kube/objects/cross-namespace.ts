@@ -1,0 +1,10 @@
+// Routes that are kept in another namespace than their Service, usually the gateway's.
+import { groupOf, type ResourceKind } from './objects.ts';
+
+export const GATEWAY_API = 'gateway.networking.k8s.io';
+
+/** The API groups whose routes can name a Service in another namespace. */
+export const CROSS_NAMESPACE_GROUPS: readonly string[] = [GATEWAY_API, 'networking.istio.io'];
+
+export const crossesNamespaces = (type: Pick<ResourceKind, 'apiVersion'>): boolean =>
+  CROSS_NAMESPACE_GROUPS.includes(groupOf(type));
