@@ -6,4 +6,8 @@ if (Number(process.versions.node.split('.')[0]) < needed) {
     `canary-rollout needs Node.js ${needed} or later, but this is ${process.version}. Install a current version from https://nodejs.org`,
   );
   process.exitCode = 2;
-} else import('../dist/cli/index.js');
+} else {
+  // The bundle is several megabytes, and most commands are short.
+  require('node:module').enableCompileCache();
+  import('../dist/cli/index.js');
+}

@@ -1,7 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { createServer } from 'node:http';
 import type { Identity } from './access.ts';
-import { ANONYMOUS } from './access.ts';
+import { ANONYMOUS, isAllowed } from './access.ts';
 import { discovery, VERSION } from './discovery.ts';
 import type { Answer, WriteRequest } from './handlers.ts';
 import {
@@ -21,7 +21,7 @@ import type { Call, Target } from './requests.ts';
 import { authorize, parseJson, readBody, servedResource, targetOf } from './requests.ts';
 import type { Resource } from './resources.ts';
 import { sendJson, sendText } from './respond.ts';
-import { ApiError, badRequest, statusBody, unauthorized } from './status.ts';
+import { ApiError, badRequest, forbidden, statusBody, unauthorized } from './status.ts';
 import type { Store } from './store.ts';
 import { get } from './store.ts';
 import { serveWatch } from './watch.ts';
@@ -54,7 +54,17 @@ const identityOf = (state: ApiServerState, request: IncomingMessage): Identity =
   if (authorization === undefined) return ANONYMOUS;
   const identity = state.tokens.get(authorization.replace(/^Bearer /i, ''));
   if (identity === undefined) throw unauthorized();
-  return identity;
+  const user = request.headers['impersonate-user'];
+  return typeof user === 'string' ? impersonated(state, identity, user) : identity;
+};
+
+/** A user has the permissions of its token, or none. Impersonated groups are ignored. */
+const impersonated = ({ tokens }: ApiServerState, caller: Identity, user: string): Identity => {
+  const [, namespace = '', account] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user) ?? [];
+  const [plural, name] = account === undefined ? ['users', user] : ['serviceaccounts', account];
+  if (!isAllowed(caller, { verb: 'impersonate', group: '', resource: plural, name, namespace }))
+    throw forbidden(caller.user, 'impersonate', { group: '', plural, subresource: '' }, name, namespace);
+  return [...tokens.values()].findLast((one) => one.user === user) ?? { user, rules: [] };
 };
 
 const bodyForLog = (text: string): Json => {

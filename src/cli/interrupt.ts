@@ -18,7 +18,10 @@ export const listenForInterrupts = (terminal: Terminal, name: string): Interrupt
     cancel.abort();
     if (!terminal.isInteractive || Date.now() - firstAt < SAME_KEY_MS) return;
     terminal.draw(null);
-    terminal.err(`Exited without cleaning up. If a rollout is still open, \`${name} abort\` ends it`, 'red');
+    terminal.err(
+      `Exited without cleaning up. To finish the cleanup, run \`${name} sweep\` with the same target`,
+      'red',
+    );
     process.exit(EXIT.interrupted);
   };
   process.on('SIGINT', interrupt);

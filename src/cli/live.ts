@@ -3,9 +3,10 @@ import { systemClock } from '../adapters/clock.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Cli } from './subcommand.ts';
 import { rolloutView } from './view.ts';
+import { forTerminal } from './wording.ts';
 
 const FRAME_MS = 250;
-const CTRL_C = 3;
+const CTRL_C = '\x03';
 
 /**
  * Reads keys raw until the returned function is called. Typing then cannot tear the view, Ctrl-S and Ctrl-Z cannot stall
@@ -14,7 +15,7 @@ const CTRL_C = 3;
 export const captureKeys = ({ terminal, interrupt }: Cli): (() => void) => {
   if (!terminal.isInteractive) return () => undefined;
   const onKeys = (keys: Buffer): void => {
-    if (Buffer.from(keys).includes(CTRL_C)) interrupt();
+    if (keys.toString().includes(CTRL_C)) interrupt();
   };
   const { stdin } = process;
   stdin.on('error', () => undefined).on('data', onKeys);
@@ -45,7 +46,7 @@ export const liveView = (cli: Cli): LiveView => {
     const all = [...rollouts.values()];
     const views = all.map((rollout) => rolloutView(rollout, systemClock.now(), paint));
     const hints = all.slice(-1).map((rollout) => paint('dim', hintOf(cli, rollout)));
-    draw(`\n${[...views, ...hints].join('\n\n')}`);
+    draw(forTerminal(`\n${[...views, ...hints].join('\n\n')}`, cli.name));
   };
   const start = (): (() => void) => {
     const release = captureKeys(cli);

@@ -1,6 +1,7 @@
 // Prints an outcome: the action's report as text, or its `result` as JSON.
 import { systemClock } from '../adapters/clock.ts';
-import { ALL_COMMANDS } from '../config/inputs/commands.ts';
+import { inputNamed } from '../config/inputs/inputs.ts';
+import type { Finding } from '../findings/finding.ts';
 import type { Reporting } from '../frontend/compose.ts';
 import { createSummaryFile } from '../github/reporters.ts';
 import { type Extras, renderSummary, reportDocument } from '../report/comment.ts';
@@ -8,21 +9,23 @@ import { render, SUMMARY_LIMIT } from '../report/document.ts';
 import { toPlain } from '../report/inline.ts';
 import { plainText } from '../report/plain-text.ts';
 import { type ResultJson, resultOf } from '../report/result.ts';
+import type { Outcome } from '../rollout/model/outcome.ts';
 import type { Released } from '../rollout/reconciler/run-to-end.ts';
 import type { Cli } from './subcommand.ts';
+import { forTerminal } from './wording.ts';
 
 export const isJson = ({ options }: Cli): boolean => options['output'] === 'json';
 
 export const resultIn = ({ outcome }: Released, reporting?: Reporting): ResultJson =>
   resultOf(outcome, reporting?.named.cluster, reporting?.early.logged);
 
-const COMMAND_INPUT = new RegExp(`\`command: (${ALL_COMMANDS.join('|')})\``, 'g');
-
-/** Reports are written for a workflow. At a terminal, `command: abort` is `canary-rollout abort`. */
-const forTerminal = (markdown: string, name: string): string =>
-  plainText(
-    markdown.replace(COMMAND_INPUT, `\`${name} $1\``).replace(/\b(the) workflow (run was cancelled)/gi, '$1 $2'),
-  );
+/** An error in an input is located by its flag. */
+const withFlags = (outcome: Outcome): Outcome => {
+  if (outcome.kind !== 'rejected') return outcome;
+  const located = (one: Finding): Finding =>
+    one.at !== undefined && inputNamed(one.at.file) !== null ? { ...one, where: `--${one.where}` } : one;
+  return { ...outcome, findings: outcome.findings.map(located) };
+};
 
 const extrasOf = ({ pods }: Released, reporting?: Reporting): Extras => ({
   ...reporting?.named,
@@ -34,9 +37,9 @@ const extrasOf = ({ pods }: Released, reporting?: Reporting): Extras => ({
 
 /** The sections that a pull request comment folds are printed only with `--verbose`. */
 export const reportText = ({ name, options }: Cli, ended: Released, reporting?: Reporting): string => {
-  const report = reportDocument(ended.outcome, extrasOf(ended, reporting));
+  const report = reportDocument(withFlags(ended.outcome), extrasOf(ended, reporting));
   const sections = report.sections.filter(({ title }) => title === null || options['verbose'] === true);
-  const text = forTerminal(render({ ...report, sections }, 'unfolded', SUMMARY_LIMIT), name);
+  const text = plainText(forTerminal(render({ ...report, sections }, 'unfolded', SUMMARY_LIMIT), name));
   const folded = report.sections.flatMap((one) =>
     one.title === null || sections.includes(one) ? [] : toPlain(one.title),
   );

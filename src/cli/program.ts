@@ -25,7 +25,7 @@ const runSubcommand = async (name: string, one: Subcommand, parsed: Parsed, term
   for (const error of flags.errors) terminal.err(`Error: ${error}`, 'red');
   if (flags.errors.length > 0) return EXIT.rejected;
   const { cancelled, interrupt } = listenForInterrupts(terminal, name);
-  const run = invocationOf({ command: one.name, parsed, flags, workspace, environment, terminal, cancelled });
+  const run = invocationOf({ name, command: one.name, parsed, flags, workspace, environment, terminal, cancelled });
   for (const warning of flags.warnings) run.log.warning(warning);
   return one.run({ name, run, workspace, options: parsed, terminal, interrupt });
 };

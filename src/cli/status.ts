@@ -11,6 +11,7 @@ import { captureKeys } from './live.ts';
 import { isJson, printOutcome, resultIn } from './print.ts';
 import type { Cli } from './subcommand.ts';
 import { entryTitle, entryView } from './view.ts';
+import { forTerminal } from './wording.ts';
 
 const POLL_MS: Ms = 2_000;
 
@@ -39,7 +40,8 @@ const presenter = (cli: Cli): ((polled: Executed, entries: readonly RolloutEntry
     const now = systemClock.now();
     // The state is deleted when a rollout ends, so only its last saved phase is known.
     for (const gone of before.filter((one) => !entries.map(nameOf).includes(nameOf(one))))
-      if (!isJson(cli)) out(`${clockTime(now)}  ${nameOf(gone)} has ended. Last seen: ${entryTitle(gone, now)}`);
+      if (!isJson(cli))
+        out(`${clockTime(now)}  ${nameOf(gone)} has ended. Last seen: ${forTerminal(entryTitle(gone, now), cli.name)}`);
     before = entries;
     if (isLive && !isJson(cli)) {
       const views = entries.length === 0 ? [NONE] : entries.map((entry) => entryView(entry, now, paint));

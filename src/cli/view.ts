@@ -6,6 +6,7 @@ import { toPlain } from '../report/inline.ts';
 import { measured, progress } from '../report/numbers.ts';
 import { acceptedLine, isAbandoned } from '../report/overview.ts';
 import { plainText } from '../report/plain-text.ts';
+import { latencyQuantile } from '../report/responses.ts';
 import { subjectLine } from '../report/sections.ts';
 import { currentStep, extraTrafficText, shareOfNew } from '../report/subject.ts';
 import type { RolloutEntry } from '../rollout/model/outcome.ts';
@@ -86,6 +87,19 @@ const metricRows = (rollout: Rollout): readonly Row[] =>
     return { cells: [metricName(rollout, name), ...values], note: metric && VERDICTS[metric.verdict] };
   });
 
+/** Of the whole rollout, from the first latency histogram. */
+const quantileRows = ({ plan, metrics }: Rollout): readonly Row[] => {
+  const spec = plan.metrics.find((one) => one.kind === 'latency');
+  const counts = metrics.find(({ name }) => name === spec?.name)?.counts;
+  if (spec === undefined || counts === undefined) return [];
+  return [50, 99].map((percentile) => ({
+    cells: [
+      `latency p${percentile}`,
+      ...ARMS.map((arm) => latencyQuantile(spec, counts[arm], percentile / 100) ?? UNKNOWN),
+    ],
+  }));
+};
+
 const podRows = ({ observation, pods }: Rollout): readonly Row[] => {
   const arms = ARMS.map((arm) => observation?.[arm] ?? null);
   const failure = arms.map((arm) => arm?.failure).find((one) => one !== undefined);
@@ -99,8 +113,8 @@ const podRows = ({ observation, pods }: Rollout): readonly Row[] => {
 /** Wide enough for `0.089% (8/9,000)`, so that columns do not jump as counts grow. */
 const VALUE_WIDTH = 16;
 
-const tableLines = (rows: readonly Row[], paint: Paint): readonly string[] => {
-  const all: readonly Row[] = [{ cells: ['', 'CANARY', 'STABLE'] }, ...rows];
+const tableLines = (title: string, rows: readonly Row[], paint: Paint): readonly string[] => {
+  const all: readonly Row[] = [{ cells: [title, 'CANARY', 'STABLE'] }, ...rows];
   const widthOf = (column: number): number =>
     Math.max(column === 0 ? 0 : VALUE_WIDTH, ...all.map(({ cells }) => cells[column]?.length ?? 0));
   return all.map(({ cells, note }, index) => {
@@ -116,7 +130,11 @@ const bodyLines = (rollout: Rollout, now: Ms, paint: Paint): readonly string[] =
   trafficLine(rollout, paint),
   stepsLine(rollout, paint),
   '',
-  ...tableLines([...metricRows(rollout), ...podRows(rollout)], paint),
+  ...tableLines(
+    currentStep(rollout)?.endedAt == null ? '' : 'LAST STEP',
+    [...metricRows(rollout), ...quantileRows(rollout), ...podRows(rollout)],
+    paint,
+  ),
 ];
 
 const titleOf = (rollout: Rollout, now: Ms): string =>

@@ -128,6 +128,12 @@ const quantile = (counts: Counts, rank: number, ms: number): string => {
   return formatNumber(Number((lower.bound + part * (upper.bound - lower.bound)).toPrecision(2)), 'ms');
 };
 
+/** One arm's latency quantile over the rollout; null: it had no requests, or the histogram's unit is unknown. */
+export const latencyQuantile = (spec: LatencySpec, counts: Counts, rank: number): string | null => {
+  const ms = msPerUnit(spec);
+  return ms === null || totalOf(counts, REQUESTS) === 0 ? null : quantile(counts, rank, ms);
+};
+
 const meanOf = (counts: Counts): number => totalOf(counts, SUM) / totalOf(counts, REQUESTS);
 
 const latencyText = (counts: Counts, ms: number): string => {
