@@ -109,9 +109,3 @@ export const watchdog: Net = {
     return { inputs: watchdogInputs, rescue, end };
   },
 };
-
-/** Whether the bundle that is tested knows the command: an earlier one says so before it reads anything else. */
-export const canSweep = async (context: Context): Promise<boolean> => {
-  const run = await runWith(context, { command: 'sweep', namespace: 'default', kubeconfig: context.stack.kubeconfig });
-  return run.outputs['status'] === 'accepted' || !run.log.includes('not in this version');
-};

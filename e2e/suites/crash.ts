@@ -1,5 +1,5 @@
 import { crash as crashOnce, type Net, type Row } from '../harness/crash-case.ts';
-import { canSweep, nextRun, otherImage, sweep, watchdog } from '../harness/crash-nets.ts';
+import { nextRun, otherImage, sweep, watchdog } from '../harness/crash-nets.ts';
 import { type Place, placeAt, placeIn, placesOf } from '../harness/crash-points.ts';
 import { createGate } from '../harness/gate.ts';
 import { imageOf } from '../harness/objects.ts';
@@ -215,9 +215,7 @@ export const crash: Suite = {
   alone: 'full',
   releases: 4,
   run: async (context) => {
-    const hasSweep = await canSweep(context);
-    if (!hasSweep) context.claims.note('left out', 'the bundle has neither sweep nor watchdog');
-    const nets = hasSweep ? [sweep, nextRun, watchdog] : [nextRun];
+    const nets = [sweep, nextRun, watchdog];
     const entries = context.full ? await fullEntries(context, nets) : shortEntries(context, nets);
     const cases = await runAll(context, entries);
     claimAll(context, cases);

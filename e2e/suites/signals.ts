@@ -176,14 +176,7 @@ const kept = async (context: Context): Promise<void> => {
   const { opened, weights } = release;
   const inputs: Inputs = { ...release.inputs, ...STEP, 'on-cancel': 'keep' };
   const action = startAction(inputs, context.github.url);
-  try {
-    await untilBaking(context, action, release);
-  } catch (error) {
-    if (!String(error).includes('not in this version')) throw error;
-    claims.note('left out', 'the bundle has no on-cancel');
-    await opened.traffic.end();
-    return weights.stop();
-  }
+  await untilBaking(context, action, release);
   const main = await action.cancel();
   const after = await post(context, inputs, main);
   claimStatus(context, main, 'paused', 'cancelled', 0);
