@@ -189,7 +189,7 @@ describe.concurrent('the route', () => {
       const release = await shop.release();
 
       expectRejected(shop, release, 'route-unsupported');
-      expectFinding(release, 'route-already-split', 'error', /Service checkout .*weight 0/);
+      expectFinding(release, 'route-already-split', 'error', /Service checkout\b.*weight 0/);
     }),
   );
 

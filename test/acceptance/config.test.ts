@@ -173,7 +173,7 @@ describe.concurrent('the config file', () => {
       const release = await shop.release({ config: 'release.yml' });
 
       expectInvalid(shop, release);
-      expectFinding(release, 'invalid-config-file', 'error', 'release.yml', 'checkout');
+      expectFinding(release, 'invalid-config-file', 'error', 'release.yml', 'checked out');
     }),
   );
 });

@@ -137,7 +137,7 @@ describe('the post step', () => {
 
       expect([release.code, release.post?.code]).toEqual([0, 0]);
       expect(release.post?.stdout.match(/retrying at/g)).toHaveLength(1);
-      expect(postWarnings(release)).toEqual([expect.stringMatching(/401.*expires after 1 h/)]);
+      expect(postWarnings(release)).toEqual([expect.stringMatching(/401.*expires after 1h/)]);
     }),
   );
 });

@@ -30,7 +30,7 @@ describe.concurrent('a metric', () => {
     inShop(BUSY, async (shop) => {
       const release = await rejectsMetric(shop, measured('sum(no_such_total{pod=~"{{pods}}"})'), 'metric-not-found');
 
-      expectFinding(release, 'query-no-data', 'error', 'no metric "no_such_total"');
+      expectFinding(release, 'query-no-data', 'error', '"no_such_total"');
     }),
   );
 

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
 import { pass, under } from './followed.ts';
 import { HOLDING } from './log-lines.ts';
 import { BAD, expectRejected, GOOD, inShop, type Shop, when } from './shop.ts';
@@ -83,7 +84,7 @@ describe('pods that restart', () => {
     inShop({}, async (shop) => {
       const wrong = await shop.release({ ...NO_STORE, metrics: '- preset: pods\n  ceiling: 1%' });
       expectRejected(shop, wrong, 'invalid-config');
-      expect(wrong.everything).toContain('takes `dry-run` only; leave `ceiling` out');
+      expectFinding(wrong, 'invalid-metric', 'error', '`dry-run`', '`ceiling`');
       const metrics = '- preset: pods\n  dry-run: true';
       const release = await shop.release({ ...NO_STORE, metrics }, { onLine: when(HOLDING, () => crash(shop)) });
 

@@ -51,7 +51,7 @@ describe.concurrent('after a runner that died', () => {
         { weight: 60, verdict: 'skipped' },
       ]);
       expect(canaryWeights(shop, writes)).toEqual([100, 80, 0]);
-      expect(ended.report).toMatch(/nobody (looked|judged)/i);
+      expect(ended.report).toMatch(/not analysed\W+from \d/);
       expect(imageOfStable(shop)).toBe(GOOD);
       expectNobodyLost(shop);
       await expectClean(shop);

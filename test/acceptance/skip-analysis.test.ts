@@ -18,6 +18,7 @@ const deployUnready = async (shop: Shop): Promise<void> => {
   await shop.until('the old pods to go', () =>
     shop.cluster.list('v1', 'Pod', 'shop').every(({ metadata }) => metadata.annotations?.['farm/ready'] === 'false'),
   );
+  shop.cluster.apply([{ ...shop.object('Deployment', 'checkout'), spec: stable.spec }]);
 };
 
 describe.concurrent('skip-analysis', () => {
