@@ -21,7 +21,7 @@ export interface Preset {
 /**
  * Selectors are plain, with placeholders, and select one arm: by the pods or the Deployment, or by the Service, which
  * differs between the arms only where the canary has one of its own. `{{route}}` stands in regular expressions only, as a
- * group: it may become several names.
+ * group: it may become several names. A `{{namespace}}` that is the last placeholder before it is the route's namespace.
  */
 export interface Selected {
   readonly requests: string;

@@ -1,6 +1,6 @@
 import { type Finding, finding } from '../findings/finding.ts';
+import { crossesNamespaces } from '../kube/objects/cross-namespace.ts';
 import {
-  groupOf,
   type KubeObject,
   listIn,
   listRef,
@@ -147,7 +147,7 @@ const namedRoutes = async (
         ),
       );
     }
-    routes.push(objectRef(type, namespace, named.name));
+    routes.push(objectRef(type, named.namespace ?? namespace, named.name));
   }
   return ok({ router, routes, words: choice.routes.map(({ kind }) => kind), findings: [] });
 };
@@ -179,7 +179,7 @@ export const missingRoutes = (
         const { elsewhere } = kinds.find(({ kind }) => kind === ref.kind) ?? {};
         const advice =
           near === null
-            ? `Check the name${there}, or omit \`route\`. Routes must be in the Deployment's namespace, so move a route from another namespace to ${ref.namespace}${groupOf(ref) === 'gateway.networking.k8s.io' ? ' (its Gateway can stay where it is)' : ''}${elsewhere === undefined ? '' : `; ${elsewhere}`}.`
+            ? `Check the name${there}, or omit \`route\`. ${crossesNamespaces(ref) ? 'For a route in another namespace, use `KIND/NAMESPACE/NAME`' : `Routes must be in the Deployment's namespace, so move a route from another namespace to ${ref.namespace}`}${elsewhere === undefined ? '' : `; ${elsewhere}`}.`
             : `Did you mean "${near}"?`;
         return finding('route-missing', refText(ref), `${refText(ref)} does not exist.`, advice);
       }),
@@ -215,11 +215,11 @@ const placesOf = ({ routers, paths }: Input, choice: RouteChoice | null, namespa
       const ref = listRef(path.type, namespace);
       return { path, ref, objects: (cache) => listIn(cache, ref) };
     });
-  return choice.routes.flatMap(({ kind: word, name }) => {
+  return choice.routes.flatMap(({ kind: word, name, namespace: other }) => {
     const kind = router.kinds.find(({ aliases }) => aliases.includes(word))?.kind;
     const path = paths.find((one) => one.router === router.name && one.type.kind === kind);
     if (path === undefined) return [];
-    const ref = objectRef(path.type, namespace, name);
+    const ref = objectRef(path.type, other ?? namespace, name);
     return [{ path, ref, objects: (cache: ObjectCache) => [objectIn(cache, ref)].filter((object) => object !== null) }];
   });
 };

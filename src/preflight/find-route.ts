@@ -1,5 +1,6 @@
 import { type Finding, finding } from '../findings/finding.ts';
 import { sentence } from '../findings/sentence.ts';
+import { crossesNamespaces } from '../kube/objects/cross-namespace.ts';
 import {
   groupOf,
   type KubeObject,
@@ -257,6 +258,29 @@ const passedOverText = (passedOver: readonly Candidate[]): readonly string[] => 
 
 const BY_PODS = 'Without a router that can split requests, `route: replicas` splits by pod count.';
 
+const MOST_ELSEWHERE = 10;
+
+/** As `route` names them. They are only suggested: another namespace is never written unasked. Few may list them. */
+const routesElsewhere = async (
+  cluster: Cluster,
+  routers: readonly TrafficRouter[],
+  service: StableService,
+  signal: AbortSignal,
+): Promise<readonly string[]> => {
+  const found = await Promise.all(
+    routers.flatMap((router) =>
+      router.kinds.filter(crossesNamespaces).map(async (kind) => {
+        const listed = await cluster.list(listRef(kind, ''), signal);
+        return router
+          .candidates(listed.kind === 'ok' ? listed.value : [], service)
+          .filter(({ namespace }) => namespace !== service.namespace)
+          .map(({ namespace, name }) => `${kind.aliases[0]}/${namespace}/${name}`);
+      }),
+    ),
+  );
+  return found.flat().slice(0, MOST_ELSEWHERE);
+};
+
 const noRoute = async (
   cluster: Cluster,
   { routers, refused }: Routing,
@@ -264,12 +288,22 @@ const noRoute = async (
   { unlisted, passedOver }: Candidates,
   signal: AbortSignal,
 ): Promise<Finding> => {
-  const [others, unknown] = await Promise.all([
+  const [others, unknown, far] = await Promise.all([
     refusedIn(cluster, refused, service, signal),
     unknownVersions(cluster, routers, signal),
+    routesElsewhere(cluster, routers, service, signal),
   ]);
+  if (far.length > 0) {
+    const message = `No route in namespace ${service.namespace} points to Service ${service.name}, but ${far.length === 1 ? 'a route in another namespace does' : 'routes in other namespaces do'}.`;
+    return finding(
+      'route-none-found',
+      'route',
+      message,
+      `List the routes to split:\nroute: |\n${far.map((line) => `  ${line}`).join('\n')}`,
+    );
+  }
   const waysOut = [...new Set(othersOf(passedOver).map(({ wayOut }) => wayOut))];
-  const elsewhere = `If the route is in another namespace, move it to ${service.namespace} (its Gateway can stay where it is).`;
+  const elsewhere = 'For an HTTPRoute or VirtualService in another namespace, use `KIND/NAMESPACE/NAME`.';
   const base = [...(waysOut.length === 0 ? ['Set `route: KIND/NAME`.', elsewhere] : []), BY_PODS];
   const clauses = [
     `No route points to Service ${service.name}.`,

@@ -22,7 +22,7 @@ import { EMPTY_CACHE, readAll } from '../rollout/reconciler/observe.ts';
 import { routeOf, routerNamed, withInferredService, withRoutes } from './choose-route.ts';
 import type { Chosen } from './find-route.ts';
 import { withPreviewAndMirror } from './preview.ts';
-import { permissionsOfTarget, previewPermissions, routePermissions } from './rbac.ts';
+import { namedRoutePermissions, permissionsOfTarget, previewPermissions, routePermissions } from './rbac.ts';
 import { copiedByDefault, withCopies } from './scraped-copies.ts';
 import { requestOf } from './workload-request.ts';
 
@@ -99,7 +99,7 @@ const ofRouter = (
 const ofRoute = ({ spec, routers }: NeedsInput, { chosen }: Found, presenceOf: PresenceOf): readonly Permission[] => {
   const named = routerNamed(routers, spec.route);
   const words = spec.route?.kind === 'objects' ? spec.route.routes.map(({ kind }) => kind) : [];
-  if (named !== null) return ofRouter(spec, named, words, false);
+  if (named !== null) return [...namedRoutePermissions(named, spec.route), ...previewPermissions(spec, named, words)];
   if (chosen !== null) return ofRouter(spec, chosen.router, chosen.words, true);
   return routers.flatMap((router) => {
     // `ingress/NAME` names the kind, and leaves the router open.

@@ -47,7 +47,7 @@ import { withOneRole } from './one-role.ts';
 import { checkComparable } from './other-resources.ts';
 import { pathKinds, pathPermissions, rememberServed } from './path-kinds.ts';
 import { withAddress, withPreviewAndMirror } from './preview.ts';
-import { checkLateRbac, checkRbac, routePermissions } from './rbac.ts';
+import { checkLateRbac, checkRbac, namedRoutePermissions } from './rbac.ts';
 import { rulePermissions, runRules } from './run-rules.ts';
 import { withDefaultCopies, withScrapedCopies } from './scraped-copies.ts';
 import { metricsByService, selectorFallback, withSelectors } from './selector.ts';
@@ -238,9 +238,8 @@ const permissionsFor = ({
   sourcePermissions,
 }: PreflightInput): readonly Permission[] => {
   const named = routerNamed(routers, spec.route);
-  const words = spec.route?.kind === 'objects' ? spec.route.routes.map(({ kind }) => kind) : [];
   // The router's permissions are unknown until the route is known.
-  const ofRouter = named === null ? [] : routePermissions(named, words, false);
+  const ofRouter = named === null ? [] : namedRoutePermissions(named, spec.route);
   const own = OWN_PERMISSIONS.filter(({ resource }) => spec.podLogs !== 'off' || resource !== 'pods/log');
   const ofWatchdog = spec.watchdog === null ? [] : (watchdog?.permissions ?? []);
   return [

@@ -426,7 +426,14 @@ const latencyOf = (spec: PresetSpec, name: string, variant: PresetVariant, targe
 };
 
 /** The placeholder is one name; of several routes all count. Names hold no character of a regular expression but the dot. */
-const withRoutes = (selector: string, { routes }: Target): string =>
-  routes.length < 2
+const withRoutes = (selector: string, { routes, namespace }: Target): string => {
+  const namespaces = [...new Set(routes.map((route) => route.namespace))].join('|');
+  const placed = [namespace, ''].includes(namespaces)
     ? selector
-    : selector.replaceAll('{{route}}', routes.map(({ name }) => name.replace(/[^A-Za-z0-9-]/g, '.')).join('|'));
+    : selector.replace(ROUTE_NAMESPACE, namespaces.includes('|') ? `(${namespaces})` : namespaces);
+  return routes.length < 2
+    ? placed
+    : placed.replaceAll('{{route}}', routes.map(({ name }) => name.replace(/[^A-Za-z0-9-]/g, '.')).join('|'));
+};
+
+const ROUTE_NAMESPACE = /\{\{namespace\}\}(?=[^{]*\{\{route\}\})/g;

@@ -194,6 +194,20 @@ export const routePermissions = (
     return isChosen && (found || !isForFinding(permission));
   });
 
+/** The router's permissions for the routes that `route` names, each in its own namespace. */
+export const namedRoutePermissions = (router: TrafficRouter, choice: Spec['route']): readonly Permission[] => {
+  if (choice?.kind !== 'objects') return routePermissions(router, [], false);
+  const ofAll = routePermissions(router, [], false);
+  const byNamespace = Map.groupBy(choice.routes, ({ namespace }) => namespace);
+  return [...byNamespace].flatMap(([namespace, routes]) =>
+    routePermissions(
+      router,
+      routes.map(({ kind }) => kind),
+      false,
+    ).map((one) => (namespace === undefined || ofAll.includes(one) ? one : { ...one, namespace })),
+  );
+};
+
 /** The permissions to create and delete preview routes of the rollout's kinds. */
 export const previewPermissions = (
   { preview, match }: Pick<Spec, 'preview' | 'match'>,

@@ -207,7 +207,9 @@ const inspectCommands = (target: Target): readonly (string | null)[] => {
   return [
     kubectlLine(target, 'get', 'deployments', deployment, canaryDeployment),
     kubectlLine(target, 'describe', 'deployment', deployment),
-    ...routes.map((route) => yamlOf(kubectlLine(target, 'get', kindOf(route), route.name))),
+    ...routes.map((route) =>
+      yamlOf(kubectlLine({ ...target, namespace: route.namespace }, 'get', kindOf(route), route.name)),
+    ),
   ];
 };
 
@@ -244,7 +246,9 @@ const byHandGroups = (rollout: Rollout): readonly (string | null)[] => {
   return [
     stableBack,
     commandGroup('Send 100% to stable and remove the canary backend from the route', [
-      ...routes.map((route) => kubectlLine(target, 'edit', kindOf(route), route.name)),
+      ...routes.map((route) =>
+        kubectlLine({ ...target, namespace: route.namespace }, 'edit', kindOf(route), route.name),
+      ),
       ...madeWords(target).map((word) => kubectlLine(target, 'delete', word)),
     ]),
     commandGroup('Clean up once the canary gets no more requests', [

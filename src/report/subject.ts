@@ -1,5 +1,5 @@
 // Names, versions and traffic share of the release that a report describes.
-import { isSameImage } from '../kube/objects/image-name.ts';
+import { isMoving, isSameImage } from '../kube/objects/image-name.ts';
 import { groupOf, type ObjectRef } from '../kube/objects/objects.ts';
 import { isOldVersion } from '../rollout/machine/phases/in-place.ts';
 import type { Outcome } from '../rollout/model/outcome.ts';
@@ -34,6 +34,9 @@ const imageParts = (image: string): { readonly name: string; readonly version: s
   const colon = last.indexOf(':');
   const name = colon < 0 ? last : last.slice(0, colon);
   const tag = colon < 0 ? '' : last.slice(colon + 1);
+  // A mutable tag says nothing without its digest.
+  if (tag !== '' && digest !== '' && isMoving(reference))
+    return { name, version: `${tag}@${digest.replace(/^.*:/, '').slice(0, 12)}` };
   if (tag !== '') return { name, version: /^[0-9a-f]{40}$/.test(tag) ? tag.slice(0, 12) : tag };
   return { name, version: digest === '' ? 'latest' : digest.replace(/^(sha256:.{12}).*$/, '$1') };
 };
@@ -63,8 +66,9 @@ export const versions = (plan: Plan): { readonly from: Inline; readonly to: Inli
 
 /** The version that the traffic returns to: the old one, or a hotfix that stable got after a halt. */
 export const returnedTo = (rollout: Rollout): Inline => {
-  const stable = rollout.undoes && !isOldStable(rollout) ? rollout.observation?.stable : null;
-  const isHotfix = stable != null && stable.isReleased !== true;
+  const isChanged = rollout.reason?.code === 'stable-changed';
+  const stable = (rollout.undoes || isChanged) && !isOldStable(rollout) ? rollout.observation?.stable : null;
+  const isHotfix = stable != null && (isChanged || stable.isReleased !== true);
   return versions(isHotfix ? { ...rollout.plan, fromImages: stable.images } : rollout.plan).from;
 };
 

@@ -7,6 +7,7 @@ import { previewPolicies } from './policies/preview.ts';
 import { gatewayPolicies } from './policies/services.ts';
 import { bypassPaths } from './routes/bypass-paths.ts';
 import { consul } from './routes/consul.ts';
+import { otherNamespace } from './routes/other-namespace.ts';
 import { rounding } from './routes/rounding.ts';
 import { autoscaling } from './workload/autoscaling.ts';
 import { capacity } from './workload/capacity.ts';
@@ -42,4 +43,5 @@ export const CLUSTER_RULES: readonly ClusterRule[] = [
   pair,
   rounding,
   bypassPaths,
+  otherNamespace,
 ];

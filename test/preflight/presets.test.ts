@@ -77,6 +77,16 @@ describe('a preset', () => {
     expect(metrics[1]).toMatchObject({ bound });
   });
 
+  test.each([
+    ['traefik', /httproute-edge-.*-svc-\{\{namespace\}\}-/],
+    ['linkerd', /backend_namespace="\{\{namespace\}\}".*route_namespace="edge"/],
+  ])('%s selects a route in another namespace there', async (preset, selector) => {
+    const target = routed({ routes: [{ ...routeRef('HTTPRoute', 'checkout'), namespace: 'edge' }] });
+    const { metrics } = await resolve(asked({ preset }), target, /"edge"|\Wedge\W/);
+
+    expect(metrics.map(textOf)[0]).toMatch(selector);
+  });
+
   test('keeps the selectors of the canary where stable has others', async () => {
     const { metrics } = await resolve(asked({ preset: 'nginx' }), routed(), /^nginx_/);
 

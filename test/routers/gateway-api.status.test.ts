@@ -191,9 +191,6 @@ describe('finding routes', () => {
       expect.stringMatching(
         /warning route-version-affinity .*HTTPRoute edge\/checkout.*spec\.rules\[0\].*sessionPersistence.*0/,
       ),
-      expect.stringMatching(
-        /warning gateway-reference-grant .*HTTPRoute edge\/checkout.*spec\.rules\[0\].*shop.*ReferenceGrant.*Service checkout-canary/,
-      ),
       expect.stringMatching(/warning route-weights-scaled .*HTTPRoute edge\/checkout.*spec\.rules\[0\].*1000/),
     ]);
   });

@@ -244,7 +244,8 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         type: 'list',
         default: 'the only route to the Service',
         example: 'httproute/checkout',
-        description: 'The objects that split traffic, as `KIND/NAME`. Without a router: `replicas` or `selector`.',
+        description:
+          'The objects that split traffic, as `KIND/NAME` or `KIND/NAMESPACE/NAME`. Without a router: `replicas` or `selector`.',
       }),
       input({
         name: 'service',

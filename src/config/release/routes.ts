@@ -1,3 +1,4 @@
+import { CROSS_NAMESPACE_GROUPS } from '../../kube/objects/cross-namespace.ts';
 import type { ProviderKind } from '../../rollout/model/provider-kind.ts';
 import type { RouteChoice } from '../../rollout/model/spec.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
@@ -37,6 +38,7 @@ export interface WordInstead {
 interface Route {
   readonly kind: string;
   readonly name: string;
+  readonly namespace?: string;
   readonly router: string;
 }
 
@@ -114,6 +116,28 @@ const withoutName = (word: string, { routeKinds }: Catalogue): string => {
   return `${quote(word)} ${what}. Use ${listed(forms)}, or remove \`route\` to discover it from the Service`;
 };
 
+/** `KIND/NAMESPACE/NAME` */
+const readElsewhere = (
+  part: Part,
+  kind: Result<RouteKind, string>,
+  path: readonly string[],
+  report: Report,
+): Route | null => {
+  const [namespace = '', name = '', ...more] = path;
+  const wrong =
+    more.length > 0
+      ? `Invalid route ${quote(part.text)}. Use \`KIND/NAME\` or \`KIND/NAMESPACE/NAME\``
+      : !kind.ok
+        ? kind.problem
+        : CROSS_NAMESPACE_GROUPS.includes(kind.value.group)
+          ? (nameProblem(namespace, 'label') ?? nameProblem(name, 'subdomain'))
+          : `Invalid route ${quote(part.text)}. Use \`KIND/NAME\`. Only Gateway API routes and Istio VirtualServices can be in another namespace than the Deployment`;
+  if (wrong !== null) report(part.place, wrong);
+  return wrong !== null || !kind.ok
+    ? null
+    : { kind: firstWord(kind.value), name, namespace, router: kind.value.router };
+};
+
 const readLine = (part: Part, catalogue: Catalogue, report: Report): Route | null => {
   const [kindText = '', name, ...more] = withSlash(part.text, catalogue)
     .split('/')
@@ -137,13 +161,7 @@ const readLine = (part: Part, catalogue: Catalogue, report: Report): Route | nul
     report(part.place, `${plain}. Use \`KIND/NAME\`, such as ${example}, or \`replicas\``);
     return null;
   }
-  if (more.length > 0) {
-    report(
-      part.place,
-      `Invalid route ${quote(part.text)}. Use \`KIND/NAME\`. Routes must be in the Deployment's namespace`,
-    );
-    return null;
-  }
+  if (more.length > 0) return readElsewhere(part, kind, [name, ...more], report);
   const wrongName = nameProblem(name, 'subdomain');
   if (!kind.ok) report(part.place, kind.problem);
   if (wrongName !== null) report(part.place, wrongName);
@@ -164,7 +182,9 @@ export const readRoute = (tree: Tree, catalogue: Catalogue, report: Report): Rou
     const route = readLine(part, catalogue, report);
     if (route === null) continue;
     const first = routes[0];
-    const twice = routes.some((other) => other.kind === route.kind && other.name === route.name);
+    const twice = routes.some(
+      (other) => other.kind === route.kind && other.name === route.name && other.namespace === route.namespace,
+    );
     const mixed = first !== undefined && first.router !== route.router;
     if (twice) report(part.place, `Route ${quote(part.text)} is listed twice`);
     else if (mixed)
@@ -175,5 +195,5 @@ export const readRoute = (tree: Tree, catalogue: Catalogue, report: Report): Rou
     else routes.push(route);
   }
   if (routes.length !== parts.length) return null;
-  return { kind: 'objects', routes: routes.map(({ kind, name }) => ({ kind, name })) };
+  return { kind: 'objects', routes: routes.map(({ router: _router, ...route }) => route) };
 };

@@ -224,7 +224,7 @@ export const ROUTES_CATALOG = {
     'route-unsupported',
     'With splits, `rewritePath` behaves differently, for stable too. Remove it, or use `route: replicas`.',
   ),
-  'gateway-reference-grant': warning(
+  'gateway-reference-grant': error(
     'route-unsupported',
     'The route is in another namespace than the Service. Its ReferenceGrant must cover the canary Service too.',
   ),
@@ -323,10 +323,6 @@ export const ROUTES_CATALOG = {
   'nginx-canary-service-in-use': warning(
     'route-unsupported',
     'A regular Ingress routes to the canary Service, so ingress-nginx ignores the canary weight. Remove that Ingress, and use `preview`.',
-  ),
-  'nginx-empty-path': error(
-    'route-unsupported',
-    'A rule has no path, so a canary Ingress cannot match it. Set `path: /`.',
   ),
   'nginx-ssl-passthrough': error(
     'route-unsupported',

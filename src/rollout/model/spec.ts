@@ -195,7 +195,14 @@ export type RouteChoice =
   | { readonly kind: 'replicas' }
   | { readonly kind: 'selector' }
   /** `KIND/NAME` as written, the kind in lower case: `httproute/checkout`. */
-  | { readonly kind: 'objects'; readonly routes: readonly { readonly kind: string; readonly name: string }[] };
+  | { readonly kind: 'objects'; readonly routes: readonly NamedRoute[] };
+
+export interface NamedRoute {
+  readonly kind: string;
+  readonly name: string;
+  /** Absent: the Deployment's. */
+  readonly namespace?: string;
+}
 
 export interface Step {
   readonly weight: BasisPoints;

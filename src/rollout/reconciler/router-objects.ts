@@ -1,8 +1,10 @@
 // Objects that a router creates for the canary.
+
 import { type Finding, finding } from '../../findings/finding.ts';
-import { type Guard, markField } from '../../kube/objects/fencing-tokens.ts';
+import { type Guard, markField, markOn } from '../../kube/objects/fencing-tokens.ts';
 import { isHeld, isMade, MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import { type ObjectCache, type ObjectRef, objectIn, type Request, refText } from '../../kube/objects/objects.ts';
+import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import { fieldsOf, isFields } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
@@ -64,4 +66,20 @@ export const sendableDry = (requests: readonly Request[], seen: ObjectCache, tar
   const isAbsent = ({ ref }: Request): boolean =>
     absent.some(({ kind, name, plural }) => kind === ref.kind && plural === ref.plural && name === ref.name);
   return requests.filter((request) => request.verb === 'create' || !isAbsent(request));
+};
+
+/**
+ * The saved state names the routes, and whoever can write a ConfigMap in the namespace can write the state. A route in
+ * another namespace is therefore only claimed if it leads to the Service, or was claimed for this Deployment before. Every
+ * other write tests the claim.
+ */
+export const mayClaimRoute = (
+  seen: ObjectCache,
+  ref: ObjectRef,
+  { namespace, service }: Target,
+  { router, guard }: { readonly router: TrafficRouter; readonly guard: Guard },
+): boolean => {
+  const route = objectIn(seen, ref);
+  if (ref.namespace === namespace || route === null || markOn(route, guard.holder) !== null) return true;
+  return service !== null && router.leadsTo(route, { namespace, name: service }) === true;
 };

@@ -28,7 +28,7 @@ import { claimRequest, commitRequest, isRollbackClosed, lastResortRequest, unmar
 import { foreignChange, type Left } from './foreign-change.ts';
 import { withLastRelease } from './last-release.ts';
 import { lostRoute, mergeCaches, readAll, refsOf } from './observe.ts';
-import { madeRefs, ownMade, strangeMade, withoutRollbackToken } from './router-objects.ts';
+import { madeRefs, mayClaimRoute, ownMade, strangeMade, withoutRollbackToken } from './router-objects.ts';
 import { watchdogReads, watchdogRequests } from './watchdog.ts';
 
 // Carries out one write effect: reads, plans its requests, and sends them.
@@ -41,7 +41,7 @@ const MAX_ROUNDS = 5;
  * way back. Objects that do not exist are passed over, and of what a router makes, what is not ours.
  */
 const markedObjects = (
-  { workload, guard }: ReconcileContext,
+  { router, workload, guard }: ReconcileContext,
   { plan }: Rollout,
   seen: ObjectCache,
 ): readonly ObjectRef[] => {
@@ -54,7 +54,8 @@ const markedObjects = (
     ...companions.map(({ ref }) => ref),
   ];
   const made = ownMade(seen, plan.target, guard);
-  const all = [...service, ...routes, ...made, ...workload.marked(plan.target), ...created];
+  const own = routes.filter((ref) => mayClaimRoute(seen, ref, plan.target, { router, guard }));
+  const all = [...service, ...own, ...made, ...workload.marked(plan.target), ...created];
   return [...new Map(all.map((ref) => [refKey(ref), ref])).values()];
 };
 

@@ -1,6 +1,7 @@
 import { withoutReadings } from '../../analysis/comparing.ts';
 import { NONE_UNSHARED } from '../../analysis/metric-state.ts';
 import { closed } from '../../analysis/overdispersion.ts';
+import { crossesNamespaces } from '../../kube/objects/cross-namespace.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { groupOf, refText, SERVICE } from '../../kube/objects/objects.ts';
 import type { SavedRollout } from '../../ports/state-store.ts';
@@ -130,7 +131,9 @@ const foreignIn = ({ plan, step, metrics }: Rollout, bounds: StateBounds): strin
   }
   const routeKinds = target.selectors === undefined ? bounds.routeKinds : [SERVICE];
   const route = target.routes.find(
-    (ref) => ref.namespace !== bounds.namespace || !routeKinds.some((kind) => isSameKind(kind, ref)),
+    (ref) =>
+      (ref.namespace !== bounds.namespace && !crossesNamespaces(ref)) ||
+      !routeKinds.some((kind) => isSameKind(kind, ref)),
   );
   if (route !== undefined) return `the state lists ${route.kind} ${route.namespace}/${route.name} as a route`;
   const strange = (target.made ?? []).find((ref) => !bounds.routeKinds.some((kind) => groupOf(kind) === groupOf(ref)));

@@ -125,25 +125,32 @@ const rule = (ref: ObjectRef, verbs: string): string =>
 export const roleOf: Watchdog['role'] = ({ target, watchdog }) => {
   if (watchdog === null) return null;
   const { namespace, deployment } = target;
-  const name = watchdogName(deployment);
-  const metadata = `metadata: { name: ${JSON.stringify(name)}, namespace: ${JSON.stringify(namespace)} }`;
   const own = [LEASE, CONFIG_MAP].map((type) => objectRef(type, namespace, stateName(deployment)));
-  return [
-    'apiVersion: rbac.authorization.k8s.io/v1',
-    'kind: Role',
-    metadata,
-    'rules:',
-    ...own.map((ref) => rule(ref, 'get')),
-    ...patched(target).map((ref) => rule(ref, 'get, patch')),
-    '---',
-    'apiVersion: rbac.authorization.k8s.io/v1',
-    'kind: RoleBinding',
-    metadata,
-    `roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: ${JSON.stringify(name)} }`,
-    'subjects:',
-    `  - { kind: ServiceAccount, name: ${JSON.stringify(watchdog.serviceAccount)}, namespace: ${JSON.stringify(namespace)} }`,
-    '',
-  ].join('\n');
+  const rules = [
+    ...own.map((ref) => [ref, 'get'] as const),
+    ...patched(target).map((ref) => [ref, 'get, patch'] as const),
+  ];
+  const roles = [...Map.groupBy(rules, ([ref]) => ref.namespace)].map(([where, some]) => {
+    // Deployments of the same name in several namespaces may share the gateway's.
+    const name = JSON.stringify(`${where === namespace ? '' : `${namespace}-`}${watchdogName(deployment)}`);
+    const metadata = `metadata: { name: ${name}, namespace: ${JSON.stringify(where)} }`;
+    return [
+      'apiVersion: rbac.authorization.k8s.io/v1',
+      'kind: Role',
+      metadata,
+      'rules:',
+      ...some.map(([ref, verbs]) => rule(ref, verbs)),
+      '---',
+      'apiVersion: rbac.authorization.k8s.io/v1',
+      'kind: RoleBinding',
+      metadata,
+      `roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: ${name} }`,
+      'subjects:',
+      `  - { kind: ServiceAccount, name: ${JSON.stringify(watchdog.serviceAccount)}, namespace: ${JSON.stringify(namespace)} }`,
+      '',
+    ].join('\n');
+  });
+  return roles.join('---\n');
 };
 
 const LONGEST = 300;
@@ -229,10 +236,10 @@ const resourceText = (ref: ObjectRef): string => {
 const markJsonPath = (kind: string, key: string): string =>
   `{.metadata.${markField(kind)}.${key.replaceAll('.', '\\.')}}`;
 
-const argumentsOf = ({ returns, guard }: WatchdogOrders): readonly string[] =>
+const argumentsOf = ({ returns, guard, plan }: WatchdogOrders): readonly string[] =>
   returns.flatMap(({ ref, body }) => [
     resourceText(ref),
-    ref.name,
+    ref.namespace === plan.target.namespace ? ref.name : `${ref.namespace}/${ref.name}`,
     markJsonPath(ref.kind, guard.wayBack.key),
     asGoWrites(body),
   ]);

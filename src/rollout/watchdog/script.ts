@@ -2,7 +2,8 @@
  * What the Job runs: POSIX sh with kubectl and nothing else. Everything that comes from objects arrives in variables and
  * arguments and is only ever used in double quotes: no value is read as a program.
  *
- * Arguments: four for each object that returns traffic: resource, name, jsonpath of its way-back mark, JSON Patch.
+ * Arguments: four for each object that returns traffic: resource, name (`NAMESPACE/NAME` in another namespace), jsonpath
+ * of its way-back mark, JSON Patch.
  * Variables: NAMESPACE; STORE, the name of Lease and ConfigMap; STATE, the ConfigMap's uid; ROLLOUT, the value of the
  * way-back marks; AFTER and EVERY, seconds; LAST_NAME, LAST_MARK and LAST_PATCH, the last resort, empty when there is none;
  * CLOCK, a file that begins with seconds since some instant; HOME, a folder that can be written, for kubectl's cache and for
@@ -33,7 +34,8 @@ printf '%s\\n' 'apiVersion: v1' 'kind: Config' 'current-context: pod' \\
   "clusters: [{ name: pod, cluster: { server: 'https://$host:$KUBERNETES_SERVICE_PORT', certificate-authority: '$ACCOUNT/ca.crt' } }]" \\
   "users: [{ name: pod, user: { tokenFile: '$ACCOUNT/token' } }]" > "$KUBECONFIG" || exit 1
 
-kube() { kubectl --namespace "$NAMESPACE" --request-timeout=10s "$@"; }
+kube() { kube_in "$NAMESPACE" "$@"; }
+kube_in() { where=$1; shift; kubectl --namespace "$where" --request-timeout=10s "$@"; }
 
 # What only a living holder changes. Empty: there is no Lease.
 look() {
@@ -45,11 +47,12 @@ look() {
 
 # 0: returned, or closed for good; 1: refused with its mark still on it; 2: no answer.
 back() {
-  if said=$(kube patch "$1" "$2" --type=json --field-manager=canary-rollout-watchdog -p "$4" 2>&1); then
+  case $2 in */*) home=\${2%%/*} ;; *) home=$NAMESPACE ;; esac
+  if said=$(kube_in "$home" patch "$1" "\${2#*/}" --type=json --field-manager=canary-rollout-watchdog -p "$4" 2>&1); then
     say "Shifted traffic back to stable: $1 $2"
     return 0
   fi
-  if ! mark=$(kube get "$1" "$2" --ignore-not-found -o "jsonpath=$3" 2>&1); then
+  if ! mark=$(kube_in "$home" get "$1" "\${2#*/}" --ignore-not-found -o "jsonpath=$3" 2>&1); then
     say "$1 $2: $said; $mark"
     case $mark in *'(Forbidden)'*) return 1 ;; *) return 2 ;; esac
   fi

@@ -5,7 +5,7 @@ import type { Verification } from '../../rollout/model/traffic.ts';
 import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { routeFinding, splitsConnections } from '../base/findings.ts';
 import { complaint, leastSure } from '../base/status.ts';
-import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
+import type { Dialect, Route, Rule } from '../base/weighted/dialect.ts';
 import { hasStable } from '../base/weighted/rules.ts';
 import { profileOf, profilesOf, statusesOf } from './profiles.ts';
 
@@ -237,34 +237,21 @@ const sessionWarning = (route: Route, rule: Rule): Finding =>
         'After a rollback, they return to stable when the canary backend is removed.',
       );
 
-const ruleFindings = (route: Route, rule: Rule, sides: Sides): readonly Finding[] => {
+const ruleFindings = (route: Route, rule: Rule): readonly Finding[] => {
   const fields = fieldsOf(listOf(fieldsOf(route.object['spec'])['rules'])[rule.index]);
-  const foreignNamespace = route.ref.namespace !== sides.namespace;
-  return [
-    ...(fields['sessionPersistence'] === undefined ? [] : [sessionWarning(route, rule)]),
-    ...(foreignNamespace
-      ? [
-          routeFinding(
-            'gateway-reference-grant',
-            route,
-            `: ${rule.text} routes to namespace ${sides.namespace}. A ReferenceGrant there must also cover Service ${sides.canaryService}`,
-            'A ReferenceGrant without `to[].name` covers every Service.',
-          ),
-        ]
-      : []),
-  ];
+  return fields['sessionPersistence'] === undefined ? [] : [sessionWarning(route, rule)];
 };
 
 /** Checks the route's status and the side effects of its rules. */
-export const checkRoute: NonNullable<Dialect['check']> = (route, sides, claimed) => {
+export const checkRoute: NonNullable<Dialect['check']> = (route, _sides, claimed) => {
   const inbound = claimed ? null : inboundFinding(route);
   if (inbound !== null) return [inbound];
-  return [...acceptanceFindings(route, claimed), ...(claimed ? [] : startFindings(route, sides))];
+  return [...acceptanceFindings(route, claimed), ...(claimed ? [] : startFindings(route))];
 };
 
-const startFindings = (route: Route, sides: Sides): readonly Finding[] => [
+const startFindings = (route: Route): readonly Finding[] => [
   ...meshFindings(route),
   ...(['TLSRoute', 'TCPRoute'].includes(route.ref.kind) ? [splitsConnections(route)] : []),
   ...linkerdFindings(route),
-  ...route.rules.filter(hasStable).flatMap((rule) => ruleFindings(route, rule, sides)),
+  ...route.rules.filter(hasStable).flatMap((rule) => ruleFindings(route, rule)),
 ];

@@ -60,10 +60,8 @@ const delegated = (route: Route, sides: Sides): readonly Finding[] =>
     const name = bounded(textOf(delegate['name']) ?? '?');
     const namespace = bounded(textOf(delegate['namespace']) || route.ref.namespace);
     const what = `${rule.text} is delegated to VirtualService ${namespace}/${name}`;
-    const advice =
-      namespace === sides.namespace
-        ? `If it routes to Service ${sides.service}, add \`virtualservice/${name}\` to \`route\`.`
-        : `The weights are in namespace ${namespace}. Run the rollout there, or move the delegate to namespace ${sides.namespace}.`;
+    const word = `virtualservice/${namespace === sides.namespace ? '' : `${namespace}/`}${name}`;
+    const advice = `If it routes to Service ${sides.service}, add \`${word}\` to \`route\`.`;
     return route.rules.some(hasStable)
       ? [
           routeFinding(

@@ -43,6 +43,15 @@ test.each([
   });
 });
 
+test('a route in another namespace is patched there', () => {
+  const given = orders();
+  const returns = given.returns.map((one, index) =>
+    index === 0 ? { ...one, ref: { ...one.ref, namespace: 'edge' } } : one,
+  );
+
+  expect(objects(tell({ ...given, returns }, []))).toEqual([`${HTTP}@edge`, GRPC]);
+});
+
 describe('a live holder', () => {
   test('is left alone for as long as it renews the Lease', () => {
     const told = tell(orders(), [renewed()], 200);

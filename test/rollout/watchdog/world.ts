@@ -14,7 +14,7 @@ import { asKubelet } from './pod.ts';
 /** As the real one, it ignores the in-cluster configuration when it gets `--request-timeout`. */
 const KUBECTL = `#!/bin/sh
 limit=
-while [ $# -gt 0 ]; do case $1 in --namespace) shift 2 ;; --request-timeout=*) limit=$1; shift ;; *) break ;; esac; done
+while [ $# -gt 0 ]; do case $1 in --namespace) space=$2; shift 2 ;; --request-timeout=*) limit=$1; shift ;; *) break ;; esac; done
 if [ -z "$limit" ]; then echo 'a call without a time limit' >&2; exit 64; fi
 if [ ! -s "\${KUBECONFIG:-}" ]; then echo 'The connection to the server localhost:8080 was refused' >&2; exit 1; fi
 if [ -e "$WORLD/down" ]; then echo 'Unable to connect to the server' >&2; exit 1; fi
@@ -27,7 +27,8 @@ case "$1 $2" in
     ;;
   patch*)
     for patch; do :; done
-    printf '%s\\t%s\\t%s\\t%s\\n' "$now" "$2" "$3" "$patch" >> "$WORLD/patches"
+    if [ "$space" = shop ]; then name=$3; else name="$3@$space"; fi
+    printf '%s\\t%s\\t%s\\t%s\\n' "$now" "$2" "$name" "$patch" >> "$WORLD/patches"
     if [ -e "$WORLD/refuse-$2-$3" ]; then cat "$WORLD/refuse-$2-$3" >&2; exit 1; fi
     ;;
   *) echo "not expected: $*" >&2; exit 64 ;;

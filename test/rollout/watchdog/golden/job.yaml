@@ -65,7 +65,8 @@ spec:
                 "clusters: [{ name: pod, cluster: { server: 'https://$host:$KUBERNETES_SERVICE_PORT', certificate-authority: '$ACCOUNT/ca.crt' } }]" \
                 "users: [{ name: pod, user: { tokenFile: '$ACCOUNT/token' } }]" > "$KUBECONFIG" || exit 1
 
-              kube() { kubectl --namespace "$NAMESPACE" --request-timeout=10s "$@"; }
+              kube() { kube_in "$NAMESPACE" "$@"; }
+              kube_in() { where=$1; shift; kubectl --namespace "$where" --request-timeout=10s "$@"; }
 
               # What only a living holder changes. Empty: there is no Lease.
               look() {
@@ -77,11 +78,12 @@ spec:
 
               # 0: returned, or closed for good; 1: refused with its mark still on it; 2: no answer.
               back() {
-                if said=$(kube patch "$1" "$2" --type=json --field-manager=canary-rollout-watchdog -p "$4" 2>&1); then
+                case $2 in */*) home=${2%%/*} ;; *) home=$NAMESPACE ;; esac
+                if said=$(kube_in "$home" patch "$1" "${2#*/}" --type=json --field-manager=canary-rollout-watchdog -p "$4" 2>&1); then
                   say "Shifted traffic back to stable: $1 $2"
                   return 0
                 fi
-                if ! mark=$(kube get "$1" "$2" --ignore-not-found -o "jsonpath=$3" 2>&1); then
+                if ! mark=$(kube_in "$home" get "$1" "${2#*/}" --ignore-not-found -o "jsonpath=$3" 2>&1); then
                   say "$1 $2: $said; $mark"
                   case $mark in *'(Forbidden)'*) return 1 ;; *) return 2 ;; esac
                 fi
