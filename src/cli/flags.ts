@@ -114,6 +114,16 @@ const inWorkspace = (given: string, workspace: string): string => {
   return path.split(sep)[0] === '..' || isAbsolute(path) ? resolve(given) : path.replaceAll(sep, '/') || '.';
 };
 
+const PATH_LISTS = ['apply', 'from'];
+
+/** null: the input has no paths. A value that names no file, such as a glob, is left as it is. */
+const pathsOf = ({ name, type }: InputDefinition, text: string, workspace: string): readonly string[] | null => {
+  // `--from cluster` is a keyword, and `--from ./cluster` a folder.
+  if ((type !== 'path' && !PATH_LISTS.includes(name)) || (name === 'from' && /^(\.\/)?cluster\/?$/i.test(text)))
+    return null;
+  return text.split('\n').map((one) => (name === 'page' || existsSync(one) ? inWorkspace(one, workspace) : one));
+};
+
 const warningsOf = (parsed: Parsed, environment: Environment): readonly string[] => {
   const known = FLAG_INPUTS.map(({ name }) => variableOf(name));
   const exposed = FLAG_INPUTS.filter((one) => one.secret && hasFileFlag(one) && keyOf(one.name) in parsed);
@@ -135,11 +145,9 @@ export const readFlags = (parsed: Parsed, environment: Environment, workspace: s
     if (!given.ok) errors.push(given.problem);
     const text = given.ok ? given.value.trim() : '';
     if (text === '') continue;
-    // A value that names no file is left as it is, for the input's own error.
-    const isPath = input.type === 'path' && (input.name === 'page' || existsSync(text));
-    const value = isPath ? inWorkspace(text, workspace) : text;
-    if (isPath && isAbsolute(value)) namedPaths.push(value);
-    values[input.name] = value;
+    const paths = pathsOf(input, text, workspace);
+    namedPaths.push(...(paths ?? []).filter((path) => isAbsolute(path) && existsSync(path)));
+    values[input.name] = paths?.join('\n') ?? text;
   }
   if (parsed['as'] === undefined && (parsed['asGroup'] ?? parsed['asUid']) !== undefined)
     errors.push('--as-group and --as-uid require --as');

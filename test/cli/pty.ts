@@ -42,7 +42,7 @@ export interface Pty {
   raw(): string;
   type(keys: string): void;
   /** Resolves to the text once it matches. Rejects if the program ends first. */
-  shows(pattern: RegExp): Promise<string>;
+  shows(pattern: Pick<RegExp, 'test'>): Promise<string>;
   /** Closes the terminal window, which sends SIGHUP. */
   hangUp(): void;
   /** The exit code, after all output is on the screen. */
