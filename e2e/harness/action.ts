@@ -175,7 +175,10 @@ export const startAction = (
   { hasOwnSession = true } = {},
 ): RunningAction => {
   const files = makeFiles(github);
-  for (const [name, text] of Object.entries(workspace)) fs.writeFileSync(join(files.folder, 'workspace', name), text);
+  for (const [name, text] of Object.entries(workspace)) {
+    fs.mkdirSync(join(files.folder, 'workspace', name, '..'), { recursive: true });
+    fs.writeFileSync(join(files.folder, 'workspace', name), text);
+  }
   const startedAt = Date.now();
   const child = spawnStep(files, given, state, environment, hasOwnSession);
   let log = '';
