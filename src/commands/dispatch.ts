@@ -17,6 +17,7 @@ import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import type { Ms } from '../util/units.ts';
 import { loadApplication } from './application.ts';
 import { pinStable, resolveMovingTags, withoutTagWarning } from './moving-tag.ts';
+import { withApplicationRole } from './permissions.ts';
 import { finish, type Release, release, settleEarlier } from './release.ts';
 import { type Control, status, steer } from './steer.ts';
 import { sweep } from './sweep.ts';
@@ -74,7 +75,9 @@ export const runRelease = async (
   const resolved = followed === undefined ? await resolveMovingTags(given) : { input: given, pins: [], unmoved: [] };
   if ('outcome' in resolved) return native(resolved);
   const loaded = await loadApplication(resolved.input, namespace);
-  if ('outcome' in loaded) return loaded;
+  const withRole = (ended: Released): Promise<Released> =>
+    withApplicationRole({ ...given, namespace, now: adapters.clock.now(), signal: host.cancelled }, ended);
+  if ('outcome' in loaded) return withRole(loaded);
   const input = { ...given, ...resolved.input, spec: loaded };
   const settled = followed === undefined ? await settleEarlier(input) : undefined;
   if (settled !== undefined && 'outcome' in settled) return native(settled);
@@ -85,7 +88,7 @@ export const runRelease = async (
     followed === undefined
       ? ((await pinStable(resolved)) ?? withoutTagWarning(resolved, await release(input, settled)))
       : released(misconfigured(followed.otherwise));
-  return (await withPermissionHints(input, ended, unread, namespace)) ?? native(ended);
+  return (await withPermissionHints(input, ended, unread, namespace)) ?? native(await withRole(ended));
 };
 
 /** `status`, `sweep`, `pause`, `resume`, `promote` and `abort`. */

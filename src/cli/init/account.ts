@@ -1,7 +1,8 @@
 // The RBAC file: a ServiceAccount with its token, Roles and RoleBindings.
+
+import { allPermissions, type PermissionsInput } from '../../commands/permissions.ts';
 import { fitName } from '../../kube/objects/fencing-tokens.ts';
 import { byNamespace, grantYaml, serviceAccountYaml } from '../../kube/objects/rbac.ts';
-import { type PreflightInput, permissionsOfRelease } from '../../preflight/preflight.ts';
 
 export const ACCOUNT = 'canary-rollout';
 
@@ -20,9 +21,9 @@ metadata:
 `;
 
 /** Deployments of a namespace share the ServiceAccount. Each has its own Roles, so that their files do not overwrite each other. */
-export const accountYaml = async (input: PreflightInput): Promise<string> => {
+export const accountYaml = async (input: PermissionsInput): Promise<string> => {
   const { namespace, spec } = input;
-  const { permissions, watchdog } = await permissionsOfRelease(input);
+  const { permissions, watchdog } = await allPermissions(input);
   const nameIn = (one: string): string =>
     fitName([ACCOUNT, ...(one === namespace ? [] : [namespace]), spec.deployment].join('-'), NAME_LIMIT);
   return [

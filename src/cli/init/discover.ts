@@ -1,10 +1,12 @@
 // Completes the flags of `init` with what the cluster has. Only reads.
+
+import type { PermissionsInput } from '../../commands/permissions.ts';
 import { type ConfigRead, readSpec } from '../../config/read.ts';
 import { CATALOGUE } from '../../frontend/configure.ts';
 import { readWorkspaceFile } from '../../frontend/files/workspace-file.ts';
+import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { asKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { Cluster } from '../../ports/cluster.ts';
 import { type InputWithPaths, withAdaptersOfWorkload } from '../../preflight/preflight.ts';
 import { podShare, tooCoarse } from '../../rollout/model/pod-share.ts';
 import { misconfigured } from '../../rollout/model/rejection.ts';
@@ -34,10 +36,15 @@ export const readValues = ({ workspace }: Cli, { config: _output, ...values }: V
     CATALOGUE,
   );
 
-export const inputOf = async (cli: Cli, values: Values, cluster: Cluster): Promise<Result<InputWithPaths, Stop>> => {
+export const inputOf = async (
+  cli: Cli,
+  values: Values,
+  cluster: ConnectedCluster,
+): Promise<Result<InputWithPaths & PermissionsInput, Stop>> => {
   const read = readValues(cli, values);
   if (!('spec' in read)) return problem(misconfigured('issues' in read ? read.issues : []));
-  return ok(await withAdaptersOfWorkload(preflightInput(cli, read, cluster)));
+  const input = await preflightInput(cli, read, cluster);
+  return ok({ ...input, ...(await withAdaptersOfWorkload(input)) });
 };
 
 const found = ({ terminal }: Cli, what: string, value: string): void =>
@@ -62,7 +69,7 @@ const NO_METRICS =
 const providersFor = async (
   cli: Cli,
   values: Values,
-  cluster: Cluster,
+  cluster: ConnectedCluster,
   deployment: KubeObject,
 ): Promise<readonly Values[]> => {
   if (PROVIDERS.some((name) => name in values)) return [{}];
@@ -76,7 +83,7 @@ const providersFor = async (
 const withMetrics = async (
   cli: Cli,
   values: Values,
-  cluster: Cluster,
+  cluster: ConnectedCluster,
   deployment: KubeObject,
 ): Promise<Result<Values, Stop>> => {
   const analyse = async (more: Values) => {
@@ -116,8 +123,9 @@ const withMetrics = async (
 };
 
 const imageOf = async (cli: Cli, deployment: KubeObject): Promise<Result<Values, Stop>> => {
-  const { image, manifest } = cli.run.inputs.values;
-  if (image === undefined && manifest !== undefined) return ok({});
+  const { values } = cli.run.inputs;
+  const { image } = values;
+  if (image === undefined && ['manifest', 'helm', 'apply'].some((name) => name in values)) return ok({});
   const repositories = image === undefined ? await findRepository(cli, deployment) : ok(image);
   if (!repositories.ok) return repositories;
   const images = repositories.value
@@ -129,7 +137,7 @@ const imageOf = async (cli: Cli, deployment: KubeObject): Promise<Result<Values,
 };
 
 /** Every input of the release. */
-export const discover = async (cli: Cli, cluster: Cluster): Promise<Result<Values, Stop>> => {
+export const discover = async (cli: Cli, cluster: ConnectedCluster): Promise<Result<Values, Stop>> => {
   const deployment = await findDeployment(cli, cluster);
   if (!deployment.ok) return deployment;
   const { name, namespace = cluster.defaultNamespace } = deployment.value.metadata;

@@ -1,8 +1,8 @@
 // `rbac`: prints the ServiceAccount and permissions that a configuration needs.
 import { Option } from 'commander';
 import { configure } from '../../frontend/configure.ts';
+import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { groupOf } from '../../kube/objects/objects.ts';
-import type { Cluster } from '../../ports/cluster.ts';
 import { routerNamed } from '../../preflight/choose-route.ts';
 import { misconfigured } from '../../rollout/model/rejection.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
@@ -33,15 +33,23 @@ const BUILT_IN_GROUPS = ['', 'apps', 'autoscaling', 'policy', 'networking.k8s.io
 const projectOf = (group: string): string => (group.endsWith('.k8s.io') ? group : group.split('.').slice(-2).join('.'));
 
 /** A cluster that serves the built-in kinds and those of the route's project, and in which nothing can be read. */
-const offlineCluster = ({ route, namespace }: Spec): Result<Cluster, Stop> => {
+const offlineCluster = ({ route, namespace, application }: Spec): Result<ConnectedCluster, Stop> => {
   if (route === null || namespace === null)
     return problem('--offline needs --namespace and a route, such as --route httproute/NAME or --route replicas');
+  if (
+    application !== undefined &&
+    (application.helm !== null || application.apply.length + application.migrations.length > 0)
+  )
+    return problem('`helm`, `apply` and `migrations` need the cluster to look up their kinds. Remove --offline');
   const projects = (routerNamed(routers, route)?.kinds ?? []).map((kind) => projectOf(groupOf(kind)));
   const isServed = (group: string): boolean => BUILT_IN_GROUPS.includes(group) || projects.includes(projectOf(group));
   const denied = async () => ({ kind: 'forbidden', message: 'offline' }) as const;
   return ok({
     ...{ read: denied, list: denied, send: denied, proxy: denied, podProxy: denied, can: denied, logs: denied },
-    podRequest: denied,
+    ...{ podRequest: denied, kinds: denied, chosenBy: '', warnings: [] },
+    exportKubeconfig: () => {
+      throw new Error('Only Helm needs a kubeconfig, and --offline rejects it');
+    },
     defaultNamespace: namespace,
     server: 'offline',
     watch: async function* () {},
@@ -59,7 +67,7 @@ const printRbac = async (cli: Cli): Promise<number> => {
   const { spec, settings } = read.value;
   const cluster = cli.options['offline'] === true ? offlineCluster(spec) : await reachCluster(cli, settings);
   if (!cluster.ok) return stopped(cli, cluster.problem);
-  const yaml = await accountYaml(preflightInput(cli, read.value, cluster.value));
+  const yaml = await accountYaml(await preflightInput(cli, read.value, cluster.value));
   if (cli.run.cancelled.aborted) return EXIT.interrupted;
   cli.terminal.out(yaml.trimEnd());
   return EXIT.ok;

@@ -1,12 +1,12 @@
 // What `init` and `rbac` share: the connection, and pre-flight's input for a configuration.
 import { systemClock } from '../../adapters/clock.ts';
+import type { PermissionsInput } from '../../commands/permissions.ts';
 import type { Settings } from '../../config/settings.ts';
 import { adaptersOf, connectTo, reportingOf, token } from '../../frontend/compose.ts';
 import { earlyWarnings } from '../../frontend/early-warnings.ts';
 import { runOf } from '../../github/context.ts';
+import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { DEPLOYMENT } from '../../kube/objects/objects.ts';
-import type { Cluster } from '../../ports/cluster.ts';
-import type { PreflightInput } from '../../preflight/preflight.ts';
 import { sourcePermissions } from '../../providers/index.ts';
 import { endpointPermissions } from '../../providers/web/index.ts';
 import type { Outcome } from '../../rollout/model/outcome.ts';
@@ -35,7 +35,7 @@ export const stopped = (cli: Cli, stop: Stop): number => {
 };
 
 /** The cluster of the kubeconfig, once it has answered. */
-export const reachCluster = async ({ run }: Cli, settings: Settings): Promise<Result<Cluster, Stop>> => {
+export const reachCluster = async ({ run }: Cli, settings: Settings): Promise<Result<ConnectedCluster, Stop>> => {
   const cluster = connectTo(run, { settings, early: earlyWarnings(run) }, token());
   if (!cluster.ok) return problem(unconnected(cluster.problem));
   const answer = await cluster.value.discover([DEPLOYMENT], run.cancelled);
@@ -49,10 +49,15 @@ export interface Configured {
   readonly settings: Settings;
 }
 
-export const preflightInput = ({ run }: Cli, { spec, settings }: Configured, cluster: Cluster): PreflightInput => {
-  const namespace = spec.namespace ?? cluster.defaultNamespace;
+export const preflightInput = async (
+  { run }: Cli,
+  { spec, settings }: Configured,
+  cluster: ConnectedCluster,
+): Promise<PermissionsInput> => {
+  const adapters = adaptersOf(run, reportingOf(run, settings, spec), spec, cluster);
+  const namespace = spec.namespace ?? (await adapters.files.namespaceOf(spec.deployment)) ?? cluster.defaultNamespace;
   return {
-    ...adaptersOf(run, reportingOf(run, settings, spec), spec, cluster),
+    ...adapters,
     spec,
     namespace,
     rolloutId: token(),

@@ -1,0 +1,29 @@
+// The RBAC permissions of a release, including those for the other objects of `helm`, `apply` and `followers`.
+
+import type { Application } from '../application/application.ts';
+import { applicationPermissions } from '../application/plan/permissions.ts';
+import type { NeededPermissions } from '../preflight/needed-permissions.ts';
+import { withRole } from '../preflight/one-role.ts';
+import { type PreflightInput, permissionsOfRelease } from '../preflight/preflight.ts';
+import { refused } from '../rollout/model/rejection.ts';
+import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
+
+export type PermissionsInput = PreflightInput & { readonly files: Application };
+
+export const allPermissions = async (input: PermissionsInput): Promise<NeededPermissions> => {
+  const { permissions, watchdog } = await permissionsOfRelease(input);
+  const more = await applicationPermissions({ ...input, application: input.files, stable: null });
+  return { permissions: [...permissions, ...more], watchdog };
+};
+
+/** An application is read before pre-flight runs, so its first denied call would otherwise hide all other permissions. */
+export const withApplicationRole = async (input: PermissionsInput, ended: Released): Promise<Released> => {
+  const { outcome } = ended;
+  if (input.spec.application === undefined || outcome.kind !== 'rejected') return ended;
+  const { findings, subject } = outcome;
+  const mayBeDenied = findings.some(
+    ({ severity, code, rule }) =>
+      severity === 'error' && (code === 'forbidden' || rule === 'rbac-autoscaler' || rule === 'helm-failed'),
+  );
+  return mayBeDenied ? released(refused(await withRole(input, findings, await allPermissions(input)), subject)) : ended;
+};
