@@ -19,6 +19,8 @@ const SLOW = [
 ];
 /** They need a real process: its post step, its signals, its proxy, code that is loaded late. The others have the same text and a clock that jumps. */
 const PROCESSES = ['test/acceptance/{good-release,migrate,proxy}.test.ts', 'test/acceptance/cancel.posix.test.ts'];
+/** The packed CLI as a real process, most of it in a pseudo-terminal. */
+const CLI = 'test/cli/*.posix.test.ts';
 /** The sandbox itself: its world runs on the same clock. Its runner is there for real processes. */
 const SANDBOX = 'test/sandbox/**/!(runner).test.ts';
 /** They wait for real shells and servers: in `npm test`, not in `npm run test:unit`. */
@@ -83,7 +85,7 @@ export default defineConfig({
           ...IN_THREADS,
           name: 'units',
           include: ['test/**/*.test.ts'],
-          exclude: [ACCEPTANCE, SANDBOX, ...INTEGRATION, ...ALONE, ...NOT_HERE],
+          exclude: [ACCEPTANCE, SANDBOX, CLI, ...INTEGRATION, ...ALONE, ...NOT_HERE],
         },
       },
       { test: { ...IN_THREADS, name: 'integration', include: INTEGRATION, exclude: NOT_HERE } },
@@ -116,6 +118,16 @@ export default defineConfig({
           globalSetup: ['test/global-setup.ts'],
           maxConcurrency: 5,
           hookTimeout: 120_000,
+        },
+      },
+      {
+        test: {
+          ...EVERYWHERE,
+          name: 'cli',
+          include: [CLI],
+          exclude: NOT_HERE,
+          globalSetup: ['test/cli/global-setup.ts'],
+          maxConcurrency: 3,
         },
       },
     ],

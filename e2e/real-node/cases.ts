@@ -10,6 +10,7 @@ import {
   harmOf,
   outcomeOf,
 } from './assertions.ts';
+import { CLI_CASES } from './cli.ts';
 import { manifest } from './cluster.ts';
 import { rollbackReport } from './report.ts';
 import type { Scene, Setup } from './scene.ts';
@@ -141,6 +142,7 @@ export const CASES: readonly Case[] = [
     play: coldStart,
   },
   ...SHAPE_CASES,
+  ...CLI_CASES,
   { name: 'good', title: 'a good release', app: 'express', isShort: true, play: good },
   {
     name: 'keep-alive',
