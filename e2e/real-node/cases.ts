@@ -12,6 +12,7 @@ import {
 } from './assertions.ts';
 import { CLI_CASES } from './cli.ts';
 import { manifest } from './cluster.ts';
+import { HANDOVER_CASES } from './handover.ts';
 import { rollbackReport } from './report.ts';
 import type { Scene, Setup } from './scene.ts';
 import { SHAPE_CASES } from './shapes.ts';
@@ -142,6 +143,7 @@ export const CASES: readonly Case[] = [
     play: coldStart,
   },
   ...SHAPE_CASES,
+  ...HANDOVER_CASES,
   ...CLI_CASES,
   { name: 'good', title: 'a good release', app: 'express', isShort: true, play: good },
   {
