@@ -1,12 +1,17 @@
 // Carries out the application's steps for the reconciler, which saves their progress.
+import { hasEnvDigests, withEnvValues } from '../kube/objects/env-digests.ts';
 import { DEPLOYMENT, objectRef } from '../kube/objects/objects.ts';
 import type { ApplicationDriver } from '../ports/application.ts';
 import { type ApplicationProgress, type ApplicationStep, NO_PROGRESS } from '../rollout/model/application.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import type { Rollout, WriteOutcome } from '../rollout/model/rollout.ts';
+import { canonical, fieldsOf } from '../util/shape.ts';
+import type { Json } from '../util/units.ts';
 import type { Application } from './application.ts';
+import { podTemplateOf } from './objects/workloads.ts';
 import { helmOf } from './tasks/helm.ts';
 import { startKey } from './tasks/migrations.ts';
+import { objectsOf } from './tasks/objects.ts';
 import { tasksOf } from './tasks/steps.ts';
 import { type Advanced, noFiles, runTasks, sourceOf, type Task, type Work } from './tasks/task.ts';
 
@@ -70,6 +75,13 @@ export const createDriver = (application: Application): ApplicationDriver => {
       return isStuck
         ? { kind: 'failed', code: 'cancelled', reason: 'the rollout no longer holds its lock' }
         : outcomeOf(step, advanced);
+    },
+    restoreEnv: async (rollout) => {
+      const [work, saved] = [workOf(rollout, () => undefined), rollout.plan.target.template];
+      if (work === null || !hasEnvDigests(saved)) return null;
+      const template = withEnvValues(fieldsOf(saved), (await objectsOf(work)).map(podTemplateOf)) as Json;
+      const advanced = { progress: rollout.application ?? NO_PROGRESS, waitingFor: null, template };
+      return canonical(template) === canonical(saved) ? null : { kind: 'done', notes: [], advanced };
     },
     lacks: async (rollout) => {
       const work = workOf(rollout, () => undefined);

@@ -28,6 +28,8 @@ export interface ApplicationDriver {
     step: ApplicationStep,
     options: { readonly isWanted: () => boolean; readonly log: (text: string) => void },
   ): Promise<WriteOutcome | null>;
+  /** Puts the `env` values of the files back into a pod template that was loaded from the saved state. null: nothing to do. */
+  restoreEnv(rollout: Rollout): Promise<WriteOutcome | null>;
   /** Why this job could not promote the rollout; null: it can. */
   lacks(rollout: Rollout): Promise<string | null>;
 }

@@ -5,7 +5,7 @@ import { tagOf } from '../../sandbox/cluster/behaviour.ts';
 import { type KubeObject, viewSpec, type WorkloadSpec } from '../../sandbox/cluster/objects.ts';
 import type { RunOptions } from '../../sandbox/runner/index.ts';
 import { shopObjects } from '../../sandbox/shop.ts';
-import { type Inputs, inShop, type Release, type Shop } from './shop.ts';
+import { type Inputs, inShop, type Release, type Shop, STABLE } from './shop.ts';
 
 /** `helm-route`: the chart has the route too. */
 export type Form = Via | 'helm-route';
@@ -26,6 +26,16 @@ export const settingsOf = ({ cluster }: Shop, name = 'settings'): string =>
 
 const SECRETS = [MAIL_KEY, btoa(MAIL_KEY)];
 
+/** As some charts do: the new version has the secret in a plain variable too. */
+const withPlainSecret: WholeApp['edit'] = (objects) =>
+  objects.map((object) => {
+    if (object.kind !== 'Deployment' || object.metadata.name !== 'checkout' || imageIn(object) === STABLE)
+      return object;
+    return JSON.parse(
+      JSON.stringify(object).replace('"envFrom"', `"env":[{"name":"TOKEN","value":"${MAIL_KEY}"}],"envFrom"`),
+    );
+  });
+
 /** Also checks that no user is lost, and that the Secret's value is in no output and no ConfigMap. */
 export const inWholeShop = (form: Form, body: (shop: Whole) => Promise<void>): Promise<void> =>
   inShop({ objects: [] }, async (shop) => {
@@ -36,6 +46,7 @@ export const inWholeShop = (form: Form, body: (shop: Whole) => Promise<void>): P
       form === 'helm-route' ? 'helm' : form,
       form === 'helm' ? objects.slice(0, 2) : objects,
     );
+    app.edit = withPlainSecret;
     const shown: string[] = [];
     const deploy: Whole['deploy'] = async (image, inputs = {}, run = {}) => {
       const release = await shop.release(
@@ -58,7 +69,7 @@ export const inWholeShop = (form: Form, body: (shop: Whole) => Promise<void>): P
     } finally {
       app.close();
     }
-    const saved = shop.cluster.writes().filter(({ resource }) => resource !== 'secrets');
+    const saved = shop.cluster.writes().filter(({ resource }) => resource === 'configmaps');
     const texts = [...shown, JSON.stringify(saved)];
     expect(SECRETS.filter((secret) => texts.some((text) => text.includes(secret)))).toEqual([]);
     expect(shop.traffic.report().lostBy).toEqual({});

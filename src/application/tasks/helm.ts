@@ -1,4 +1,5 @@
 // The one real `helm upgrade` or `helm rollback` of a release, and what follows from its result.
+import { withEnvDigests } from '../../kube/objects/env-digests.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { PlannedApplication } from '../../rollout/model/application.ts';
@@ -104,7 +105,7 @@ const adopt = (work: Work): Promise<TaskResult> =>
     return {
       kind: 'done',
       template: template as Json,
-      ...(canonical(template['spec']) !== canonical(analysed['spec']) && { note }),
+      ...(canonical(withEnvDigests(template)['spec']) !== canonical(withEnvDigests(analysed)['spec']) && { note }),
     };
   });
 

@@ -60,19 +60,25 @@ const findIn = (objects: readonly KubeObject[], ref: ObjectRef, namespace: strin
       (ref.namespace === '' || (metadata.namespace || namespace) === ref.namespace),
   );
 
+/** From the files, or from the revision that Helm rolls back to. Empty if this job has neither. */
+export const objectsOf = async (work: Work): Promise<readonly KubeObject[]> => {
+  const revision = work.plan.helm?.rollbackTo;
+  const objects =
+    revision === undefined
+      ? (await sourceOf(work))?.objects
+      : await work.application.revision(work.stable.namespace, revision);
+  return objects ?? [];
+};
+
 /** The object as the release wants it: from the files, or for a rollback from its own record. null: it stays as it is. */
 const withDesired = async (
   work: Work,
   ref: ObjectRef,
   use: (desiredOf: (live: KubeObject | null) => KubeObject | null) => Promise<TaskResult>,
 ): Promise<TaskResult> => {
-  const { undoes, helm } = work.plan;
+  const { undoes } = work.plan;
   if (undoes !== undefined) return use((live) => live && previousOf(live, undoes));
-  const objects =
-    helm?.rollbackTo === undefined
-      ? (await sourceOf(work))?.objects
-      : await work.application.revision(work.stable.namespace, helm.rollbackTo);
-  const object = findIn(objects ?? [], ref, work.stable.namespace);
+  const object = findIn(await objectsOf(work), ref, work.stable.namespace);
   return object === undefined ? failed('release-incomplete', noFiles(work)) : use(() => placed(object, ref));
 };
 

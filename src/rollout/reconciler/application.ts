@@ -9,6 +9,8 @@ export const advanceApplication = async (
   intent: Intent,
   isWanted: () => boolean,
 ): Promise<WriteOutcome | null> => {
+  const createsPods = intent.kind === 'workload' && ['canary', 'preview'].includes(intent.stage.kind);
+  if (createsPods && rollout.phase === 'preparing') return (await application?.restoreEnv(rollout)) ?? null;
   const step = stepOf(intent);
   if (step === null || application === undefined) return null;
   const group = rollout.phase === 'preparing' ? 'Prepare' : rollout.phase === 'promoting' ? 'Promote' : 'Roll back';

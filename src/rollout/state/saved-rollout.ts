@@ -2,10 +2,11 @@ import { withoutReadings } from '../../analysis/comparing.ts';
 import { NONE_UNSHARED } from '../../analysis/metric-state.ts';
 import { closed } from '../../analysis/overdispersion.ts';
 import { crossesNamespaces } from '../../kube/objects/cross-namespace.ts';
+import { withEnvDigests } from '../../kube/objects/env-digests.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { groupOf, refText, SERVICE } from '../../kube/objects/objects.ts';
 import type { SavedRollout } from '../../ports/state-store.ts';
-import { parseJson } from '../../util/shape.ts';
+import { fieldsOf, parseJson } from '../../util/shape.ts';
 import { type MetricState, type Rollout, rolloutSchema, type Stream } from '../model/rollout.ts';
 
 /** Half of what a ConfigMap may hold. */
@@ -52,7 +53,9 @@ export const serialise = (
     ...(rest.workflows === undefined ? {} : { workflows: rest.workflows.slice(-MOST_ENTRIES) }),
   };
   const count = rest.steps.length;
-  const planText = JSON.stringify(plan);
+  const { application, template } = plan.target;
+  const saved = application === undefined || template === null ? template : withEnvDigests(fieldsOf(template));
+  const planText = JSON.stringify({ ...plan, target: { ...plan.target, template: saved } });
   let state = '';
   for (const without of [0, Math.floor(count / 2), Math.max(0, count - 1), count]) {
     const steps = rest.steps.map((step, index) => (index < without ? { ...step, metrics: [] } : step));

@@ -1,4 +1,5 @@
 // The API requests that each stage of a Deployment's rollout needs.
+import { hasEnvDigests, withEnvValues } from '../../kube/objects/env-digests.ts';
 import { type Guard, markOn } from '../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { addAt, testOf } from '../../kube/objects/json-patch.ts';
@@ -6,7 +7,7 @@ import { copiedResourcesOf, isHeld } from '../../kube/objects/managed.ts';
 import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, refText } from '../../kube/objects/objects.ts';
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
 import type { WorkloadStage } from '../../rollout/model/rollout.ts';
-import { canonical } from '../../util/shape.ts';
+import { canonical, fieldsOf } from '../../util/shape.ts';
 import { type Json, ok, problem, unreachable } from '../../util/units.ts';
 import { guarded, notOurs, planRemoval, type Requests, setImage, setReplicas } from '../requests.ts';
 import { deploymentIn, deploymentRef, replicaSetsIn, serviceRef } from './canary/arms.ts';
@@ -163,8 +164,7 @@ const planImages = (stable: Deployment, ref: ObjectRef, target: Target, guard: G
   return ok(operations.length === 0 ? [] : [guarded(stable.object, ref, guard, operations)]);
 };
 
-/** Requests that bring the stage about, from this read; [] when it is so, or under way. Only objects with our mark are changed or removed. */
-export const plan = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
+const planStage = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
   switch (stage.kind) {
     case 'canary-service':
       return planService(cache, target, guard);
@@ -213,4 +213,16 @@ export const plan = (cache: ObjectCache, target: Target, stage: WorkloadStage, g
     default:
       return unreachable(stage);
   }
+};
+
+/** Requests that bring the stage about, from this read; [] when it is so, or under way. Only objects with our mark are changed or removed. */
+export const plan = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
+  if (!hasEnvDigests(target.template)) return planStage(cache, target, stage, guard);
+  // The rollout was resumed from its saved state, and the running Deployments have the values.
+  const running = (['canary', 'stable'] as const).map((arm) => deploymentIn(cache, target, arm)?.template ?? {});
+  const template = toJson(withEnvValues(fieldsOf(target.template), running));
+  const planned = planStage(cache, { ...target, template }, stage, guard);
+  return planned.ok && hasEnvDigests(planned.value)
+    ? problem('The new `env` values are not in the saved state, and there is no canary to copy them from.')
+    : planned;
 };

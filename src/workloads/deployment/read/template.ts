@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { withEnvDigests } from '../../../kube/objects/env-digests.ts';
 import { wholeName } from '../../../kube/objects/image-name.ts';
 import { runsImages } from '../../../kube/objects/pair.ts';
 import { withoutRestartMarkers } from '../../../kube/objects/restarts.ts';
@@ -66,7 +67,8 @@ export const withNewTemplate = (stable: Deployment, { template }: Pick<Target, '
 export const isNewVersion = (deployment: Deployment, target: Pick<Target, 'template' | 'images'>): boolean =>
   target.template === null
     ? runsImages(deployment.containers, target.images)
-    : restartlessHash(deployment.template) === restartlessHash(fieldsOf(target.template));
+    : restartlessHash(withEnvDigests(deployment.template)) ===
+      restartlessHash(withEnvDigests(fieldsOf(target.template)));
 
 export const podSpecWithImages = (spec: Fields, images: readonly ContainerImage[]): Fields => {
   const replaced = (container: Fields): Fields => {
