@@ -13,7 +13,8 @@ import { createEarly } from '../application/tasks/objects.ts';
 import { deadline, type Work } from '../application/tasks/task.ts';
 import { withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, finding, warningText } from '../findings/finding.ts';
-import { DEPLOYMENT, NAMESPACE, objectRef, refText } from '../kube/objects/objects.ts';
+import { isMoving } from '../kube/objects/image-name.ts';
+import { DEPLOYMENT, type KubeObject, NAMESPACE, objectRef, refText } from '../kube/objects/objects.ts';
 import { roleYaml } from '../kube/objects/rbac.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import type { Preflight } from '../preflight/preflight.ts';
@@ -103,6 +104,19 @@ export interface DirectReady {
   readonly planned: ApplicationPlan;
 }
 
+/** The files name the same image, so a new build under its tag changes nothing. */
+const movingTags = (main: KubeObject | null): readonly Finding[] =>
+  imagesOf(main)
+    .filter(({ image }) => isMoving(image))
+    .map(({ image }) =>
+      finding(
+        'image-mutable-tag',
+        'image',
+        `If ${image} was pushed again, that build was not released`,
+        'Give each build its own tag, such as the commit, or use its digest',
+      ),
+    );
+
 /** Plans the application, and runs `check` on its Deployment if a canary has anything to test. */
 export const checkApplication = async <Given extends Input>(
   input: Given,
@@ -134,9 +148,10 @@ export const checkApplication = async <Given extends Input>(
       : await check({ ...input, spec: canary, cluster: withPlannedObjects(cluster, whole) });
   if (checked.kind === 'ready' && spec.command !== 'plan') changeLines(whole.plan).forEach(logger(input));
   if (checked.kind !== 'unchanged') return withApplication(checked, planning, whole);
-  return whole.isDue
-    ? { kind: 'direct', planned: { ...whole, plan: withoutCanary(whole.plan, spec.deployment) } }
-    : checked;
+  const moving = withoutAcknowledged(whole.plan.isFirst ? [] : movingTags(whole.main), spec.surroundings.allow);
+  if (!whole.isDue) return { ...checked, left: [...checked.left, ...moving] };
+  const plan = withoutCanary(whole.plan, spec.deployment);
+  return { kind: 'direct', planned: { ...whole, plan, warnings: [...whole.warnings, ...moving] } };
 };
 
 /** The lock is kept in the namespace, so a first install creates that before anything else. */

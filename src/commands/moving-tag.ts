@@ -212,7 +212,8 @@ export const resolveMovingTags = async (input: Release): Promise<Resolved | Rele
 export const withoutTagWarning = ({ input, unmoved }: Resolved, result: Released): Released => {
   const { outcome } = result;
   const moving = requestedImages(input.spec).filter(isMoving);
-  if (outcome.kind !== 'unchanged' || !moving.every((image) => unmoved.includes(image))) return result;
+  if (outcome.kind !== 'unchanged' || unmoved.length === 0 || !moving.every((image) => unmoved.includes(image)))
+    return result;
   const findings = outcome.findings.filter(({ rule }) => rule !== 'image-mutable-tag');
   return { ...result, outcome: { ...outcome, findings } };
 };

@@ -63,16 +63,29 @@ describe.concurrent.each(['apply', 'helm'] as const)('with %s', (form) => {
       expect(shop.cluster.writes().filter(({ name }) => name === 'checkout-canary')).toEqual([]);
     }));
 
-  test('a worker that does not start halts the release, on a re-run too, and `command: rollback` is accepted', () =>
+  test('a worker that does not start halts the release, and `command: rollback` takes it back', () =>
     inWholeShop(form, async (shop) => {
       shop.app.edit = replacing('worker', GOOD, `${GOOD}-crash`);
       const inputs = { 'ready-timeout': '10s' };
       expectStatus(await shop.deploy(GOOD, inputs), 'halted', 'release-incomplete', 1);
       expectNothingLeft(shop);
-      expectStatus(await shop.deploy(GOOD, inputs), 'halted', 'release-incomplete', 1);
-      if (form === 'helm') return;
       expectStatus(await shop.deploy(GOOD, { command: 'rollback' }), 'promoted', 'completed', 0);
       expect(shop.versions()).toEqual(OLD);
+    }));
+
+  test('a worker that does not start fails the re-run too', () =>
+    inWholeShop(form, async (shop) => {
+      shop.app.edit = replacing('worker', GOOD, `${GOOD}-crash`);
+      await shop.deploy(GOOD, { 'ready-timeout': '10s' });
+      expectStatus(await shop.deploy(GOOD, { 'ready-timeout': '10s' }), 'halted', 'release-incomplete', 1);
+    }));
+
+  test('a moving tag that changes nothing is a warning', () =>
+    inWholeShop(form, async (shop) => {
+      await shop.deploy('registry.example/checkout:latest');
+      const again = await shop.deploy('registry.example/checkout:latest');
+      expectStatus(again, 'unchanged', 'already-running', 0);
+      expectFinding(again, 'image-mutable-tag', 'warning', 'checkout:latest');
     }));
 
   test('a paused release is resumed only by a job with the same files', () =>
@@ -154,6 +167,19 @@ describe.concurrent('a whole release', () => {
       await rejects({}, 'application-object-refused');
       expectUntouched(shop);
     }));
+
+  test.each(['apply', 'helm'] as const)('by %s switches a Service with `route: selector`', (form) =>
+    inWholeShop(form, async (shop) => {
+      expectStatus(
+        await shop.deploy(GOOD, { route: 'selector', weights: '', 'keep-stable': '5s' }),
+        'promoted',
+        'completed',
+        0,
+      );
+      expect(shop.versions()).toEqual(['1.4.2', '1.4.2', '1.4.2']);
+      expectNothingLeft(shop);
+    }),
+  );
 
   test('refuses a Helm release that somebody else left pending', () =>
     inWholeShop('helm', async (shop) => {

@@ -31,14 +31,17 @@ const ended = (kind: ReleaseEvent['kind'], at: Ms, text: string): ReleaseEvent =
 });
 
 const firstReleaseEvents = (
-  { times, subject, status }: FirstRelease,
+  { times, subject, status, application }: FirstRelease,
   run: Run,
   headline: string,
 ): readonly ReleaseEvent[] =>
   times === null || status === 'planned'
     ? []
     : [
-        started(times.startedAt, say`${deploymentIn(subject.deployment, run.cluster)}: first release`),
+        started(
+          times.startedAt,
+          say`${deploymentIn(subject.deployment, run.cluster)}: ${application === undefined || application.isFirst ? say`first release` : say`release without a canary`}`,
+        ),
         ended(status, times.finishedAt, headline),
       ];
 
