@@ -357,7 +357,13 @@ const playOneFile = async (scene: Scene): Promise<void> => {
 const playMany = async (scene: Scene): Promise<void> => {
   const release = (tag: string): Promise<Release> => {
     const followers = 'deployment/import, deployment/export, cronjob/tidy';
-    const inputs = { ...QUICK, image: scene.images.byTag('express', tag), followers, migrations: 'migrate.yaml' };
+    const inputs = {
+      ...QUICK,
+      image: scene.images.byTag('express', tag),
+      followers,
+      migrations: 'migrate.yaml',
+      'ready-timeout': '2m',
+    };
     return scene.release(tag, inputs, {
       'migrate.yaml': shape('migrate.yaml', { image: scene.images.byTag('express', 'v1') }),
     });

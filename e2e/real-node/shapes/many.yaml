@@ -35,7 +35,6 @@ kind: Deployment
 metadata: { name: import }
 spec:
   replicas: 1
-  progressDeadlineSeconds: 45
   selector: { matchLabels: { app: import } }
   template:
     metadata:
@@ -53,7 +52,6 @@ kind: Deployment
 metadata: { name: export }
 spec:
   replicas: 1
-  progressDeadlineSeconds: 45
   selector: { matchLabels: { app: export } }
   template:
     metadata:

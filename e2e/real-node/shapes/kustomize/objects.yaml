@@ -35,7 +35,6 @@ kind: Deployment
 metadata: { name: queue }
 spec:
   replicas: 1
-  progressDeadlineSeconds: 45
   selector: { matchLabels: { app: queue } }
   template:
     metadata:

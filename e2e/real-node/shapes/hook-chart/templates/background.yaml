@@ -3,7 +3,6 @@ kind: Deployment
 metadata: { name: worker }
 spec:
   replicas: 1
-  progressDeadlineSeconds: 45
   selector: { matchLabels: { app: worker } }
   template:
     metadata:
