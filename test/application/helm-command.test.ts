@@ -10,6 +10,7 @@ test.each([
   ['tag="$SHA" key=$KEY', ['tag=abc', 'key=two words; $(x)']],
   ["'$SHA; `x`' \"\\$SHA\" a\\ b ''", ['$SHA; `x`', '$SHA', 'a b', '']],
   ['${SHA}-1 ${EMPTY:-none} "a\\.b=c"', ['abc-1', 'none', 'a\\.b=c']],
+  ['a ${SHA:+--set b="${KEY}"} ${EMPTY:+--set c="$NONE"}', ['a', '--set', 'b=two words; $(x)']],
   ['a # a comment\n b#c', ['a', 'b#c']],
 ])('%j is split as a shell would', (line, words) => {
   expect(splitWords(line, ENVIRONMENT)).toEqual({ ok: true, value: { words, unset: [] } });

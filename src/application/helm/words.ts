@@ -13,8 +13,14 @@ const TOKEN =
 const IN_WORD =
   /\\(?<escaped>[$`"\\\n])|\$(?:(?<name>[A-Za-z_]\w*)|\{(?<braced>\w+)(?::-(?<fallback>[^}$`]*))?\})|\$[({]|`/g;
 
+/** `${NAME:+words}`, which adds a flag only if a variable is set. Not inside single quotes. */
+const CONDITIONAL = /'[^']*'|\\.|\$\{(\w+):\+((?:\$\{\w+\}|[^}])*)\}/gs;
+
 /** `$NAME`, `${NAME}` and `${NAME:-default}` are expanded, and a value is never split. The problem quotes no value. */
-export const splitWords = (line: string, environment: Environment): Result<Words, string> => {
+export const splitWords = (given: string, environment: Environment): Result<Words, string> => {
+  const line = given.replace(CONDITIONAL, (whole: string, name?: string, text = '') =>
+    name === undefined ? whole : environment[name] ? text : '',
+  );
   const [words, unset, unsupported]: [string[], string[], string[]] = [[], [], []];
   const expand = (text: string): string =>
     text.replace(IN_WORD, (whole: string, escaped?: string, bare?: string, braced?: string, fallback?: string) => {
