@@ -57,11 +57,18 @@ export interface Deployed {
   readonly newImage: string;
   /** The route's key in the data plane, such as `httproute/shop/checkout`; null: users call the Service. */
   readonly route: string | null;
+  /** Further Deployments with their own route and users. All their versions are healthy. */
+  readonly others?: readonly { readonly name: string; readonly route: string }[];
 }
 
 const WITHOUT_ROUTE = [{ service: 'shop/checkout', weight: 1 }];
 
-const platformOf = (sandbox: Sandbox, { newImage, route }: Deployed, scrapeMs: number): Platform => {
+const platformOf = (
+  sandbox: Sandbox,
+  { newImage, route }: Deployed,
+  scrapeMs: number,
+  isOwn: (pod: string) => boolean,
+): Platform => {
   const { cluster } = sandbox;
   const cache = { revision: -1, pods: new Map<string, PodStatus>() };
   const pods = (): ReadonlyMap<string, PodStatus> => {
@@ -74,7 +81,7 @@ const platformOf = (sandbox: Sandbox, { newImage, route }: Deployed, scrapeMs: n
     return Object.assign(cache, { revision, pods: new Map(statuses) }).pods;
   };
   return {
-    pods: () => [...pods().values()],
+    pods: () => [...pods().values()].filter(({ name }) => isOwn(name)),
     backends: () =>
       (route === null ? WITHOUT_ROUTE : (cluster.dataPlane.rules.get(route)?.[0]?.backends ?? [])).map(
         ({ service, weight }) => ({
@@ -122,9 +129,18 @@ export const withUsers = async <Value>(
   const sandbox = await startSandbox({ ...options, pace, prometheus: { scrapeIntervalMs: NEVER_MS } });
   sandbox.cluster.apply(deployed.objects);
   await sleep(HISTORY_MS + pace.startDelayMs + 5_000);
-  const app = createApp(scenario, platformOf(sandbox, deployed, scrapeMsOf(seed)), seed);
-  for (let at = Date.now() - HISTORY_MS; at <= Date.now(); at += TICK_MS) app.tick(at);
-  const timer = setInterval(() => app.tick(Date.now()), TICK_MS);
+  const { others = [] } = deployed;
+  const ownerOf = (pod: string): string | undefined => others.find(({ name }) => pod.startsWith(`${name}-`))?.name;
+  const platform = (route: string | null, owner?: string): Platform =>
+    platformOf(sandbox, { ...deployed, route }, scrapeMsOf(seed), (pod) => ownerOf(pod) === owner);
+  const app = createApp(scenario, platform(deployed.route), seed);
+  const healthy: Scenario = { name: 'healthy', expect: 'promoted', rps: 10 };
+  const apps = [app, ...others.map(({ name, route }) => createApp(healthy, platform(route, name), seed + 1))];
+  const tick = (at: number): void => {
+    for (const one of apps) one.tick(at);
+  };
+  for (let at = Date.now() - HISTORY_MS; at <= Date.now(); at += TICK_MS) tick(at);
+  const timer = setInterval(() => tick(Date.now()), TICK_MS);
   try {
     await sleep(Math.floor(randomStream(seed)() * 30_000));
     return await body(sandbox, app);

@@ -1,15 +1,18 @@
 // Plays a folder of examples/ as written: its manifests run the realistic app, and its workflows get only its RBAC permissions.
-import { rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { App } from '../app/app.ts';
 import { withUsers } from '../app/release.ts';
 import type { Exporter, Scenario } from '../app/scenario.ts';
+import { isAllowed } from '../cluster/access.ts';
 import { routeKey } from '../cluster/gateway.ts';
 import type { KubeObject } from '../cluster/objects.ts';
 import type { Sandbox } from '../index.ts';
 import type { RunEvent } from '../runner/index.ts';
+import { scratchFolder } from '../scratch.ts';
 import { type Example, grantedRules } from './folder.ts';
 import { type Runner, runWorkflow, type StepRun } from './jobs.ts';
+import { runShell } from './shell.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -17,7 +20,6 @@ const ROOT = join(import.meta.dirname, '../..');
 export const COMMIT = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
 export const NEW_IMAGE = `ghcr.io/acme/checkout:${COMMIT}`;
 export const PULL = 7;
-const GITHUB = { pulls: [{ number: PULL, headSha: COMMIT }], roles: { mona: 'write' } } as const;
 
 /** The kinds that the sandbox has a data plane for, and whose metrics Prometheus has with each. */
 const EXPORTERS: Readonly<Record<string, Exporter>> = { HTTPRoute: 'pods', Ingress: 'nginx', VirtualService: 'istio' };
@@ -32,6 +34,8 @@ export interface TriggerOptions {
   /** Only this workflow file, as with "Run workflow". */
   readonly file?: string;
   readonly actor?: string;
+  /** What `actions/checkout` provides. Default: the example's folder. */
+  readonly workspace?: string;
   /** By default, reviewers approve at once. */
   readonly review?: Runner['review'];
   readonly onLine?: (line: string) => void;
@@ -56,12 +60,26 @@ const installPrometheus = ({ cluster, prometheus }: Sandbox): void => {
   }
 };
 
-const triggerIn = (example: Example, sandbox: Sandbox): Playing['trigger'] => {
+const shellIn =
+  (example: Example, { cluster }: Sandbox, kubeconfig: string, temp: string, workspace: string): Runner['shell'] =>
+  (script, env, isCheckedOut) => {
+    const user = { user: 'canary-rollout', rules: grantedRules(example.rbac) };
+    const request = { verb: 'get', group: 'apps', resource: 'deployments', name: '', namespace: 'shop' };
+    return runShell({
+      ...{ script, env, temp: mkdtempSync(join(temp, 'step-')), workspace: isCheckedOut ? workspace : temp },
+      kubeconfig: isAllowed(user, request) ? kubeconfig : 'none',
+      deployments: cluster.list('apps/v1', 'Deployment', 'shop'),
+    });
+  };
+
+const triggerIn = (example: Example, sandbox: Sandbox, temp: string): Playing['trigger'] => {
   const { cluster } = sandbox;
   const secrets = { KUBECONFIG: cluster.kubeconfig(cluster.token('canary-rollout', grantedRules(example.rbac))) };
-  return async (event, { file, actor = 'mona', review = async () => true, onLine } = {}) => {
+  return async (event, { file, actor = 'mona', review = async () => true, workspace = example.path, onLine } = {}) => {
     const { inputs } = event.payload as { readonly inputs?: object };
-    const contexts = { secrets, inputs, github: { sha: COMMIT, event: event.payload, event_name: event.name } };
+    const github = { sha: event.sha ?? COMMIT, event: event.payload, event_name: event.name };
+    const contexts = { secrets, inputs, github, runner: { temp } };
+    const shell = shellIn(example, sandbox, secrets.KUBECONFIG, temp, workspace);
     const started = example.workflows.filter((one) => event.name in one.on && one.file === (file ?? one.file));
     const runs = started.map((workflow) => {
       const env = {
@@ -74,34 +92,45 @@ const triggerIn = (example: Example, sandbox: Sandbox): Playing['trigger'] => {
       const action: Runner['action'] = async (given, isCheckedOut) => {
         const run = await sandbox.run({
           ...{ bundle: join(ROOT, 'dist/index.js'), inputs: given, event, env, timeoutMs: 6 * 3_600_000 },
-          ...(isCheckedOut && { workspace: example.path }),
+          ...(isCheckedOut && { workspace }),
           ...(onLine && { onLine }),
         });
         rmSync(run.temp, { recursive: true, force: true });
         return run;
       };
-      return runWorkflow(workflow, contexts, { action, review });
+      return runWorkflow(workflow, contexts, { action, shell, review });
     });
     return (await Promise.all(runs)).flat();
   };
 };
 
-/** Runs `body` while users call the example's app, whose new version behaves as in the scenario. Needs virtual time. */
+const keyOf = ({ kind, metadata }: KubeObject): string => routeKey(kind, metadata.namespace ?? '', metadata.name);
+
+/**
+ * Runs `body` while users call the example's app, whose version of `commit` behaves as in the scenario. Further routes
+ * lead to healthy apps of the same name. Needs virtual time.
+ */
 export const withExample = <Value>(
   example: Example,
   scenario: Scenario,
   body: (playing: Playing) => Promise<Value>,
+  commit = COMMIT,
 ): Promise<Value> => {
-  const route = example.manifests.find(({ kind }) => kind in EXPORTERS);
+  const [route, ...others] = example.manifests.filter(({ kind }) => kind in EXPORTERS);
   const deployed = {
     objects: example.manifests.filter((object) => !isIstioGateway(object)),
-    newImage: NEW_IMAGE,
-    route: route === undefined ? null : routeKey(route.kind, route.metadata.namespace ?? '', route.metadata.name),
+    newImage: NEW_IMAGE.replace(COMMIT, commit),
+    route: route === undefined ? null : keyOf(route),
+    others: others.map((one) => ({ name: one.metadata.name, route: keyOf(one) })),
   };
   const exporter = EXPORTERS[route?.kind ?? ''] ?? 'pods';
-  const options = { seed: 1, github: GITHUB, namespaces: ['shop', 'istio-system'] };
+  const github = { pulls: [{ number: PULL, headSha: commit }], roles: { mona: 'write' } } as const;
+  const options = { seed: 1, github, namespaces: ['shop', 'istio-system'] };
   return withUsers({ ...scenario, exporter }, deployed, options, (sandbox, app) => {
     installPrometheus(sandbox);
-    return body({ sandbox, app, trigger: triggerIn(example, sandbox) });
+    const temp = scratchFolder('canary-example-');
+    return body({ sandbox, app, trigger: triggerIn(example, sandbox, temp) }).finally(() =>
+      rmSync(temp, { recursive: true, force: true }),
+    );
   });
 };

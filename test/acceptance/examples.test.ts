@@ -38,7 +38,8 @@ const expectRunning = ({ sandbox: { cluster, github } }: Playing, image: string)
   expect(github.violations).toEqual([]);
 };
 
-describe.each(allExamples())('examples/$name', (example) => {
+// It releases several services: monorepo.test.ts plays it.
+describe.each(allExamples().filter(({ name }) => name !== 'monorepo'))('examples/$name', (example) => {
   test('promotes a good version', () =>
     withExample(example, GOOD, async (playing) => {
       const runs = await playing.trigger(PUSH);

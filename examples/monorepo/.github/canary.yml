@@ -1,0 +1,12 @@
+# Defaults for every service
+weights: 5, 20, 50
+interval: 60s
+prometheus: service://monitoring/prometheus:9090
+metrics:
+  - preset: auto
+
+# Keys are Deployment names, and the folder names in services/.
+services:
+  cart: {}
+  checkout:
+    weights: 5, 10, 20, 50, 80
