@@ -69,6 +69,23 @@ export const courseRows = (field: Field, steps: readonly Held[], isGated = false
   return [remark(becomes(field, keysOf(steps))), ...timeoutRows(field, total)];
 };
 
+const SWITCH =
+  "Converted to `route: selector`, which switches the Service's selector. Before the switch, only `checks`, `load` and pod health apply. `metrics` are analysed after it, while the old version is kept for an instant rollback.";
+
+/** Blue-green without a router. `isGated`: the switch needs approval. */
+export const switchRows = (field: Field, beforeMs: Ms, afterMs: Ms, isGated: boolean): readonly Row[] => {
+  const [interval, kept] = [formatDuration(beforeMs), formatDuration(afterMs)];
+  const steps = isGated
+    ? {
+        steps: [
+          { weight: 0, interval, approval: true },
+          { weight: 100, interval: kept },
+        ],
+      }
+    : { strategy: 'blue-green', interval, 'keep-stable': kept };
+  return [remark(changed(field, SWITCH, { route: 'selector', ...steps })), ...timeoutRows(field, beforeMs + afterMs)];
+};
+
 /** Why a weight cannot follow the steps so far; null: it can. */
 export const unfit = (weight: number, before: readonly Held[], byPods: boolean): string | null => {
   if (weight < (before.at(-1)?.weight ?? 0)) return 'Not converted, because weights can only increase.';

@@ -19,6 +19,8 @@ export interface Row {
   readonly config?: Keys;
   /** For the step of the workflow. */
   readonly inputs?: Inputs;
+  /** It needs a workflow for a rollback without analysis. */
+  readonly isFastRollback?: true;
   /** It speaks of the place only: the fields within need rows of their own. */
   readonly isRemark?: true;
 }

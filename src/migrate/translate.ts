@@ -129,7 +129,12 @@ export const translate = (found: Found, request: MigrationRequest): Translation 
       ...rest,
       name,
       rows: complete(rows),
-      files: filesOf(keys.config, keys.inputs, naming),
+      files: filesOf(
+        keys.config,
+        keys.inputs,
+        naming,
+        rows.some((row) => row.isFastRollback),
+      ),
       leaving: leavingOf(one.field.source, world, found),
     };
   });

@@ -66,12 +66,15 @@ describe('a query that was not about the canary alone', () => {
     ["of stable's Service", IN_BACKGROUND, rateOf('web')],
     ['of both versions', IN_BACKGROUND, 'sum(rate(orders_total{app="web"}[1m]))'],
     ['of a late step', late, rateOf('web-next')],
-    ['after a blue-green switch', afterSwitch, rateOf('web-next')],
   ])('a floor on the traffic %s is left to the user', (_, strategy, query) => {
     const read = byArgo(strategy, [metricOf(query, floor)]);
 
     expect(configOf(read).metrics).toEqual([{ preset: 'auto' }]);
     expect(rowsOf(read, 'by-hand')).toMatch(/spec.metrics\[0\]\S*: .*`m`/);
+  });
+
+  test('a floor after a blue-green switch converts, because it still applies at full traffic', () => {
+    expect(configOf(byArgo(afterSwitch, [metricOf(rateOf('web-next'), floor)])).metrics).toMatchObject([{ min: 100 }]);
   });
 
   test("a floor on the canary's own traffic, and one that asks for any traffic, come over", () => {
@@ -95,7 +98,7 @@ describe('a query that was not about the canary alone', () => {
 
   test.each([
     [late, 'steps[3].analysis'],
-    [afterSwitch, 'postPromotionAnalysis'],
+    [afterSwitch, null],
     [
       { canary: { ...late.canary, steps: [...HELD, { setWeight: 50 }], analysis: { ...analysis, startingStep: 2 } } },
       'canary.analysis',

@@ -129,7 +129,7 @@ describe('a Rollout', () => {
 
   test.each([
     [{ scaleDownDelaySeconds: 300 }, { strategy: 'blue-green', 'keep-stable': '5m' }],
-    [{ autoPromotionEnabled: false }, { steps: [{ weight: 0, approval: true }, { weight: 5 }, { weight: 100 }] }],
+    [{ autoPromotionEnabled: false }, { steps: [{ weight: 0, approval: true }, { weight: 100 }] }],
   ])('with blue-green and %j becomes %j', (more, config) => {
     expect(
       configOf(fromObjects(rollout({}, { strategy: { blueGreen: { activeService: 'web', ...more } } }))),

@@ -45,14 +45,13 @@ describe('shapes of public manifests', () => {
     await expect(summaryOf(read)).toMatchFileSnapshot('chosen-users.golden.md');
   });
 
-  test('iterations without a router become one low weight by pods, and a plain curl a check', () => {
+  test('iterations without a router become a selector switch, and a plain curl a check', () => {
     const read = shape('without-a-router');
 
     expect(configOf(read)).toMatchObject({
-      route: 'replicas',
-      weights: '10',
+      route: 'selector',
       interval: '6m',
-      allow: 'rounding',
+      'keep-stable': '6m',
       checks: [{ path: '/health', body: 'ok' }],
       prometheus: 'service://metrics/store:8481/select/0/prometheus',
       metrics: [

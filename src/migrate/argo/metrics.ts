@@ -401,7 +401,7 @@ const isBackground = (analysis: Field): boolean => keyOf(analysis) === 'analysis
 
 /** Whether Argo ran it only after the canary had had a smaller share without it. */
 const isLate = (analysis: Field): boolean => {
-  if (keyOf(analysis) !== 'analysis') return keyOf(analysis) === 'postPromotionAnalysis';
+  if (keyOf(analysis) !== 'analysis') return false;
   const index = isBackground(analysis) ? (numberAt(analysis, 'startingStep') ?? 0) : Number(analysis.path.at(-2));
   const before = itemsOf(at(specOf(analysis.source), 'strategy', 'canary', 'steps')).slice(0, index + 1);
   const first = before.findIndex((step) => canonical(at(step, 'analysis').value ?? null) === canonical(analysis.value));
@@ -410,8 +410,8 @@ const isLate = (analysis: Field): boolean => {
 };
 
 const lateRows = (analysis: Field): readonly Row[] => {
-  const when = keyOf(analysis) === 'analysis' ? 'from a later step' : 'after the switch, at full traffic';
-  const text = `Argo applied these thresholds only ${when}. They now apply from the first weight. If a healthy canary cannot meet them that early, relax them, set \`ignore-first\`, or add \`dry-run: true\` to the metric.`;
+  const text =
+    'Argo applied these thresholds only from a later step. They now apply from the first weight. If a healthy canary cannot meet them that early, relax them, set `ignore-first`, or add `dry-run: true` to the metric.';
   return isLate(analysis) ? [remark(byHand(analysis, text))] : [];
 };
 

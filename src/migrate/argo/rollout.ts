@@ -1,4 +1,3 @@
-import { formatDuration } from '../../config/text/durations.ts';
 import { texts } from '../../workloads/deployment/read/shape.ts';
 import { alertRow } from '../alerts.ts';
 import {
@@ -10,7 +9,7 @@ import {
   type Held,
   MINUTE,
   ONE_COHORT,
-  timeoutRows,
+  switchRows,
   unfit,
 } from '../course.ts';
 import type { Names } from '../metrics/arms.ts';
@@ -52,6 +51,7 @@ import {
   type Row,
   remark,
 } from '../row.ts';
+import { canaryPodRows } from './canary-pods.ts';
 import { lengthOf, metricRows } from './metrics.ts';
 
 type Kinds = Readonly<Record<string, string>>;
@@ -102,7 +102,7 @@ const OF_ROUTER: Fates = [
   ],
   ['servicePort rootService', carried, 'Read from the route.'],
   ['annotationPrefix', lost, 'The annotation prefix is not configurable.'],
-  ['stickinessConfig', lost, 'Sticky sessions are not supported.'],
+  ['stickinessConfig', lost, '`sticky` does not support ALB. Each request is routed independently.'],
   [
     'additionalIngressAnnotations canaryIngressAnnotations',
     byHand,
@@ -235,8 +235,6 @@ const otherRows = (part: Field): readonly Row[] => {
           'Experiments and their analyses are not converted. Every step compares the canary with stable instead.',
         ),
       ];
-    case 'setCanaryScale':
-      return [lost(part, 'The canary is scaled to match its weight.')];
     case 'setHeaderRoute':
       return [headerRow(part)];
     case 'setMirrorRoute':
@@ -291,7 +289,6 @@ const OF_SPEC: Fates = [
   ['replicas selector template minReadySeconds revisionHistoryLimit', byHand, IN_DEPLOYMENT],
   ['workloadRef.scaleDown', carried, 'Not needed, because the Deployment runs the pods.'],
   ['progressDeadlineAbort', changed, 'Pods that are not ready in time always trigger a rollback.'],
-  ['rollbackWindow', changed, '`command: rollback` restores the previous version as a canary release.'],
   ['paused', changed, 'Use `command: pause` to pause a running rollout.'],
   ['restartAt', lost, 'Use `kubectl rollout restart`.'],
   ['analysis', lost, 'There is no AnalysisRun. Measurements appear in the report.'],
@@ -310,17 +307,8 @@ const OF_STRATEGY: Fates = [
     lost,
     'Role-specific pod labels and annotations are not supported. Select by `{{pods}}` in queries.',
   ],
-  [
-    'abortScaleDownDelaySeconds',
-    changed,
-    'After a rollback, the canary is removed once it is drained, or after `drain` at the latest.',
-  ],
   ['scaleDownDelayRevisionLimit', carried, 'Not needed, because older versions keep no pods.'],
-  [
-    'minPodsPerReplicaSet replicaProgressThreshold previewReplicaCount',
-    lost,
-    'The canary is scaled to match its weight.',
-  ],
+  ['replicaProgressThreshold', lost, 'The ready threshold is not configurable.'],
   ['pingPong', byHand, 'Stable has a single Service. Point the route at it, and set `service`.'],
   [
     'canaryService',
@@ -330,7 +318,7 @@ const OF_STRATEGY: Fates = [
   [
     'previewService',
     byHand,
-    'This Service no longer points to the new version. Use `preview` to route testers by header or cookie.',
+    'This Service is no longer switched. Send testers to `SERVICE-canary`, which exists during a rollout.',
   ],
 ];
 
@@ -349,9 +337,8 @@ const canaryRows = (canary: Field, world: World): readonly Row[] => {
   ];
 };
 
-const NEEDS_ROUTE =
-  "The Service's selector is not switched. It needs a route that can split traffic, which the action discovers.";
-const FIRST_SHARE = 5;
+const AFTER_SWITCH =
+  'Its metrics are now analysed after the switch, when users have the new version. To catch failures before that, add `load` or `checks`.';
 const SCALE_DOWN_DELAY_MS = 30_000;
 
 const blueGreenRows = (blueGreen: Field, world: World): readonly Row[] => {
@@ -360,39 +347,24 @@ const blueGreenRows = (blueGreen: Field, world: World): readonly Row[] => {
     Math.max(1000, durationAt(blueGreen, key) ?? usual, lengthOf(at(blueGreen, analysis), world));
   const before = longer('autoPromotionSeconds', MINUTE, 'prePromotionAnalysis');
   const after = longer('scaleDownDelaySeconds', SCALE_DOWN_DELAY_MS, 'postPromotionAnalysis');
-  const common = [
-    byHand(active, NEEDS_ROUTE, { service: textAt(active) }),
-    remark(
-      changed(
-        blueGreen,
-        `The new version gets ${FIRST_SHARE}% of traffic before the switch, so that it can be compared with stable.`,
-      ),
-    ),
-    ...fatesIn(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds autoPromotionEnabled', carried, 'The steps.']]),
-  ];
-  if (!isGiven(automatic) || isOn(automatic))
-    return [
-      ...common,
-      remark(
-        becomes(blueGreen, {
-          strategy: 'blue-green',
-          interval: formatDuration(before),
-          'keep-stable': formatDuration(after),
-        }),
-      ),
-      ...timeoutRows(blueGreen, before + after),
-    ];
+  const isGated = isGiven(automatic) && !isOn(automatic);
   return [
-    ...common,
-    changed(automatic, `At first, only requests with the \`preview\` header reach the new version. ${APPROVAL}`, {
-      preview: 'header x-canary=always',
-    }),
-    ...courseRows(blueGreen, [
-      { weight: 0, intervalMs: MINUTE, approval: true },
-      { weight: FIRST_SHARE, intervalMs: before, approval: false },
-      { weight: 100, intervalMs: after, approval: false },
-    ]),
+    ...(isGiven(active) ? [becomes(active, { service: textAt(active) })] : []),
+    ...switchRows(blueGreen, before, after, isGated),
+    ...(isGated
+      ? [changed(automatic, APPROVAL)]
+      : fatesIn(blueGreen, [['autoPromotionEnabled', carried, 'The steps.']])),
+    ...fatesIn(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds', carried, 'The steps.']]),
+    ...[at(blueGreen, 'prePromotionAnalysis')].filter(isGiven).map((one) => remark(byHand(one, AFTER_SWITCH))),
   ];
+};
+
+const rollbackRows = (window: Field): readonly Row[] => {
+  if (!isGiven(window)) return [];
+  if (!numberAt(window, 'revisions')) return [carried(window, 'Disabled.')];
+  const text =
+    'Converted to a rollback workflow with `skip-analysis: true`, which restores the previous version. A reverted commit goes through all steps.';
+  return [{ ...changed(window, text), isFastRollback: true }];
 };
 
 export const strategyOf = (spec: Field): Field =>
@@ -413,9 +385,11 @@ const namesOf = (strategy: Field, world: World): Names => {
     services: [name, ...services.filter(Boolean)],
     apps: appsOf(strategy.source, deploymentNameOf(specOf(strategy.source)), world),
     canaryService: textAt(strategy, 'canaryService') || textAt(strategy, 'previewService'),
+    stableService: textAt(strategy, 'stableService'),
     isShared: true,
     labels: labels('canaryMetadata', 'previewMetadata'),
-    byPods: keyOf(strategy) === 'canary' && !isGiven(at(strategy, 'trafficRouting')),
+    byPods: !isGiven(at(strategy, 'trafficRouting')),
+    isSwitch: keyOf(strategy) === 'blueGreen',
   };
 };
 
@@ -457,6 +431,8 @@ const rowsOf = (spec: Field, world: World): readonly Row[] => {
     ...fatesIn(spec, OF_SPEC),
     ...fatesIn(strategy, OF_STRATEGY),
     ...(keyOf(strategy) === 'canary' ? canaryRows(strategy, world) : blueGreenRows(strategy, world)),
+    ...canaryPodRows(strategy),
+    ...rollbackRows(at(spec, 'rollbackWindow')),
     ...analysisRows(strategy, world),
     ...notificationRows(source),
   ];

@@ -12,7 +12,19 @@ import {
   type Release,
   type World,
 } from '../release.ts';
-import { becomes, becomesDuration, byHand, carried, changed, type Fates, fatesIn, lost, type Row } from '../row.ts';
+import {
+  becomes,
+  becomesDuration,
+  byHand,
+  carried,
+  changed,
+  type Fates,
+  fatesIn,
+  type Inputs,
+  lost,
+  type Row,
+} from '../row.ts';
+import { isLoadTest, loadRows } from './load.ts';
 import { metricRows } from './metrics.ts';
 import { apexOf, providerOf, routeRows } from './provider.ts';
 import { stepRows } from './steps.ts';
@@ -31,7 +43,6 @@ const HOOKS: Readonly<Record<string, readonly [make: typeof byHand, text: string
   rollback: [byHand, 'The webhook is not called. Have that system send `/canary abort` or `command: abort`.'],
 };
 
-const LOAD = /^(?:hey|ghz|wrk2?|k6|vegeta|ab|fortio|siege)\s/;
 /** A GET and nothing else, perhaps with a word that the answer must have. Parameters may hold a token. */
 const PLAIN_GET =
   /^curl(?: +-[sSf]+)* +http:\/\/([a-z0-9-]+)[a-z0-9.-]*(?::(\d+))?(\/[\w/.-]*)?(?: *\| *grep(?: -q)? +(\w+))?$/;
@@ -40,13 +51,6 @@ const hookRow = (hook: Field, canaryService: string): readonly Row[] => {
   const type = textAt(hook, 'type') || 'rollout';
   if (type === 'event') return [alertRow(hook, type)];
   const command = ['rollout', 'pre-rollout'].includes(type) ? textAt(hook, 'metadata', 'cmd') : '';
-  if (LOAD.test(command))
-    return [
-      byHand(
-        hook,
-        'The action does not generate load. If traffic is too low for `min-requests`, send load through the route from a parallel job.',
-      ),
-    ];
   const usual = textAt(specOf(hook.source), 'service', 'port');
   const [, host, port = usual, path = '/', body] = PLAIN_GET.exec(command) ?? [];
   if (host === canaryService && port === usual) {
@@ -63,8 +67,13 @@ const hookRow = (hook: Field, canaryService: string): readonly Row[] => {
   return known === undefined ? [] : [known[0](hook, known[1])];
 };
 
-const hookRows = (analysis: Field, canaryService: string): readonly Row[] =>
-  itemsOf(at(analysis, 'webhooks')).flatMap((hook) => hookRow(hook, canaryService));
+const hookRows = (analysis: Field, canaryService: string, provider: string): readonly Row[] => {
+  const hooks = itemsOf(at(analysis, 'webhooks'));
+  return [
+    ...hooks.filter((hook) => !isLoadTest(hook)).flatMap((hook) => hookRow(hook, canaryService)),
+    ...loadRows(hooks.filter(isLoadTest), provider),
+  ];
+};
 
 const alertRows = (analysis: Field, { sources }: World): readonly Row[] =>
   itemsOf(at(analysis, 'alerts')).flatMap((alert) => {
@@ -125,15 +134,14 @@ const OF_SERVICE: Fates = [
 const OF_ANALYSIS: Fates = [
   ['stepWeightPromotion', changed, 'Traffic returns to the updated stable in two analysed steps, 20% and 100%.'],
   ['primaryReadyThreshold canaryReadyThreshold', lost, 'The ready threshold is not configurable.'],
-  ['sessionAffinity', lost, 'Session affinity is not supported. Each request is routed independently.'],
 ];
 
 /** `canaryAnalysis` is its name in v1alpha3. */
 export const analysisOf = (spec: Field): Field =>
   at(spec, isGiven(at(spec, 'analysis')) || !isGiven(at(spec, 'canaryAnalysis')) ? 'analysis' : 'canaryAnalysis');
 
-const switchRows = (field: Field, text: string): readonly Row[] =>
-  isGiven(field) ? [isOn(field) ? changed(field, text) : carried(field, 'Disabled.')] : [];
+const flagRows = (field: Field, text: string, inputs: Inputs = {}): readonly Row[] =>
+  isGiven(field) ? [isOn(field) ? { ...changed(field, text), inputs } : carried(field, 'Disabled.')] : [];
 
 const rowsOf = (spec: Field, world: World): readonly Row[] => {
   const target = at(spec, 'targetRef');
@@ -152,6 +160,7 @@ const rowsOf = (spec: Field, world: World): readonly Row[] => {
     labels: {},
     canaryService: `${apexOf(spec)}-canary`,
     byPods: provider === 'kubernetes',
+    isSwitch: provider === 'kubernetes',
   };
   return [
     ...deploymentRows(target, world, isKnative ? 'ksvc/' : ''),
@@ -160,17 +169,18 @@ const rowsOf = (spec: Field, world: World): readonly Row[] => {
     ...(isGiven(deadline)
       ? becomesDuration(deadline, 'ready-timeout')
       : [becomes(deadline, { 'ready-timeout': '10m' })]),
-    ...switchRows(at(spec, 'suspend'), 'Flagger is suspended, but the workflow will release unless you disable it.'),
-    ...switchRows(
+    ...flagRows(at(spec, 'suspend'), 'Flagger is suspended, but the workflow will release unless you disable it.'),
+    ...flagRows(
       at(spec, 'skipAnalysis'),
-      'Flagger currently skips analysis, but the action runs it. Use `command: promote` to skip the steps.',
+      'Converted to `skip-analysis: true`. The new version gets all traffic once its pods are ready, without steps, approvals or checks. Remove it to run the converted analysis.',
+      { 'skip-analysis': 'true' },
     ),
     ...fatesIn(spec, OF_SPEC),
     ...fatesIn(at(spec, 'service'), OF_SERVICE),
     ...fatesIn(analysis, OF_ANALYSIS),
     ...stepRows(analysis, provider),
     ...metricRows({ spec, analysis, provider, world, names }),
-    ...hookRows(analysis, `${apexOf(spec)}-canary`),
+    ...hookRows(analysis, `${apexOf(spec)}-canary`, provider),
     ...alertRows(analysis, world),
   ];
 };

@@ -1,5 +1,4 @@
 import { DEPLOYMENT } from '../../kube/objects/objects.ts';
-import { byPodsRow } from '../course.ts';
 import { at, entryIn, type Field, isGiven, itemsOf, type Source, specOf, textAt, wholeOf } from '../read/field.ts';
 import { isA, isOwnedBy } from '../read/sources.ts';
 import { becomes, byHand, carried, fatesIn, type Row } from '../row.ts';
@@ -68,7 +67,7 @@ export const stableServiceOf = (spec: Field, provider: string): string =>
 
 const routeRow = (spec: Field, provider: string): Row => {
   const field = at(spec, 'provider');
-  if (provider === 'kubernetes') return byPodsRow(field);
+  if (provider === 'kubernetes') return carried(field, '`route`');
   if (provider === 'knative') return carried(field, 'A Knative Service is its own route.');
   if (provider === 'kuma')
     return byHand(field, "Kuma's TrafficRoute is not supported. Create a MeshHTTPRoute, and set it as `route`.");

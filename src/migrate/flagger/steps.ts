@@ -1,11 +1,13 @@
 import type { Ms } from '../../util/units.ts';
-import { cohortIn, courseRows, type Held, LOW_WEIGHT, MINUTE, ONE_COHORT } from '../course.ts';
+import { cohortIn, courseRows, type Held, LOW_WEIGHT, MINUTE, ONE_COHORT, switchRows } from '../course.ts';
 import { at, durationAt, type Field, isGiven, isOn, itemsOf, keyOf, numberAt, partsOf, textAt } from '../read/field.ts';
 import { byHand, carried, changed, fatesIn, lost, type Row } from '../row.ts';
 
 // How a Canary proceeds: flagger 1.44.0, pkg/controller/scheduler.go.
 const SHORTEST_MS: Ms = 10_000;
 const ITERATIONS_WITHOUT_ROUTER = 10;
+const GATES = ['confirm-promotion', 'confirm-traffic-increase'];
+const WEIGHTS = 'stepWeight stepWeights maxWeight';
 
 export const intervalOf = (analysis: Field): Ms => Math.max(SHORTEST_MS, durationAt(analysis, 'interval') ?? MINUTE);
 
@@ -52,20 +54,18 @@ const cohortRows = (match: Field, provider: string): readonly Row[] => {
 };
 
 const byIterations = (analysis: Field, iterations: number, provider: string): Course => {
-  const hasRouter = provider !== 'kubernetes';
   const intervalMs = iterations * intervalOf(analysis);
-  const cohort = hasRouter ? cohortRows(at(analysis, 'match'), provider) : [];
+  const cohort = cohortRows(at(analysis, 'match'), provider);
   const hasCohort = cohort.some(({ fate }) => fate === 'changed');
   const text = hasCohort
     ? `Matched users get the canary for this many intervals. Then ${LOW_WEIGHT}% of all traffic gets it for the same time, with analysis.`
     : `Flagger sent no general traffic to the canary. Now it gets ${LOW_WEIGHT}% for this many intervals, and is compared with stable.`;
-  const unused = `stepWeight stepWeights maxWeight${hasRouter ? '' : ' match'}`;
   return {
     steps: [...(hasCohort ? [0] : []), LOW_WEIGHT].map((weight) => ({ weight, intervalMs })),
     rows: [
       changed(at(analysis, 'iterations'), text),
       ...cohort,
-      ...fatesIn(analysis, [[unused, carried, 'Flagger also ignores this when `iterations` is set.']]),
+      ...fatesIn(analysis, [[WEIGHTS, carried, 'Flagger also ignores this when `iterations` is set.']]),
     ],
   };
 };
@@ -88,21 +88,59 @@ const mirrorRows = (analysis: Field, provider: string): readonly Row[] => {
   ];
 };
 
-export const stepRows = (analysis: Field, provider: string): readonly Row[] => {
-  const hasRouter = provider !== 'kubernetes';
-  const iterations = numberAt(analysis, 'iterations') || (hasRouter ? 0 : ITERATIONS_WITHOUT_ROUTER);
+/** Without a router, Flagger always runs blue-green. The metrics get as long after the switch as they had before it. */
+const blueGreenRows = (analysis: Field, gates: readonly string[]): readonly Row[] => {
+  const length = (numberAt(analysis, 'iterations') || ITERATIONS_WITHOUT_ROUTER) * intervalOf(analysis);
+  return [
+    ...switchRows(
+      analysis,
+      length,
+      length,
+      gates.some((gate) => GATES.includes(gate)),
+    ),
+    ...fatesIn(analysis, [
+      ['iterations', carried, 'The steps.'],
+      [`${WEIGHTS} match`, carried, 'Flagger also ignores this without a router.'],
+    ]),
+  ];
+};
+
+const routedRows = (analysis: Field, gates: readonly string[], provider: string): readonly Row[] => {
+  const iterations = numberAt(analysis, 'iterations') ?? 0;
   const { steps, rows } = iterations > 0 ? byIterations(analysis, iterations, provider) : byWeights(analysis);
-  const gates = itemsOf(at(analysis, 'webhooks')).map((hook) => textAt(hook, 'type'));
   const held = steps.map((step, index) => ({
     ...step,
     approval:
       gates.includes('confirm-traffic-increase') || (index === steps.length - 1 && gates.includes('confirm-promotion')),
   }));
-  const interval = at(analysis, 'interval');
   return [
     ...rows,
+    ...courseRows(
+      analysis,
+      held,
+      gates.some((gate) => GATES.includes(gate)),
+    ),
+  ];
+};
+
+const STICKY =
+  'Converted to `sticky: true`, which pins users to either version until the weight is 100%. The cookie has a generated name and fixed attributes, so an app that reads it by name must change.';
+
+const affinityRows = (affinity: Field, provider: string): readonly Row[] => {
+  if (!isGiven(affinity)) return [];
+  if (!['istio', 'gatewayapi', ''].includes(provider))
+    return [carried(affinity, 'Flagger also ignores this with this provider.')];
+  const controller = provider === 'istio' ? '' : ' The plan checks that your router supports it.';
+  return [changed(affinity, `${STICKY}${controller}`, { sticky: true })];
+};
+
+export const stepRows = (analysis: Field, provider: string): readonly Row[] => {
+  const gates = itemsOf(at(analysis, 'webhooks')).map((hook) => textAt(hook, 'type'));
+  const interval = at(analysis, 'interval');
+  return [
+    ...(provider === 'kubernetes' ? blueGreenRows(analysis, gates) : routedRows(analysis, gates, provider)),
     ...(isGiven(interval) && durationAt(interval) !== null ? [carried(interval, '`interval`')] : []),
-    ...courseRows(analysis, held, gates.includes('confirm-promotion') || gates.includes('confirm-traffic-increase')),
     ...mirrorRows(analysis, provider),
+    ...affinityRows(at(analysis, 'sessionAffinity'), provider),
   ];
 };

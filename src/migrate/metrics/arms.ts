@@ -17,6 +17,10 @@ export interface Names {
   readonly labels: Readonly<Record<string, string>>;
   /** Both versions are behind one Service. */
   readonly byPods: boolean;
+  /** A Service that selects only stable's pods, unless that is `NAME-primary`. */
+  readonly stableService?: string;
+  /** The Service's selector is switched, so the versions never have users at the same time. */
+  readonly isSwitch?: boolean;
   /** The Service that only the canary is behind. */
   readonly canaryService?: string;
   /** Stable's pods go by the same workload and app as the canary's, as under a Rollout. */
@@ -144,7 +148,8 @@ export interface ForArms {
 export const CANNOT_TELL =
   'its query has no known label that distinguishes canary from stable, so it might measure both together';
 
-export const READS_STABLE = 'its query also reads stable. Rewrite it for one version, and compare with `max-increase`';
+export const READS_STABLE =
+  'its query also reads stable. Rewrite it for one version, and compare with `max-increase` or `max-decrease`';
 
 interface Rewritten extends Matcher {
   readonly node: Node;
@@ -189,4 +194,18 @@ export const forArms = (written: string, names: Names): Result<ForArms, string> 
       ? 'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`'
       : `${CANNOT_TELL}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`,
   );
+};
+
+/** Of two queries that measure the same for the canary and for stable, the one for either version. null: they do not. */
+export const ofBothArms = (canary: string, stable: string, names: Names): ForArms | null => {
+  const own = forArms(canary, names);
+  if (!own.ok || own.value.wasWider) return null;
+  const renamed = [
+    stable.replaceAll(STABLE_HASH, CANARY_HASH),
+    ...['', '-canary'].map((suffix) => stable.replaceAll('-primary', suffix)),
+    ...[names.stableService ?? '']
+      .filter(Boolean)
+      .map((name) => stable.replaceAll(`"${name}"`, `"${names.canaryService}"`)),
+  ];
+  return renamed.some((one) => one !== stable && compact(one) === compact(canary)) ? own.value : null;
 };

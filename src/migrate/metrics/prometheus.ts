@@ -8,7 +8,17 @@ import { keysOf } from '../print/settle.ts';
 import { type Field, numberIn, textAt } from '../read/field.ts';
 import type { World } from '../release.ts';
 import { becomes, byHand, carried, changed, expression, type Keys, type Row, remark } from '../row.ts';
-import { forArms, type Matcher, matcherNodes, matcherOf, matcherText, type Names, type Node, sliceOf } from './arms.ts';
+import {
+  forArms,
+  type Matcher,
+  matcherNodes,
+  matcherOf,
+  matcherText,
+  type Names,
+  type Node,
+  ofBothArms,
+  sliceOf,
+} from './arms.ts';
 
 export type Limits = { readonly min?: number; readonly max?: number };
 
@@ -229,9 +239,12 @@ const reduced = (query: string, { limits, series }: Limited): readonly Keys[] =>
   ];
 };
 
+const withRange = (query: string, range: string | undefined): string =>
+  range !== undefined && dependsOnRange(query) ? query.replaceAll('{{window}}', range) : query;
+
 const queryRows = (written: string, limited: Limited): readonly Row[] => {
   const { name, field, limits, pace, range, series } = limited;
-  const query = range !== undefined && dependsOnRange(written) ? written.replaceAll('{{window}}', range) : written;
+  const query = withRange(written, range);
   const isSingle = givesOneSeries(query) || Object.keys(limits).length === 0;
   const metrics = (isSingle ? [{ query, ...limits }] : reduced(query, limited)).map((keys) => ({
     name,
@@ -247,8 +260,39 @@ const queryRows = (written: string, limited: Limited): readonly Row[] => {
   ];
 };
 
+const unwrapped = (node: Node | null): Node | null => (node?.name === 'ParenExpr' ? unwrapped(node.firstChild) : node);
+
+/**
+ * A threshold on `CANARY / STABLE` as `max-decrease` and `max-increase`; null: it is something else. A ratio of totals
+ * depends on the weight, and is left to the user.
+ */
+const relativeRow = (limited: Limited, { names }: AnalysisInput): Row | null => {
+  const { name, field, query, limits, pace, range } = limited;
+  const { min, max } = limits;
+  const root = unwrapped(rootOf(query));
+  if (names.isSwitch === true || root?.name !== 'BinaryExpr' || root.getChild('Div') === null) return null;
+  const [canary = '', stable = ''] = operandsOf(root).map((one) => sliceOf(unwrapped(one), query));
+  const found = ofBothArms(canary, stable, names);
+  if (found === null || isTotal(found.query) || !givesOneSeries(found.query)) return null;
+  if ((min ?? max) === undefined || (min !== undefined && (min <= 0 || min >= 1)) || (max ?? 2) <= 1) return null;
+  const keys = {
+    ...(min === undefined ? {} : { 'max-decrease': percentText(100 * (1 - min)) }),
+    ...(max === undefined ? {} : { 'max-increase': percentText(100 * (max - 1)) }),
+  };
+  const metrics = [
+    { name, language: 'promql', query: withRange(found.query, range), ...keys, ...pace, ...dryKeys(limited) },
+  ];
+  return changed(
+    field,
+    `The ratio of canary to stable is now ${listed(Object.keys(keys))}, on one query for both versions.`,
+    { metrics },
+  );
+};
+
 export const prometheusMetric = (limited: Limited, analysisInput: AnalysisInput): Translated => {
   const { name, field, limits, series, isLate } = limited;
+  const relative = relativeRow(limited, analysisInput);
+  if (relative !== null) return accepted([relative], analysisInput);
   const found = forArms(limited.query, analysisInput.names);
   if (!found.ok) return found;
   const { query, replaced, wasWider } = found.value;

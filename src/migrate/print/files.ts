@@ -13,35 +13,48 @@ export interface Naming {
   readonly action: string;
 }
 
-const workflowOf = (inputs: Inputs, { name, action }: Naming): string => {
+const permissionsOf = (inputs: Inputs): string => {
   const needsToken = Object.keys(inputs).some((key) => key.endsWith('-login'));
-  return `name: release ${name}
-on:
-  push:
-    branches: [main]
-permissions: { contents: read, pull-requests: write, statuses: write${needsToken ? ', id-token: write' : ''} }
-concurrency: { group: release-${name}, cancel-in-progress: false }
-jobs:
-  release:
-    # needs: build # your job that pushes the image
-    runs-on: ubuntu-latest
+  return `permissions: { contents: read, pull-requests: write, statuses: write${needsToken ? ', id-token: write' : ''} }`;
+};
+
+const stepsOf = (action: string, command: string, inputs: Inputs): string => `    runs-on: ubuntu-latest
     steps:
       - uses: ${CHECKOUT}
         with:
           persist-credentials: false
       - uses: ${action}
         with:
-          command: plan # remove after reviewing the plan
+          command: ${command}
 ${yamlOf(inputs).replace(/^(?=.)/gm, ' '.repeat(10))}`;
-};
 
-/** The config file and the workflow. */
-export const filesOf = (config: Keys, inputs: Inputs, naming: Naming): readonly ConfigFile[] => {
+const workflowOf = (inputs: Inputs, { name, action }: Naming): string => `name: release ${name}
+on:
+  push:
+    branches: [main]
+${permissionsOf(inputs)}
+concurrency: { group: release-${name}, cancel-in-progress: false }
+jobs:
+  release:
+    # needs: build # your job that pushes the image
+${stepsOf(action, 'plan # remove after reviewing the plan', inputs)}`;
+
+/** Without a concurrency group, so that it never waits in a queue. */
+const rollbackOf = ({ image: _, ...inputs }: Inputs, { name, action }: Naming): string => `name: roll back ${name}
+on: workflow_dispatch
+${permissionsOf(inputs)}
+jobs:
+  rollback:
+${stepsOf(action, 'rollback', { 'skip-analysis': 'true', ...inputs })}`;
+
+/** The config file and the workflows. */
+export const filesOf = (config: Keys, inputs: Inputs, naming: Naming, hasRollback: boolean): readonly ConfigFile[] => {
   const { name, isAlone } = naming;
   const path = isAlone ? CONFIG_PATH : `.github/canary/${name}.yml`;
   const given = { ...(isAlone ? {} : { config: path }), ...inputs, kubeconfig: expression('secrets.KUBECONFIG') };
   return [
     { path, text: yamlOf(config) },
     { path: `.github/workflows/release-${name}.yml`, text: workflowOf(given, naming) },
+    ...(hasRollback ? [{ path: `.github/workflows/rollback-${name}.yml`, text: rollbackOf(given, naming) }] : []),
   ];
 };
