@@ -7,6 +7,8 @@ metrics:
 
 # Keys are Deployment names, and the folder names in services/.
 services:
-  cart: {}
+  cart:
+    route: httproute/cart
   checkout:
+    route: httproute/checkout
     weights: 5, 10, 20, 50, 80
