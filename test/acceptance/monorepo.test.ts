@@ -9,7 +9,6 @@ import { readExample } from '../../sandbox/examples/folder.ts';
 import { type Playing, withExample } from '../../sandbox/examples/play.ts';
 import { pushEvent } from '../../sandbox/github/events.ts';
 import { scratchFolder } from '../../sandbox/scratch.ts';
-import type { Result } from './shop.ts';
 
 const example = readExample('monorepo');
 const GOOD: Scenario = { name: 'good', expect: 'promoted', rps: 10 };
@@ -20,6 +19,12 @@ const BAD: Scenario = {
   change: (_, { isNew }) => (isNew ? { code: 500 } : null),
 };
 const COMBINED = 'canary-rollout/shop (all services in production)';
+
+interface Result {
+  readonly status: string;
+  readonly rollout: { readonly deployment: string } | null;
+  readonly findings: readonly { readonly severity: string }[];
+}
 
 interface Repository {
   /** Writes these files on top of `parent`, and returns the commit. */
@@ -68,7 +73,7 @@ const push = async ({ trigger }: Playing, repository: Repository, sha: string): 
   const runs = await trigger(pushEvent(sha), { workspace: repository.checkout(sha) });
   const results = runs.map(({ outputs }): Result => JSON.parse(outputs['result'] ?? 'null'));
   expect(results.flatMap(({ findings }) => findings.filter(({ severity }) => severity !== 'note'))).toEqual([]);
-  return Object.fromEntries(results.map(({ deployment, status }) => [deployment, status]));
+  return Object.fromEntries(results.map(({ rollout, status }) => [rollout?.deployment, status]));
 };
 
 const tagsOf = ({ sandbox }: Playing): object =>
