@@ -56,7 +56,7 @@ const minReadyTooLong = (context: CheckContext): Promise<Outcome> =>
   refused(context, {
     objects: shop(context.namespace, { spec: { minReadySeconds: 5 } }),
     reasonCode: 'unsafe-strategy',
-    text: 'minReadySeconds is 5 s, and `ready-timeout` is 5 s',
+    text: 'minReadySeconds is 5s, and `ready-timeout` is 5s',
     inputs: { 'ready-timeout': '5s' },
   });
 

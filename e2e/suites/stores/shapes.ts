@@ -50,7 +50,7 @@ const OTHERS: readonly (readonly [
   ],
   ['graphite', 'counts without pods', { 'store-settings': '' }, /"pod":null.*,90\]\]/],
   ['graphite', 'names a wrong query', both('nothing(stats_counts.{{pods}})'), /rejected the query.*nothing/],
-  ['graphite', 'refuses buckets finer than its points', { 'store-settings': 'bucket: 5s' }, /10 s apart/],
+  ['graphite', 'refuses buckets finer than its points', { 'store-settings': 'bucket: 5s' }, /10s apart/],
 ];
 
 type Claim = (text: string, holds: boolean, seen: string) => void;

@@ -25,4 +25,4 @@ files:
 ends: rejected refused-by-cluster
 only-rules: [api-rejected, interval-short, manifest-unreleased-objects, metrics-not-configured]
 shows: [web.yaml, line 1]
-hides: [Change what the API server names]
+hides: [Fix what the API server rejected]

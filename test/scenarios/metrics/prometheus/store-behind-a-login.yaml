@@ -7,4 +7,4 @@ login: Bearer reader
 ends: rejected metrics-unreachable
 rules: [metrics-provider-unreachable]
 shows: [HTTP 401, prometheus-headers, prometheus-login]
-hides: [address of the metrics is right]
+hides: [Check the address of the metrics provider]

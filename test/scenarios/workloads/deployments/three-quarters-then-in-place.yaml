@@ -7,7 +7,7 @@ with:
 users: ingress/web
 ends: promoted completed
 shows:
-  - 75 %
+  - 75%
 ---
 kind: Deployment
 spec:
