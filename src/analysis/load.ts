@@ -67,7 +67,7 @@ export const NO_LOAD: LoadState = {
 /** How a response fails, in words; null: it succeeds. The body is never quoted. */
 export const errorOf = ({ status, withinMs }: PlannedRequest, response: LoadResult['response']): string | null => {
   if (response.kind !== 'response')
-    return response.kind === 'timeout' ? `no response within ${formatDuration(withinMs)}` : 'a connection error';
+    return response.kind === 'timeout' ? `no response within ${formatDuration(withinMs)}` : 'connection error';
   const isExpected = status === null ? response.status >= 200 && response.status < 400 : response.status === status;
   return isExpected ? null : `status ${response.status}`;
 };
@@ -161,7 +161,7 @@ const scoresOf = (requests: readonly RequestState[]): readonly Scored[] =>
   );
 
 const faultText = (signal: LoadSignal, request: PlannedRequest, state: RequestState): string => {
-  if (signal === 'errors') return `failed with ${state.lastError}`;
+  if (signal === 'errors') return `failed (${state.lastError})`;
   if (signal === 'latency') return `took longer than ${formatNumber((latencyLimit(request, state) ?? 0) / 1000, 's')}`;
   const limit = sizeLimit(request, state) ?? 0;
   const usual = `stable returns ${formatCount(median(state.sizes) ?? 0)} bytes`;
@@ -194,7 +194,7 @@ export const foldRound = (state: LoadState, round: LoadRound, scope: LoadScope):
   if (first === undefined) return { ...state, trouble: round.trouble ?? state.trouble };
   // An API server that hangs looks like this too. It must not count in the canary's favour.
   if (round.results.every((one) => failure(one) !== null))
-    return { ...state, trouble: `all requests fail, with ${failure(first)}` };
+    return { ...state, trouble: `all requests fail: ${failure(first)}` };
   const results = round.results.filter(({ podAgeMs }) => podAgeMs >= judgement.ignoreFirstMs);
   if (!results.some(({ arm }) => arm === 'canary')) return { ...state, trouble: null };
   const requests = load.requests.map((request, index) => {

@@ -83,9 +83,25 @@ const AFTER_SIGNAL: Readonly<Record<Cause, string | null>> = {
     'Check whether stable recovered with the rollback. If it did, the new version overloads a shared dependency. If it did not, release again after the incident',
 };
 
+/** By reason code and `failed-metric`. */
+const AFTER_LOAD: ReadonlyMap<string, string> = new Map([
+  [
+    'metric-no-data load: errors',
+    'Check that the requests in `load` succeed and can reach the pods (`command: plan` tries them on stable), and release again',
+  ],
+  [
+    'metric-failed load: size',
+    'Fix the new version and release it. If the smaller body is intended, set `min-size` for that request',
+  ],
+  [
+    'metric-failed load: latency',
+    'Fix the new version and release it. If the latency is acceptable, set `latency: false` for that request',
+  ],
+]);
+
 /** The next step after a rollback. */
-export const nextStepAfter = ({ code, cause }: Reason): string | null =>
-  (cause && AFTER_SIGNAL[cause]) ?? nextStep(code);
+export const nextStepAfter = ({ code, cause, metric }: Reason): string | null =>
+  (cause && AFTER_SIGNAL[cause]) ?? AFTER_LOAD.get(`${code} ${metric}`) ?? nextStep(code);
 
 /** Every rollback report refers to this page. */
 export const ROLLED_BACK_PAGE = 'docs/operate/rolled-back.md';

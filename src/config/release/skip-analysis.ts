@@ -12,7 +12,9 @@ const SKIPPED: readonly string[] = [
 ];
 
 const isSkipped = (reading: Reading, name: string): boolean =>
-  SKIPPED.some((one) => name === one || (['prometheus', 'store'].includes(one) && name.startsWith(`${one}-`))) ||
+  SKIPPED.some(
+    (one) => name === one || (['prometheus', 'store', 'load'].includes(one) && name.startsWith(`${one}-`)),
+  ) ||
   (name === 'until' && textOf(reading, name) !== 'promotion');
 
 export const skipsAnalysis = (reading: Reading): boolean =>

@@ -39,6 +39,8 @@ interface Run {
   /** By request: the fraction of a request that the canary is owed. */
   readonly owed: number[];
   readonly ended: LoadRound[];
+  /** Rounds are reported in order. Otherwise those without a hanging request could pass a step by themselves. */
+  reported: Promise<unknown>;
   generated: Generated[];
   inFlight: number;
   pausedUntil: Ms;
@@ -103,7 +105,7 @@ const send = async (run: Run, request: number, arm: Arm, pods: readonly KubeObje
 };
 
 /** A pod that was evicted or scaled away fails requests that no Service would have sent it. */
-const endRound = async (run: Run, at: Ms, sent: readonly Sent[], seen: ObjectCache): Promise<void> => {
+const endRound = async (run: Run, at: Ms, sent: readonly Sent[], seen: ObjectCache): Promise<LoadRound> => {
   const all = sent.filter((one) => typeof one !== 'string');
   const isSuspect = ({ pod, request, response }: (typeof all)[number]): boolean =>
     pod !== null &&
@@ -116,7 +118,7 @@ const endRound = async (run: Run, at: Ms, sent: readonly Sent[], seen: ObjectCac
   const names = lists.flatMap((pods) => (typeof pods === 'string' ? [] : pods.map(({ metadata }) => metadata.name)));
   const results = all.filter(({ arm, pod }) => !arms.includes(arm) || names.includes(pod ?? ''));
   const trouble = unlisted ?? sent.find((one) => typeof one === 'string') ?? null;
-  run.ended.push({ at, results: unlisted === undefined ? results : [], trouble });
+  return { at, results: unlisted === undefined ? results : [], trouble };
 };
 
 /** Each request's slots are spread evenly over the round, and the requests are staggered. */
@@ -157,7 +159,10 @@ const sendRound = async (run: Run, share: number, seen: ObjectCache, dropped: Ab
       run.owed[request] = owed % 1;
       sent.push(send(run, request, arm, pods[arm]));
     }
-  if (sent.length > 0) void Promise.all(sent).then((all) => endRound(run, at, all, seen));
+  if (sent.length > 0) {
+    const round = Promise.all(sent).then((all) => endRound(run, at, all, seen));
+    run.reported = Promise.all([round, run.reported]).then(([ended]) => run.ended.push(ended));
+  }
   await clock.sleepUntil(at + ROUND_MS, dropped);
 };
 
@@ -170,7 +175,7 @@ export const createLoadGenerator = (
   if (load === undefined) return null;
   const run: Run = {
     ...{ context, target, load, over, lists: new Map(), pods: new Map(), turns: new Map() },
-    ...{ owed: [], ended: [], generated: [], inFlight: 0, pausedUntil: 0 },
+    ...{ owed: [], ended: [], reported: Promise.resolve(), generated: [], inFlight: 0, pausedUntil: 0 },
   };
   return {
     next: async (share, seen, dropped) => {

@@ -62,7 +62,7 @@ export const loadUnanalysed = ({ plan, load = NO_LOAD }: Rollout): string | null
   const index = load.requests.findIndex(({ errors: { subject } }) => subject.failures === subject.requests);
   const [request, error] = [plan.load.requests[index], load.requests[index]?.lastError ?? null];
   if (request !== undefined)
-    return withTrouble(`a successful response of the canary to ${requestText(request)}`, error && `got ${error}`);
+    return withTrouble(`a successful response of the canary to ${requestText(request)}`, error);
   const { requests, failures } = loadTotals(load, 'errors').canary;
   return requests - failures < LEAST_SUCCESSES ? withTrouble('more responses to `load`', load.trouble) : null;
 };
@@ -89,7 +89,8 @@ export const badLoad = (rollout: Rollout, now: Ms): Reason | null => {
     const metric = loadMetric(load.failure.signal);
     return { code: 'metric-failed', metric, text: `${metric}: ${load.failure.explanation}` };
   }
-  if (stage.name !== 'bake' || stage.heldMs < (plan.steps[step]?.intervalMs ?? 0)) return null;
+  const isDue = stage.name === 'load' || (stage.name === 'bake' && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0));
+  if (!isDue) return null;
   const since =
     loadUnanalysed(rollout) === null
       ? Math.max(stage.countedUntil, load.answeredAt ?? 0)
@@ -105,7 +106,8 @@ const firstAnalysisMs = ({ load, judgement }: Plan): Ms => (load?.rounds ?? 0) *
 export const loadStage: StageRule = stage('load', 'metric-no-data', {
   applies: ({ plan }) => hasLoadStage(plan),
   waitingFor: (rollout, now) => loadPending(rollout, rollout.stage.since + firstAnalysisMs(rollout.plan), now),
-  deadlineMs: (plan) => firstAnalysisMs(plan) + LONGEST_HOLD_MS + plan.timings.noDataMs,
+  // `badLoad` ends it.
+  deadlineMs: () => Number.POSITIVE_INFINITY,
 });
 
 /** `load errors: canary 0% (0/300), stable 0% (0/300)`; '' before the first round. */
