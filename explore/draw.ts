@@ -231,5 +231,6 @@ export const draw = (seed: number): Schedule => {
   const laterMs = ahead === 'match' || ahead === 'mirror' ? confirmsMs + shape.intervalMs : 0;
   const lifecycle = lifecycleOf(random, shape.until !== null && answers.length === 0);
   const happenings = [...answers.map((one) => ({ ...one, afterMs: one.afterMs + laterMs })), ...drawn, ...lifecycle];
-  return { seed, app, shape: { ...held, ahead }, latency, confirmsMs, happenings };
+  const load = randomStream(seed * 7_919 + 53)() < 0.125 && ({ hasLoad: true } as const);
+  return { seed, app, shape: { ...held, ahead, ...load }, latency, confirmsMs, happenings };
 };

@@ -58,6 +58,8 @@ export interface Shape {
   readonly onCancel: 'rollback' | 'keep';
   /** `on-failure: hold`. */
   readonly holdsFailed?: true;
+  /** With `load`. */
+  readonly hasLoad?: true;
   /** How the new version is met before the first weight. */
   readonly ahead: 'preview' | 'match' | 'mirror' | null;
 }

@@ -1,4 +1,5 @@
 import { type Sandbox, startSandbox } from '../sandbox/index.ts';
+import { serveApp } from '../sandbox/pod-app.ts';
 import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import type { App, Schedule, Shape } from './schedule.ts';
 
@@ -81,6 +82,7 @@ export const openShop = async ({ seed, shape, confirmsMs }: Schedule): Promise<S
   });
   const { cluster, traffic } = sandbox;
   cluster.apply(objectsFor(shape));
+  if (shape.hasLoad) serveApp(sandbox, { seed });
   await sandbox.ready(NAMESPACE, 'checkout');
   const { endpoints, rules } = cluster.dataPlane;
   const isRouted = (): boolean => shape.route === 'replicas' || rules.size > 0;
@@ -133,6 +135,7 @@ export const inputsOf = (shape: Shape, store: string): Readonly<Record<string, s
     : { prometheus: store, 'prometheus-headers': `X-Store-Password: ${SECRET}` }),
   ...stepsOf(shape),
   ...(shape.ahead !== null && AHEAD[shape.ahead]),
+  ...(shape.hasLoad && { load: '/api/orders' }),
   'promote-at': shape.promoteAt,
   until: shape.until === 'first weight' ? String(shape.weights[0]) : (shape.until ?? ''),
   'on-cancel': shape.onCancel,

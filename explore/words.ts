@@ -30,6 +30,7 @@ const shapeText = ({ route, metrics, weights, intervalMs, ...special }: Shape): 
     `${route}, ${metrics === 'none' ? 'without metrics' : `judged by ${metrics}`}`,
     `${weights.join(', ')} % for ${seconds(intervalMs)} each`,
     ...(ahead === null ? [] : [`with ${ahead}`]),
+    ...(special.hasLoad ? ['with load'] : []),
     ...(promoteAt === '100' ? [] : [`promote-at: ${promoteAt}`]),
     ...(until === null ? [] : [`until: ${until}`]),
     ...(special.holdsFailed ? ['on-failure: hold'] : []),

@@ -13,6 +13,7 @@ import {
 import { CLI_CASES } from './cli.ts';
 import { manifest } from './cluster.ts';
 import { HANDOVER_CASES } from './handover.ts';
+import { LOAD_CASES } from './load.ts';
 import { rollbackReport } from './report.ts';
 import type { Scene, Setup } from './scene.ts';
 import { SHAPE_CASES } from './shapes.ts';
@@ -145,6 +146,7 @@ export const CASES: readonly Case[] = [
   ...SHAPE_CASES,
   ...HANDOVER_CASES,
   ...CLI_CASES,
+  ...LOAD_CASES,
   { name: 'good', title: 'a good release', app: 'express', isShort: true, play: good },
   {
     name: 'keep-alive',

@@ -23,7 +23,20 @@ const IMAGES = {
   express: {
     layers: ['nodejs', 'express'],
     command: ['node', 'server.js'],
-    tags: ['v1', 'v2', 'hang', 'unauthorized', 'fail50', 'fail100', 'fail-pay', 'v3', 'bad-migration', 'bad-worker'],
+    tags: [
+      'v1',
+      'v2',
+      'hang',
+      'not-found',
+      'empty',
+      'unauthorized',
+      'fail50',
+      'fail100',
+      'fail-pay',
+      'v3',
+      'bad-migration',
+      'bad-worker',
+    ],
   },
   queue: {
     layers: [],

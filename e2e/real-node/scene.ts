@@ -157,8 +157,9 @@ export const openScene = async (
   await kubectl(['create', 'namespace', namespace]);
   const kubeconfig = await createAccount(namespace);
   await (setup.deploy?.(namespace, images) ?? deployApp(images, namespace, setup));
-  await startClient(images, namespace, setup);
-  const samples: Scene['samples'] = (from, to) => samplesIn(namespace, from, to);
+  const hasUsers = setup.loads?.length !== 0;
+  if (hasUsers) await startClient(images, namespace, setup);
+  const samples: Scene['samples'] = async (from, to) => (hasUsers ? samplesIn(namespace, from, to) : []);
   const start: Scene['start'] = (tag, inputs = {}, files = {}, environment = {}) => {
     const all = { ...QUICK_START, namespace, kubeconfig, image: images.byTag(setup.app, tag), ...inputs };
     // A runner need not have kubectl or any other tool.

@@ -4,6 +4,7 @@ import { commands } from './commands.ts';
 import { ends } from './ends.ts';
 import { judgement } from './judgement.ts';
 import { lifecycle } from './lifecycle.ts';
+import { load } from './load.ts';
 import type { Promised } from './promise.ts';
 import { reports } from './reports.ts';
 import { weights } from './weights.ts';
@@ -14,6 +15,7 @@ export const PROMISES: readonly Promised[] = [
   ...judgement,
   ...weights,
   ...ahead,
+  ...load,
   ...writers,
   ...commands,
   ...lifecycle,

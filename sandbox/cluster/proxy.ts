@@ -1,4 +1,4 @@
-import type { ServerResponse } from 'node:http';
+import type { IncomingHttpHeaders, ServerResponse } from 'node:http';
 import { request as httpRequest } from 'node:http';
 import { isReady, type PodStatus } from './kubelet.ts';
 import type { KubeObject, PodTemplate } from './objects.ts';
@@ -11,8 +11,29 @@ import { ApiError, statusBody } from './status.ts';
 import type { Store } from './store.ts';
 import { get } from './store.ts';
 
-/** What a pod answers to a GET of `/path?query` at a port: its text, a status instead of one, or null where nobody listens. */
-export type PodPage = (pod: KubeObject, port: number, path: string) => string | number | null;
+export interface PodRequest {
+  readonly method: string;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: string;
+}
+
+export interface PodReply {
+  readonly status: number;
+  readonly body: string;
+  /** Infinity: it hangs. */
+  readonly afterMs: number;
+}
+
+/** The pod refuses the connection, whatever later pages would answer. */
+export const REFUSED: PodReply = { status: 0, body: '', afterMs: 0 };
+
+/** What a pod answers to `/path?query` at a port: its text, a status instead of one, or null where nobody listens. */
+export type PodPage = (
+  pod: KubeObject,
+  port: number,
+  path: string,
+  request: PodRequest,
+) => string | number | PodReply | null;
 
 export interface Proxied {
   readonly store: Store;
@@ -61,21 +82,44 @@ const portOf = (pod: KubeObject, text: string): number => {
   return text === '' ? (first ?? 80) : Number(text);
 };
 
-const proxyPod = (state: Proxied, pods: Resource, target: Target, response: ServerResponse): ServerResponse => {
+const sendReply = (response: ServerResponse, { status, body, afterMs }: PodReply): ServerResponse => {
+  if (!Number.isFinite(afterMs)) return response;
+  const timer = setTimeout(() => sendText(response, status, body), afterMs);
+  return response.on('close', () => clearTimeout(timer));
+};
+
+const proxyPod = (
+  state: Proxied,
+  pods: Resource,
+  target: Target,
+  body: string,
+  response: ServerResponse,
+): ServerResponse => {
   const { name, port: text } = partsOf(target);
   const pod = get(state.store, pods, target.namespace, name);
   const port = portOf(pod, text);
   const { podIP = '' } = viewStatus<PodStatus>(pod);
   if (podIP === '' || Number.isNaN(port)) throw unavailable('error trying to reach service: address not allowed');
+  const { authorization: _authorization, ...headers } = response.req.headers;
+  const request = { method: response.req.method ?? 'GET', headers, body };
   const page = isReady(pod)
-    ? (state.podPages.map((answer) => answer(pod, port, target.rest)).find((one) => one !== null) ?? null)
+    ? (state.podPages.map((answer) => answer(pod, port, target.rest, request)).find((one) => one !== null) ?? null)
     : null;
-  if (page === null) {
+  if (page === null || page === REFUSED) {
     throw unavailable(`error trying to reach service: dial tcp ${podIP}:${port}: connect: connection refused`);
   }
+  if (typeof page === 'object') return sendReply(response, page);
   return typeof page === 'number' ? sendText(response, page, `${page}\n`) : sendText(response, 200, page);
 };
 
-/** GET through the API server, to a Service or to a pod. */
-export const proxy = (state: Proxied, resource: Resource, target: Target, response: ServerResponse): ServerResponse =>
-  resource.plural === 'pods' ? proxyPod(state, resource, target, response) : proxyService(state, target, response);
+/** Through the API server: a GET to a Service, or any request to a pod. */
+export const proxy = (
+  state: Proxied,
+  resource: Resource,
+  target: Target,
+  body: string,
+  response: ServerResponse,
+): ServerResponse =>
+  resource.plural === 'pods'
+    ? proxyPod(state, resource, target, body, response)
+    : proxyService(state, target, response);

@@ -125,7 +125,7 @@ const serveResource = (
 ): ServerResponse => {
   const { store } = state;
   const answerWith = ({ code, body }: Answer): ServerResponse => sendJson(response, code, body);
-  if (target.subresource === 'proxy') return proxy(state, resource, target, response);
+  if (target.subresource === 'proxy') return proxy(state, resource, target, text, response);
   if (target.subresource === 'log')
     return sendText(response, 200, podLog(get(store, resource, target.namespace, target.name), target.query));
   if (target.verb === 'watch') return serveWatch(store, resource, target, response, state.watches);

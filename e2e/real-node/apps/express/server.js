@@ -13,6 +13,8 @@ app.get('/healthz', (_, response) => response.send('ok'));
 app.get('/api/:resource', (request, response) => {
   response.set('x-version', version);
   if (FAULT === 'hang') return;
+  if (FAULT === 'not-found') return void response.sendStatus(404);
+  if (FAULT === 'empty') return void response.end();
   if (FAULT === 'unauthorized') return void response.sendStatus(401);
   const isBroken = FAULT === 'fail100' || PAGE_SIZE === '0' || (FAULT === 'fail50' && Math.random() < 0.5);
   if (isBroken || (FAULT === 'fail-pay' && request.params.resource === 'pay'))
