@@ -6,7 +6,7 @@
 // The copies exist from the canary's first entry to the end, and match a value that nobody has while they are not needed. So
 // no index moves, and the watchdog's patch, which is made before the first weight, stays valid.
 import type { Finding } from '../../../findings/finding.ts';
-import { addAt, type Operation, removeAt, valueAt } from '../../../kube/objects/json-patch.ts';
+import { addAt, type Operation, removeAt } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { cookiePattern } from '../../../rollout/model/cohort-text.ts';
 import { canonical, type Fields, fieldsOf, listOf } from '../../../util/shape.ts';
@@ -167,10 +167,10 @@ const remove = (kind: CookieRules, route: StickyRoute): readonly Operation[] => 
 const release = (kind: CookieRules, route: StickyRoute): readonly Operation[] =>
   copiesIn(kind, route)
     .filter(({ version }) => version === 'canary')
-    .flatMap(({ index }) => {
+    .flatMap(({ index, fields }) => {
       const at = `/spec/${kind.list}/${index}/${kind.matches}`;
       const backends = rulesIn(kind, route.object, route).find((rule) => rule.index === index)?.backends ?? [];
-      const closed = JSON.stringify(valueAt(route.object, at))
+      const closed = JSON.stringify(fields[kind.matches])
         .split(patternOf(route, 'canary', true))
         .join(patternOf(route, 'canary', false));
       return [...backends.flatMap(({ identity }) => identity), addAt(at, JSON.parse(closed))];
