@@ -6,7 +6,8 @@ import type { Sample } from '../rollout/model/sample.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../rollout/model/spec.ts';
 import type { Ms } from '../util/units.ts';
 import { type PodTick, podTicks } from './history.ts';
-import { TOLERANCE, total, unevenness } from './overdispersion-estimate.ts';
+import { LARGEST_GUESS } from './overdispersion.ts';
+import { burstiness, TOLERANCE, total, unevenness } from './overdispersion-estimate.ts';
 
 /** Bounds that tell something: a share of requests above them that is neither too rare nor the rule. */
 const TELLING = { least: 1e-4, most: 0.25, count: 6 } as const;
@@ -24,6 +25,7 @@ export const calibrate = (
   history: Sample | null,
   canaryPods: number,
   current: Sample | null = null,
+  isSticky = false,
 ): Omit<Calibration, 'part'> => {
   const bounds = metric.kind === 'counted' ? [] : boundsOf(metric, history, current);
   const streams = (metric.kind === 'counted' ? [null] : bounds).map((bound) =>
@@ -33,14 +35,27 @@ export const calibrate = (
   const [first = history === null ? [] : podTicks(history, null)] = told;
   const seen = told.map((ticks) => unevenness(ticks, canaryPods));
   const past = summary(first);
+  const learns = (past?.ms ?? 0) < LONG_ENOUGH_MS;
+  const phi = Math.max(1, ...seen.map((one) => one.phi));
   return {
-    phi: Math.max(1, ...seen.map(({ phi }) => phi)),
+    phi: isSticky ? stickyPhi(phi, told, learns) : phi,
     tolerance: Math.max(TOLERANCE, ...seen.map(({ tolerance }) => tolerance)),
     bounds,
     history: past,
-    ...((past?.ms ?? 0) < LONG_ENOUGH_MS && { learns: true }),
+    ...(learns && { learns }),
   };
 };
+
+/** Sessions outlast the longest block of time that is compared, so a block holds only a part of a client's failures. */
+const SESSION_MARGIN = 2;
+
+/**
+ * With `sticky`, all failures of one client fall on one version. In stable's history they were spread over its pods, so the
+ * comparison of pods misses them. They show over time instead, as such clients come and go. What is learnt during the steps
+ * compares pods too, so a short history starts from a guess.
+ */
+const stickyPhi = (phi: number, streams: readonly (readonly PodTick[])[], learns: boolean): number =>
+  Math.max(learns ? LARGEST_GUESS : 1, SESSION_MARGIN * Math.max(phi, ...streams.map(burstiness)));
 
 const summary = (ticks: readonly PodTick[]): Calibration['history'] => {
   const { requests, failures } = total(ticks);

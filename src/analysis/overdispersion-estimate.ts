@@ -40,9 +40,9 @@ type Group = readonly Cell[];
  * is safe but may be larger than needed, and judgement slower.
  */
 export const unevenness = (ticks: readonly PodTick[], canaryPods: number): OverdispersionEstimate => {
-  const blocks = blockLengths(ticks).map((ms) => inBlocks(ticks, ms));
+  const blocks = blocksOf(ticks);
   const [shortest = []] = blocks;
-  if (!isByPod(shortest)) return { phi: clearest(blocks.map((groups) => [groups.map(joined)])), tolerance: TOLERANCE };
+  if (!isByPod(shortest)) return { phi: overTime(blocks), tolerance: TOLERANCE };
   const pods = podsOf(shortest, clearest([shortest]));
   if (pods === null) return { phi: clearest(blocks), tolerance: TOLERANCE };
   // What lasts is the pods' own and makes the tolerance; the rest is phi.
@@ -53,6 +53,12 @@ export const unevenness = (ticks: readonly PodTick[], canaryPods: number): Overd
     tolerance: Math.min(MOST_TOLERANCE, Math.max(TOLERANCE, wider)),
   };
 };
+
+/** The phi of all pods together, between blocks of time. It includes troubles that the pods share. */
+export const burstiness = (ticks: readonly PodTick[]): number => overTime(blocksOf(ticks));
+
+const overTime = (blocks: readonly (readonly Group[])[]): number =>
+  clearest(blocks.map((groups) => [groups.map(joined)]));
 
 export const total = (cells: readonly Tally[]): Tally => {
   let [requests, failures] = [0, 0];
@@ -66,6 +72,9 @@ export const total = (cells: readonly Tally[]): Tally => {
 const joined = (group: Group): Cell => ({ pod: '', ...total(group) });
 
 // --- blocks of time -------------------------------------------------------------
+
+const blocksOf = (ticks: readonly PodTick[]): readonly (readonly Group[])[] =>
+  blockLengths(ticks).map((ms) => inBlocks(ticks, ms));
 
 const blockLengths = (ticks: readonly PodTick[]): readonly Ms[] => {
   const lengths = ticks.map(({ from, to }) => to - from).sort((a, b) => a - b);

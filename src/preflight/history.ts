@@ -159,9 +159,10 @@ export const calibrateAll = (
   analysed: readonly EvidenceSpec[],
   { history, current }: Past,
   canaryPods: number,
+  isSticky = false,
 ): Pick<Facts, 'metrics' | 'calibrations'> & { readonly findings: readonly Finding[] } => {
   const found = analysed.map((metric) => {
-    const calibration = calibrate(metric, sampleOf(history, metric), canaryPods, sampleOf(current, metric));
+    const calibration = calibrate(metric, sampleOf(history, metric), canaryPods, sampleOf(current, metric), isSticky);
     return { metric, calibration };
   });
   return {

@@ -109,7 +109,7 @@ const checkOnce = async (input: MetricsInput, target: Target, cache: ObjectCache
     .filter(isEvidence)
     .map((metric) => withSeriesRead(metric, pastOf(read, metric), probes));
   const past = withoutProbes(read, analysed);
-  const calibrated = calibrateAll(analysed, past, canaryPods);
+  const calibrated = calibrateAll(analysed, past, canaryPods, target.sticky !== undefined);
   const ofSelectors = analysed.flatMap((metric) => selectorFindings(spec, metric, read, own.includes(metric.name)));
   const workers = analysed
     .flatMap((metric) => severalWorkers(whereOf(metric), sampleOf(read.history, metric)) ?? [])
