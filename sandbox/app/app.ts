@@ -3,6 +3,7 @@ import { append, type Samples } from '../prometheus/samples.ts';
 import { namedStreams } from '../random.ts';
 import { countInPod, countInRouter, newTarget, type Target } from './exporters.ts';
 import { HANGS, type Response, ROUTES, type Scenario } from './scenario.ts';
+import { type Visitor, visitorsOf } from './sessions.ts';
 
 export const TICK_MS = 500;
 const CLIENT_TIMEOUT_MS = 30_000;
@@ -66,6 +67,7 @@ interface State {
   readonly scenario: Scenario;
   readonly platform: Platform;
   readonly random: Readonly<Record<'users' | 'fault' | 'phases', () => number>>;
+  readonly visitor: (now: number) => Visitor | null;
   readonly pods: Map<string, Pod>;
   readonly router: Target;
   readonly routerPhase: number;
@@ -116,6 +118,14 @@ const destination = ({ scenario, random, pods }: State, backends: readonly Backe
   return backend === undefined || pod === undefined ? null : { pod, service: backend.service };
 };
 
+/** The cookie is set and followed while both versions have a weight. */
+const pinsClients = (backends: readonly Backend[]): boolean => backends.filter(({ weight }) => weight > 0).length > 1;
+
+const backendsFor = (visitor: Visitor | null, backends: readonly Backend[]): readonly Backend[] =>
+  visitor?.pinned != null && pinsClients(backends)
+    ? backends.filter(({ service }) => service === visitor.pinned)
+    : backends;
+
 /** Poisson. */
 const arrivals = ({ random }: State, rps: number): number => {
   const gap = (): number => -Math.log(1 - random.users());
@@ -128,12 +138,13 @@ const arrivals = ({ random }: State, rps: number): number => {
 const latency = ({ scenario: { spread = 0.5 }, random }: State, medianMs: number): number =>
   medianMs * Math.exp(spread * Math.sqrt(-2 * Math.log(1 - random.users())) * Math.cos(2 * Math.PI * random.users()));
 
-const healthyResponse = (state: State): Response => {
-  const { routes = ROUTES, errorRate = 0.005 } = state.scenario;
+const healthyResponse = (state: State, visitor: Visitor | null): Response => {
+  const { routes = ROUTES } = state.scenario;
+  const errorRate = visitor?.isFailing === true ? 0.5 : (state.scenario.errorRate ?? 0.005);
   const luck = state.random.users;
   const { name = '/', ms = 0, clientError } = byShare(routes, ({ share }) => share, luck()) ?? {};
   const code = luck() < errorRate ? 500 : clientError !== undefined && luck() < clientError[1] ? clientError[0] : 200;
-  return { route: name, code, ms: latency(state, ms) };
+  return { route: name, code, ms: latency(state, ms * (visitor?.slowness ?? 1)) };
 };
 
 const respond = (state: State, { pod, service }: Destination, response: Response, now: number): void => {
@@ -160,16 +171,19 @@ const serveUsers = (state: State, backends: readonly Backend[], now: number): vo
   const { scenario, totals } = state;
   const newShare = shareOfNew(state, backends);
   for (let left = arrivals(state, scenario.rps ?? 50); left > 0; left -= 1) {
-    const to = destination(state, backends);
+    const visitor = state.visitor(now);
+    const to = destination(state, backendsFor(visitor, backends));
     if (to === null) continue;
     const { pod } = to;
     pod.firstUserAt ??= now;
     if (pod.isNew) state.firstOnNewAt ??= now;
-    const healthy = healthyResponse(state);
+    const healthy = healthyResponse(state, visitor);
     const change = scenario.change?.(healthy, {
       ...{ isNew: pod.isNew, nth: pod.nth, served: pod.served, busySeconds: (now - pod.firstUserAt) / 1000 },
       ...{ random: state.random.fault, newShare, seconds: secondsOnNew(state, now) },
     });
+    // The cookie comes with the response.
+    if (visitor !== null && pinsClients(backends) && change?.code !== HANGS) visitor.pinned = to.service;
     pod.served += 1;
     totals.users += 1;
     totals.onNew += Number(pod.isNew);
@@ -229,7 +243,9 @@ const tick = (state: State, now: number): void => {
 export const createApp = (scenario: Scenario, platform: Platform, seed: number): App => {
   const streams = namedStreams(seed * 7919);
   const random = { users: streams('users'), fault: streams('fault'), phases: streams('phases') };
+  const { sessions, rps = 50 } = scenario;
   const state: State = {
+    visitor: sessions === undefined ? () => null : visitorsOf(sessions, rps, streams('sessions')),
     ...{ scenario, platform, random, pods: new Map(), router: newTarget(), routerPhase: random.phases() },
     ...{ totals: { users: 0, onNew: 0, harmed: 0 }, inFlight: [], newPods: 0, firstOnNewAt: null },
   };

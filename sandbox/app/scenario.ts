@@ -1,3 +1,5 @@
+import type { Sessions } from './sessions.ts';
+
 export interface Route {
   readonly name: string;
   /** Of all user requests. */
@@ -90,6 +92,8 @@ export interface Scenario {
   /** What differs from the healthy response; null: nothing. */
   readonly change?: (response: Response, request: Request) => Partial<Response> | null;
   readonly client?: Client;
+  /** Users have sessions, and stay on one version. Absent: every request is another user's. */
+  readonly sessions?: Sessions;
   /** The new version's histogram bounds, in seconds. */
   readonly newBuckets?: readonly number[];
   /** The new version exports OpenTelemetry's metric names. */

@@ -14,6 +14,7 @@ import { DEFAULT_WEIGHTS, makePlan } from '../../../src/rollout/machine/make-pla
 import type { Plan, Target } from '../../../src/rollout/model/plan.ts';
 import type { ArmStatus } from '../../../src/rollout/model/rollout.ts';
 import type { Spec } from '../../../src/rollout/model/spec.ts';
+import { stickyCookie } from '../../../src/rollout/model/sticky.ts';
 import { ok } from '../../../src/util/units.ts';
 import { deploymentWorkload } from '../../../src/workloads/deployment/index.ts';
 
@@ -87,9 +88,11 @@ export const sourceOf = (samples: Samples, now: () => number): MetricsProvider =
 
 export const planOf = async (scenario: Scenario, source: MetricsProvider, now: number): Promise<Plan> => {
   const input = { spec: SPEC, source, presets: PRESETS, workload: workloadOf(scenario), now, signal: SIGNAL };
-  const checked = await checkMetrics(input, TARGET, SEEN);
+  const isSticky = scenario.inputs?.['sticky'] === 'true';
+  const target = isSticky ? { ...TARGET, sticky: stickyCookie(TARGET, SPEC.timeoutMs) } : TARGET;
+  const checked = await checkMetrics(input, target, SEEN);
   const planned = makePlan(SPEC, {
-    ...{ ...checked, target: TARGET, settleMs: 0, revertMs: 0, readsPerLook: 1, smoke: [], uids: {}, original: null },
+    ...{ ...checked, target, settleMs: 0, revertMs: 0, readsPerLook: 1, smoke: [], uids: {}, original: null },
     ...{ stableReplicas: scenario.replicas ?? 3, stableTemplate: '', fromImages: [] },
     run: { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null },
     abilities: {
