@@ -7,9 +7,22 @@ export interface TrafficRecord {
   readonly version: string | null;
   readonly code: number;
   readonly latencyMs: number;
+  /** Which of the stream's `clients` sent it. */
+  readonly client?: number;
   /** Why no pod answered: such a request was lost by the way it took, not by the version. */
   readonly lost: 'no-route' | 'no-backend' | 'no-service' | 'no-endpoints' | 'refused' | null;
 }
+
+/** For each client, the versions that answered it, in order and without repeats. */
+export const versionsByClient = (records: readonly TrafficRecord[]): ReadonlyMap<number, readonly string[]> => {
+  const clients = new Map<number, readonly string[]>();
+  for (const { client, version } of records) {
+    if (client === undefined || version === null) continue;
+    const known = clients.get(client) ?? [];
+    if (known.at(-1) !== version) clients.set(client, [...known, version]);
+  }
+  return clients;
+};
 
 export interface VersionTraffic {
   readonly requests: number;

@@ -24,6 +24,8 @@ export interface TrafficOptions {
   /** Which rules of the route get traffic, in turn; all when absent. */
   readonly rules?: readonly number[];
   readonly seed?: number;
+  /** So many clients send the requests in turn, and keep their cookies; absent: nobody keeps any. */
+  readonly clients?: number;
 }
 
 export interface Traffic {
@@ -38,8 +40,10 @@ export interface Traffic {
 type Streams = ReturnType<typeof namedStreams>;
 
 interface Stream {
-  readonly options: Required<Omit<TrafficOptions, 'rules' | 'outrankedBy'>> & TrafficOptions;
+  readonly options: Required<Omit<TrafficOptions, 'rules' | 'outrankedBy' | 'clients'>> & TrafficOptions;
   readonly random: Streams;
+  /** Of each client, `name=value` by name. */
+  readonly jars: readonly Map<string, string>[];
   sent: number;
 }
 
@@ -105,13 +109,21 @@ const pickBackend = (rule: Rule, random: Streams): Rule['backends'][number] | nu
   return null;
 };
 
-const ruleNow = (cluster: Cluster, { options, sent }: Stream): Rule | undefined => {
+const jarOf = ({ jars, sent }: Stream): Map<string, string> | undefined => jars[sent % jars.length];
+
+/** A rule that also matches on a cookie outranks the same rule without it. */
+const ruleNow = (cluster: Cluster, stream: Stream): Rule | undefined => {
+  const { options, sent } = stream;
   const [kind = '', name = ''] = options.target.split('/');
   const rulesOf = (route: string): readonly Rule[] | undefined =>
     cluster.dataPlane.rules.get(routeKey(kind, options.namespace, route));
-  const rules = rulesOf(options.outrankedBy ?? name) ?? rulesOf(name) ?? [];
-  const used = options.rules ?? rules.map(({ index }) => index);
-  return rules[used[sent % Math.max(1, used.length)] ?? 0];
+  const outranking = options.outrankedBy === undefined ? undefined : rulesOf(options.outrankedBy);
+  const rules = outranking ?? rulesOf(name) ?? [];
+  const open = outranking ?? rules.filter(({ cookie }) => cookie === undefined);
+  const used = options.rules ?? open.map(({ index }) => index);
+  const rule = rules[used[sent % Math.max(1, used.length)] ?? 0];
+  const cookies = [...(jarOf(stream)?.values() ?? [])].join('; ');
+  return rules.find(({ matches, cookie }) => matches === rule?.matches && cookie?.test(cookies)) ?? rule;
 };
 
 const pickByRoute = (cluster: Cluster, stream: Stream): Picked => {
@@ -119,7 +131,9 @@ const pickByRoute = (cluster: Cluster, stream: Stream): Picked => {
   if (rule === undefined) return nobody(404, '', 'no-route');
   const backend = pickBackend(rule, stream.random);
   if (backend === null) return nobody(500, '', 'no-backend');
-  const { service, subset } = backend;
+  const { service, subset, setCookie } = backend;
+  const [pair] = setCookie?.split(';') ?? [];
+  if (pair !== undefined) jarOf(stream)?.set(pair.split('=')[0] ?? '', pair);
   const all = cluster.dataPlane.endpoints.get(service);
   const isIn = (uid: string): boolean => {
     const { labels = {} } = podsNow(cluster.context.store).byUid.get(uid)?.metadata ?? {};
@@ -169,8 +183,9 @@ const send = (cluster: Cluster, stream: Stream, counters: Counters): TrafficReco
   const byService = stream.options.target.startsWith('service/');
   if (!byService) copy(cluster, stream, counters);
   const picked = byService ? pickByService(cluster, stream) : pickByRoute(cluster, stream);
+  const { clients } = stream.options;
+  const base = { at: Date.now(), service: picked.service, ...(clients && { client: stream.sent % clients }) };
   stream.sent += 1;
-  const base = { at: Date.now(), service: picked.service };
   if (picked.pod === null)
     return { ...base, pod: null, version: null, code: picked.code, latencyMs: 0, lost: picked.reason };
   return { ...base, pod: picked.pod.metadata.name, ...answer(picked.pod, stream.random, counters), lost: null };
@@ -240,6 +255,7 @@ export const createTraffic = (cluster: Cluster, defaultSeed: number): Traffic =>
       const stream: Stream = {
         options: { ...options, namespace, seed },
         random: namedStreams(seed),
+        jars: Array.from({ length: options.clients ?? 0 }, () => new Map()),
         sent: 0,
       };
       const end = flow(cluster, stream, counters, records);

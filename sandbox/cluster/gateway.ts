@@ -14,6 +14,8 @@ export interface Backend {
   /** Only its pods with these labels; null: a subset that nobody has defined. */
   readonly subset?: Readonly<Record<string, string>> | null;
   readonly weight: number;
+  /** The `Set-Cookie` that it adds to responses. */
+  readonly setCookie?: string | undefined;
 }
 
 /** A rule as the data plane has it. */
@@ -24,6 +26,9 @@ export interface Rule {
   readonly backends: readonly Backend[];
   /** Services that get copies, of so many in a hundred requests. */
   readonly mirrors?: readonly Backend[];
+  /** What it matches apart from `Cookie`, and the pattern for that header. */
+  readonly matches?: string;
+  readonly cookie?: RegExp | undefined;
 }
 
 /** What the proxy knows, which is what was true a moment ago. */
@@ -93,12 +98,29 @@ const statusOf = (context: Context, route: KubeObject): ParentStatus => {
   return { parents };
 };
 
+type Matches = NonNullable<NonNullable<RouteSpec['rules']>[number]['matches']>;
+
+const matchOf = (matches: Matches): Pick<Rule, 'matches' | 'cookie'> => {
+  const pattern = matches[0]?.headers?.find(({ name, type }) => name === 'Cookie' && type === 'RegularExpression');
+  const others = matches.map(({ headers = [], ...rest }) => [rest, headers.filter(({ name }) => name !== 'Cookie')]);
+  return { matches: JSON.stringify(others), cookie: pattern && new RegExp(pattern.value) };
+};
+
+const setCookieOf = ({ filters = [] }: BackendRef): string | undefined =>
+  filters.flatMap((filter) => filter.responseHeaderModifier?.add ?? []).find(({ name }) => name === 'Set-Cookie')
+    ?.value;
+
 const rulesOf = (route: KubeObject): Rule[] => {
   const { namespace = '', name } = route.metadata;
-  return (viewSpec<RouteSpec>(route).rules ?? []).map(({ backendRefs = [], filters = [] }, index) => ({
+  return (viewSpec<RouteSpec>(route).rules ?? []).map(({ backendRefs = [], filters = [], matches = [] }, index) => ({
+    ...matchOf(matches),
     route: routeKey(route.kind, namespace, name),
     index,
-    backends: backendRefs.map((backend) => ({ service: serviceKey(backend, namespace), weight: backend.weight ?? 1 })),
+    backends: backendRefs.map((backend) => ({
+      service: serviceKey(backend, namespace),
+      weight: backend.weight ?? 1,
+      setCookie: setCookieOf(backend),
+    })),
     mirrors: filters.flatMap(({ requestMirror: mirror }) =>
       mirror === undefined
         ? []

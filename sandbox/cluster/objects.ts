@@ -74,6 +74,7 @@ export interface BackendRef {
   namespace?: string;
   port?: number;
   weight?: number;
+  filters?: { responseHeaderModifier?: { add?: { name: string; value: string }[] } }[];
 }
 
 export interface RouteSpec {
@@ -81,6 +82,7 @@ export interface RouteSpec {
   hostnames?: string[];
   rules?: {
     name?: string;
+    matches?: { headers?: { type?: string; name: string; value: string }[] }[];
     backendRefs?: BackendRef[];
     filters?: { requestMirror?: { backendRef: BackendRef; percent?: number } }[];
   }[];
