@@ -1,11 +1,13 @@
 // With `route: selector` the versions never have users at the same time. Stable is counted before the switch, and the canary is
 // compared with that baseline afterwards.
+import type { Evidence } from '../rollout/model/metric.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
+import type { MetricState, Rollout, Stream } from '../rollout/model/rollout.ts';
 import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import { formatCount } from '../util/format.ts';
 import type { Arm } from '../util/units.ts';
+import { addTallies, addTick, type EvidenceSettings, NO_EVIDENCE, type Tick } from './evidence.ts';
 import { subjectOf } from './metric-state.ts';
 import { requestSeries } from './new-series.ts';
 
@@ -25,6 +27,15 @@ export const isIdle = (rollout: Rollout, spec: MetricSpec, arm: Arm): boolean =>
   usesBaseline(rollout, spec) &&
   subjectOf(rollout) === 'canary' &&
   arm === (isBaselineStep(rollout) ? 'canary' : 'stable');
+
+/**
+ * Tests all of the canary's requests against the baseline, as two samples. The limit that `frozenLimit` derives from stable's
+ * counts is too loose for one short step: 0 failures in 77 requests, with bursts allowed for, excused an error rate of 47%.
+ */
+export const againstBaseline = ({ evidence, total }: Stream, tick: Tick, settings: EvidenceSettings): Evidence => {
+  const subject = addTallies(evidence.subject, tick.subject);
+  return addTick(NO_EVIDENCE, { step: tick.step, subject, reference: total.stable, frozen: null }, settings);
+};
 
 /** Before the switch there is nothing to analyse yet. */
 export const withBaselineVerdict = (metric: MetricState): MetricState => {

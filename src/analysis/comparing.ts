@@ -4,7 +4,7 @@ import type { Reading } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout, Stream, Tally } from '../rollout/model/rollout.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
 import { align, type Pair } from './alignment.ts';
-import { isIdle } from './baseline.ts';
+import { againstBaseline, isIdle } from './baseline.ts';
 import { tallyOf } from './counting.ts';
 import { addTallies, addTick, frozenLimit } from './evidence.ts';
 import { withProfiles } from './latency-profiles.ts';
@@ -148,11 +148,10 @@ const withTick = (rollout: Rollout, spec: EvidenceSpec, stream: Stream, step: nu
     reference: theirs ?? NOTHING,
     frozen,
   };
-  const evidence = addTick(
-    learnt.evidence,
-    tick,
-    settingsOf(spec, calibration, stepsOf(rollout, subject), stream.bound),
-  );
+  const settings = settingsOf(spec, calibration, stepsOf(rollout, subject), stream.bound);
+  const evidence = isIdle(rollout, spec, other(subject))
+    ? againstBaseline(learnt, tick, settings)
+    : addTick(learnt.evidence, tick, settings);
   return {
     ...learnt,
     pending: { stable: ahead(stream.pending.stable), canary: ahead(stream.pending.canary) },

@@ -1,5 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { scrapedOnce } from '../../src/analysis/baseline.ts';
+import { randomStream } from '../../sandbox/random.ts';
+import { againstBaseline, scrapedOnce } from '../../src/analysis/baseline.ts';
+import { oddsOf } from '../../src/analysis/evidence.ts';
+import { NOTHING, newStream } from '../../src/analysis/metric-state.ts';
+import type { Stream, Tally } from '../../src/rollout/model/rollout.ts';
 import type { Sample, Series } from '../../src/rollout/model/sample.ts';
 import { targetOf } from '../routers/routes.ts';
 
@@ -28,5 +32,43 @@ describe('canary pods behind a switched Service', () => {
 
   test('keep the series of the only Service that is scraped', () => {
     expect(scrapedOnce(target, sampleOf(via('checkout')))).toEqual(sampleOf(via('checkout')));
+  });
+});
+
+describe("the test against stable's baseline", () => {
+  const ROLLBACK_ODDS = 30;
+
+  /** The highest evidence score over the polls. */
+  const highest = (baseline: Tally, polls: readonly Tally[], phi = 1): number => {
+    const settings = { steps: 2, tolerance: 1.1, phi, ceiling: null, floor: null };
+    let stream: Stream = { ...newStream(null), total: { stable: baseline, canary: NOTHING } };
+    const scores = polls.map((subject) => {
+      const evidence = againstBaseline(stream, { step: 1, subject, reference: NOTHING, frozen: null }, settings);
+      stream = { ...stream, evidence };
+      return oddsOf(evidence, settings);
+    });
+    return Math.max(...scores);
+  };
+
+  test('rolls back a version that fails half of its requests, with a small baseline and bursts allowed for', () => {
+    const polls = Array.from({ length: 10 }, () => ({ requests: 20, failures: 10 }));
+
+    expect(highest({ requests: 77, failures: 0 }, polls, 5)).toBeGreaterThan(ROLLBACK_ODDS);
+  });
+
+  test.each([0.002, 0.05])('rolls back at most 1 in 30 good versions at an error rate of %f, over 40 polls', (rate) => {
+    const random = randomStream(38);
+    const drawn = (requests: number): Tally => ({
+      requests,
+      failures: Array.from({ length: requests }, random).filter((luck) => luck < rate).length,
+    });
+    const runs = Array.from({ length: 300 }, () =>
+      highest(
+        drawn(500),
+        Array.from({ length: 40 }, () => drawn(125)),
+      ),
+    );
+
+    expect(runs.filter((score) => score >= ROLLBACK_ODDS).length).toBeLessThanOrEqual(300 / ROLLBACK_ODDS);
   });
 });
