@@ -8,6 +8,7 @@ import { selector } from '../../src/routers/selector.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import { driverOf, type RouterFixture, wrong } from '../conformance/router-fixture.ts';
+import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { objectAt, send, type World, worldOf, write } from '../conformance/world.ts';
 import { targetOf } from './routes.ts';
 
@@ -90,7 +91,25 @@ const STABLE = { 'app.kubernetes.io/name': 'checkout-2', tier: 'web' };
 const CANARY = { ...STABLE, 'app.kubernetes.io/name': 'checkout-2-canary' };
 const fixture = fixtureOf('one key changed', STABLE, CANARY);
 
-routerConformance(fixture);
+/** Whatever points to the Service has the same single backend before, during and after the rollout. */
+const ofService: Fares = {
+  how: 'not touched',
+  source:
+    'https://kubernetes.io/docs/reference/networking/virtual-ips/: a Service leads to pods, and knows no versions',
+};
+const oneBackend: OneBackend = {
+  authentication: ofService,
+  rewrites: ofService,
+  stickiness: ofService,
+  'health checks': ofService,
+  'TLS to the pods': ofService,
+  'timeouts and buffers': ofService,
+  retries: ofService,
+  'rate limits': ofService,
+  'choice of a pod': ofService,
+};
+
+routerConformance({ ...fixture, oneBackend });
 routerConformance(
   fixtureOf('keys added and removed', { ...STABLE, 'helm.sh/chart': 'shop' }, { ...CANARY, track: 'canary' }),
 );

@@ -1,4 +1,4 @@
-scenario: blue-green with an active and a preview Service and no router is refused with what is missing
+scenario: blue-green with an active and a preview Service and no router switches the active one
 source: https://github.com/argoproj/argo-rollouts/issues/2488
 base: [deployment-own-registry, auto-metrics]
 with:
@@ -7,9 +7,9 @@ with:
   weights: ""
   keep-stable: 900s
 users: service/web-active
-ends: rejected route-not-found
-rules: [route-none-found]
-shows: [web-active]
+ends: promoted completed
+rules: [selector-chosen, bypass-service]
+shows: [web-active, web-preview]
 ---
 kind: Deployment
 spec:

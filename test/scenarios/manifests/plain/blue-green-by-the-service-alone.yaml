@@ -1,4 +1,4 @@
-scenario: blue-green with nothing but a Service is told what it lacks, and no way that is refused next
+scenario: blue-green with nothing but a Service switches its selector
 source: https://github.com/Azure/k8s-deploy/pull/283
 with:
   manifest: nginx.yaml
@@ -25,9 +25,9 @@ files:
               image: "nginx"
               ports: [{ containerPort: 80 }]
 users: service/nginx-service
-ends: rejected route-not-found
-rules: [route-none-found]
-shows: [blue-green]
+ends: promoted completed
+rules: [selector-chosen]
+shows: [nginx-service]
 ---
 apiVersion: v1
 kind: Service
