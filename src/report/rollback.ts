@@ -43,6 +43,8 @@ const trafficLine = (rollout: Rollout): Inline | null => {
   const when = `${formatTime(traffic.wayBackDoneAt)}${took}`;
   if (!isReturned(rollout)) return say`The rollback to ${from} was accepted at ${when} and is not confirmed yet.`;
   const level = traffic.rung === null ? '' : `, ${VERIFICATION_LEVELS[traffic.rung]}`;
+  if (rollout.plan.target.selectors !== undefined)
+    return say`New connections go to ${from} again, returned at ${when}${level}. Open connections reach the canary until its pods exit.`;
   return say`All traffic is on ${from} again, returned at ${when}${level}.`;
 };
 

@@ -392,6 +392,10 @@ export const ROUTES_CATALOG = {
     'route-unsupported',
     'A load balancer, a `Local` traffic policy or DNS follows a selector switch late, and requests may fail.',
   ),
+  'selector-hold-keeps-connections': warning(
+    'route-unsupported',
+    'With `route: selector` and `on-failure: hold`, open connections stay on the failed canary while it is held.',
+  ),
   'selector-metric-by-service': warning(
     'route-unsupported',
     'With `route: selector`, both versions serve through one Service. Select metrics by pod or Deployment.',
