@@ -1,5 +1,5 @@
 // Generates the tables in docs/routers from the router registry and the rows of the e2e suite.
-import { ROWS, type RouterRow } from '../e2e/suites/routers/rows.ts';
+import { ALL_ROWS, type RouterRow } from '../e2e/suites/routers/rows.ts';
 import { groupOf, type Permission } from '../src/kube/objects/objects.ts';
 import { mergePermissions } from '../src/kube/objects/rbac.ts';
 import type { TrafficRouter } from '../src/ports/traffic-router.ts';
@@ -15,7 +15,7 @@ import { formatDuration } from '../src/util/format.ts';
 import { code, table } from './tables.ts';
 
 const percent = (basisPoints: number): string => `${basisPoints / 100}%`;
-const rowsOf = (router: TrafficRouter): readonly RouterRow[] => ROWS.filter((row) => row.router === router.name);
+const rowsOf = (router: TrafficRouter): readonly RouterRow[] => ALL_ROWS.filter((row) => row.router === router.name);
 
 const finest = ({ abilities }: TrafficRouter): string =>
   abilities.unit === 'pods' ? 'one pod' : percent(abilities.granularity);

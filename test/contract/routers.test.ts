@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { collectionOf, kindName } from '../../e2e/harness/kinds.ts';
 import { OWN_DEFINITIONS } from '../../e2e/schemas/index.ts';
 import { CASES } from '../../e2e/suites/routers/cases/index.ts';
-import { ROWS } from '../../e2e/suites/routers/rows.ts';
+import { ALL_ROWS, ROWS } from '../../e2e/suites/routers/rows.ts';
 import { files, importsOf, textOf } from '../../scripts/sources.ts';
 import { readRoute } from '../../src/config/release/routes.ts';
 import { inputTree } from '../../src/config/text/tree.ts';
@@ -85,7 +85,7 @@ describe('every router', () => {
   test.each(routers)('says in its first 20 lines what the e2e suite tests it on: $name', ({ name }) => {
     const top = textOf(`docs/routers/${name}.md`).split('\n').slice(0, 20);
     const line = top.find((one) => one.startsWith('**Tested on:**')) ?? '';
-    const rows = ROWS.filter(({ router }) => router === name);
+    const rows = ALL_ROWS.filter(({ router }) => router === name);
     const planes = rows.flatMap(({ plane }) => plane ?? []);
     const schemas = rows.filter(({ plane }) => plane === null).map(({ schema }) => schema);
 
@@ -111,7 +111,9 @@ describe('every router', () => {
     );
 
     expect(untried.map(({ router, kind }) => `${router}: ${kind.kind}`)).toEqual([]);
-    expect(routers.filter(({ name }) => !ROWS.some((row) => row.router === name)).map(({ name }) => name)).toEqual([]);
+    expect(routers.filter(({ name }) => !ALL_ROWS.some((row) => row.router === name)).map(({ name }) => name)).toEqual(
+      [],
+    );
   });
 
   test('that is tried is there, with that kind', () => {
@@ -146,7 +148,7 @@ describe('every router', () => {
   });
 
   test('is counted in the comparison, and so are those that no data plane tried', () => {
-    const untried = routers.filter(({ name }) => ROWS.every((row) => row.router !== name || row.plane === null));
+    const untried = routers.filter(({ name }) => ALL_ROWS.every((row) => row.router !== name || row.plane === null));
 
     const [row = ''] = /^\| Routers \|.*$/m.exec(textOf('docs/concepts/comparison.md')) ?? [];
 

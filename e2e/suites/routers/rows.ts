@@ -83,3 +83,9 @@ export const ROWS: readonly RouterRow[] = [
   row('appmesh', 'appmesh', 'VirtualRouter', OWN),
   row('servicesplitter', 'consul', 'ServiceSplitter', OWN),
 ];
+
+/** With the routers whose cases are in e2e/real-node, because they need kube-proxy. */
+export const ALL_ROWS: readonly RouterRow[] = [
+  ...ROWS,
+  row('selector', 'selector', 'Service', BUILT_IN, `kube-proxy 1.34 and ${BY_TRAEFIK}`),
+];
