@@ -17,6 +17,7 @@ import { LOAD_CASES } from './load.ts';
 import { rollbackReport } from './report.ts';
 import type { Scene, Setup } from './scene.ts';
 import { SHAPE_CASES } from './shapes.ts';
+import { STICKY_CASES } from './sticky.ts';
 import { lostRunner, missingRole } from './watchdog.ts';
 
 export interface Case extends Setup {
@@ -186,6 +187,7 @@ export const CASES: readonly Case[] = [
   { name: 'unauthorized', title: 'answers 401 to everyone', app: 'express', play: bad('unauthorized', 1) },
   { name: 'watchdog-rbac', title: "the watchdog's Role is missing", app: 'express', play: missingRole },
   { name: 'no-probe', title: 'no readiness probe', app: 'fastapi', hasProbe: false, play: noProbe },
+  ...STICKY_CASES,
 ];
 
 export const casesNamed = (names: readonly string[]): readonly Case[] => {

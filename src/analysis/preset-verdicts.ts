@@ -113,6 +113,13 @@ const silent: Test = ({ rollout: { plan }, signals, metric: { traffic, isPartial
   const silence = applies ? silenceOf(traffic, plan, signals) : null;
   if (silence === null) return null;
   const state = `the canary served no user requests for ${formatDuration(silence.ms)}, although about ${formatCount(silence.due)} were expected`;
+  // Only new clients reach a sticky canary, so it can be idle for a while without hanging.
+  if (plan.target.sticky !== undefined) {
+    const idle = `the canary served no user requests for ${formatDuration(silence.ms)}. Either it hangs, or all clients are pinned to stable`;
+    return silence.ms < plan.timings.noDataMs
+      ? { kind: 'held', odds: null, explanation: idle }
+      : failed('no-users', null, idle);
+  }
   if (silence.hasAnswered)
     return failed('unanswered', null, `${state}. It served requests earlier, so it has started to hang`);
   const elsewhere =
@@ -126,7 +133,12 @@ const partlyAnswering: Test = ({ rollout, signals, metric: { traffic, isPartial 
   const { plan, unwatched, suspectedMs } = rollout;
   // These leave requests uncounted that were answered.
   const isWhole = isPartial !== true && unwatched.length === 0 && plan.judgement.ignoreFirstMs === 0;
-  const found = traffic !== undefined && isWhole && isOn(signals, 'unanswered') ? unansweredOf(traffic, plan) : null;
+  // The share of sticky clients lags behind the weight.
+  const followsWeight = plan.target.sticky === undefined;
+  const found =
+    traffic !== undefined && isWhole && followsWeight && isOn(signals, 'unanswered')
+      ? unansweredOf(traffic, plan)
+      : null;
   if (traffic === undefined || found === null || found.odds < plan.judgement.holdOdds) return null;
   const { answered, due } = answeredAndDue(traffic, plan);
   const explanation = `about ${formatRatio(1 - found.answers)} of the canary's requests get no response. It served ${formatCount(answered)} of about ${formatCount(due)}, and the total fell as its weight rose. Evidence score ${formatOdds(found.odds)}; rollback threshold ${plan.judgement.rollbackOdds}`;

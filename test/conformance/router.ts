@@ -15,6 +15,7 @@ import { checkedWrite, driverOf, findingOf, type RouterFixture, specs, unmark } 
 import { mirrorConformance } from './router-mirror.ts';
 import { oneBackendConformance } from './router-one-backend.ts';
 import { previewConformance } from './router-preview.ts';
+import { stickyConformance } from './router-sticky.ts';
 import { objectAt, operationsOf, send, sendAll, type World, without, write } from './world.ts';
 
 /** What is asked beside the rest of a router that makes the objects which hold its weights. */
@@ -213,6 +214,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
   describe(`router ${fixture.title}`, () => {
     previewConformance(fixture);
     mirrorConformance(fixture);
+    stickyConformance(fixture);
 
     describe('setting a weight', () => {
       test('finds nothing wrong with a valid world', () => {

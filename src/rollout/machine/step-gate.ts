@@ -263,10 +263,11 @@ const leastShare = (rollout: Rollout, state: MetricState): number => {
 /** One client that keeps its connection to the canary: so many requests a second, within these bounds of the share. */
 const STICKY_CLIENT = { rps: 2, least: 0.08, most: 0.4 } as const;
 
-const stickyShare = ({ share, shareMs }: MetricState): number => {
-  const rps = (1000 * (share.canary + share.stable)) / Math.max(1, shareMs?.canary ?? 0, shareMs?.stable ?? 0);
-  return Math.min(STICKY_CLIENT.most, Math.max(STICKY_CLIENT.least, STICKY_CLIENT.rps / rps));
-};
+const rpsOf = ({ share, shareMs }: MetricState): number =>
+  (1000 * (share.canary + share.stable)) / Math.max(1, shareMs?.canary ?? 0, shareMs?.stable ?? 0);
+
+const stickyShare = (state: MetricState): number =>
+  Math.min(STICKY_CLIENT.most, Math.max(STICKY_CLIENT.least, STICKY_CLIENT.rps / rpsOf(state)));
 
 /**
  * V3. More than asked, or nothing where at least 20 requests were due, means that the weight is not in force. Less is
@@ -284,8 +285,11 @@ const wrongShare = (rollout: Rollout): Reason | null => {
   // Worker processes that take turns behind a metrics port give no share.
   if (isPreset && state.isPartial === true) return null;
   const asked = rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  const error = Math.sqrt((asked * (1 - asked)) / seen.requests);
-  const least = isPreset ? stickyShare(state) : 0.03;
+  // With `sticky`, the router draws clients and not requests. There are few if all of them are busy.
+  const isSticky = target.sticky !== undefined;
+  const draws = isSticky ? Math.min(seen.requests, rpsOf(state) / STICKY_CLIENT.rps) : seen.requests;
+  const error = Math.sqrt((asked * (1 - asked)) / draws);
+  const least = isPreset || isSticky ? stickyShare(state) : 0.03;
   const tolerance = Math.max(least, 4 * error) + (1.5 * asked * (1 - asked)) / seen.scrapes;
   const unconfirmed = (text: string): Reason => ({ code: 'weight-not-confirmed', metric: null, text });
   if (leastShare(rollout, state) > asked + tolerance) {
@@ -294,7 +298,7 @@ const wrongShare = (rollout: Rollout): Reason | null => {
     );
   }
   // A preset has a signal of its own for this, which names the other causes.
-  if (!isPreset && seen.canary === 0 && asked * seen.requests >= ENOUGH_REQUESTS) {
+  if (!isPreset && seen.canary === 0 && !isSticky && asked * seen.requests >= ENOUGH_REQUESTS) {
     return unconfirmed(
       `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received none of ${formatCount(seen.requests)} requests`,
     );
