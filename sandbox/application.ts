@@ -74,7 +74,7 @@ const objectsOf = ([web, ...others]: readonly KubeObject[], image: string, confi
 };
 
 /** A Job ends a moment after it is created, and fails if its tag says `broken-migration`. */
-const runJobs = (cluster: Cluster, migrations: string[]): void => {
+export const runJobs = (cluster: Cluster, migrations: string[]): void => {
   const { context } = cluster;
   const seen = new Set<string | undefined>();
   context.store.listeners.add(({ object: job }) => {

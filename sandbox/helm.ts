@@ -83,7 +83,9 @@ export const mockHelm = (
     if (history.at(-1)?.status.startsWith('pending'))
       return { error: 'UPGRADE FAILED: another operation (install/upgrade/rollback) is in progress' };
     const config = Object.fromEntries(
-      args.filter((_, index) => args[index - 1] === '--set').map((pair) => pair.split('=')),
+      args
+        .filter((_, index) => ['--set', '--set-string'].includes(args[index - 1] ?? ''))
+        .map((pair) => pair.split('=')),
     );
     const rendered = { config, objects: chart(config) };
     if (args.includes('--dry-run=server')) return printed(rendered);
