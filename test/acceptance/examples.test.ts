@@ -38,8 +38,10 @@ const expectRunning = ({ sandbox: { cluster, github } }: Playing, image: string)
   expect(github.violations).toEqual([]);
 };
 
-// It releases several services: monorepo.test.ts plays it.
-describe.each(allExamples().filter(({ name }) => name !== 'monorepo'))('examples/$name', (example) => {
+/** These release more than one Deployment: monorepo.test.ts and examples-whole.test.ts play them. */
+const APART = ['monorepo', 'helm', 'apply'];
+
+describe.each(allExamples().filter(({ name }) => !APART.includes(name)))('examples/$name', (example) => {
   test('promotes a good version', () =>
     withExample(example, GOOD, async (playing) => {
       const runs = await playing.trigger(PUSH);
