@@ -59,7 +59,9 @@ const CLOSED: readonly string[] = ['promoted', 'rolled-back', 'aborted', 'unchan
 
 const leavesNothing: Promised = {
   says: 'a rollout that says it is over has left nothing behind',
-  brokenBy: ({ runs, open }) => {
+  brokenBy: ({ runs, open, schedule }) => {
+    // The next release has to delete a canary that is kept.
+    if (schedule.shape.holdsFailed && runs.some((run) => statusOf(run) === 'rolled-back')) return null;
     const isOver = runs.every((run) => run.interrupted === null && CLOSED.includes(statusOf(run)));
     const isWarned = runs.some(({ outputs }) => !/"warnings":\[\]/.test(outputs['result'] ?? ''));
     return isOver && !isWarned && open.length > 0 ? open.join(', ') : null;

@@ -9,7 +9,7 @@ const OPTIONS: ShopOptions = { github: { pulls: [{ number: 7, headSha: HEAD }], 
 const expectUntrusted = (shop: Shop, release: Release, calls: number): void => {
   expect(release.outputs, release.stdout).toMatchObject({ status: 'rejected', 'reason-code': 'untrusted-event' });
   expect(release.code).toBe(1);
-  expect(release.result.reason).toMatch(/mallory has the role `read`.*by hand/);
+  expect(release.result.reason).toMatch(/mallory .*`read`.*manually/);
   expect(shop.cluster.calls.slice(calls)).toEqual([]);
 };
 

@@ -4,7 +4,7 @@ import { HOLDING } from './log-lines.ts';
 import { BAD, expectClean, GOOD, type Inputs, inShop, type Shop, STABLE } from './shop.ts';
 import { begin, expectStatus, imageOfStable } from './steering.ts';
 
-const RECIPES = blocksOn<Partial<Job> & { readonly load?: Job }>('own-checks.md');
+const RECIPES = blocksOn<Partial<Job> & { readonly load?: Job }>('guides/smoke-tests.md');
 const inBackground = RECIPES.find(({ steps }) => steps?.some((step) => 'background' in step)) as Job;
 const beside = RECIPES.find(({ load }) => load !== undefined)?.load;
 

@@ -132,7 +132,7 @@ describe.concurrent('with a store that is late', () => {
       const run = await release({ interval: '30s' });
 
       expect(endOf(run), run.stdout).toBe('rolled-back metric-no-data');
-      expect(run.outputs['reason']).toContain('nothing of the canary for the end of this step');
+      expect(run.outputs['reason']).toContain('no canary data for the end of this step');
     }, 'newrelic'),
   );
 
@@ -191,7 +191,7 @@ describe.concurrent('with a store that is late', () => {
     withStore(async ({ shop, store, release }) => {
       const short = await release({ timeout: '40s' });
       expectRejected(shop, short, 'invalid-config');
-      expectFinding(short, 'timeout-too-short-for-provider', 'error', '45 s');
+      expectFinding(short, 'timeout-too-short-for-provider', 'error', '45s');
 
       store.control.trouble = 'refused';
       expectRejected(shop, await release(), 'metrics-unreachable');

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
+import { SETTING_WEIGHT_50 } from '../acceptance/log-lines.ts';
 import { inShop, openShop } from '../acceptance/shop.ts';
 import { virtual } from '../virtual-world.ts';
 
@@ -40,7 +41,7 @@ describe('virtual time', () => {
     'lets a killed run do nothing more',
     inShop({}, async (shop) => {
       const die = new AbortController();
-      const seen = (line: string): void => void (line.includes('setting the canary') && die.abort());
+      const seen = (line: string): void => void (SETTING_WEIGHT_50.test(line) && die.abort());
       const { signal } = await shop.release({}, { die: die.signal, onLine: seen });
       const asked = shop.cluster.calls.length;
       await sleep(600_000);
