@@ -314,7 +314,7 @@ describe.concurrent('the selector is switched back', () => {
       shop.cluster.faults.push({
         matches: ({ verb, resource, name }) =>
           verb === 'patch' && resource === 'services' && name === 'checkout' && refusals.left-- > 0,
-        answer: { kind: 'status', code: 403 },
+        answer: { kind: 'status', code: 403, reason: 'Forbidden', message: 'denied by an admission webhook' },
       });
       await annotate(shop, 'abort');
 
