@@ -7,7 +7,7 @@ const AFTER_MS = 30_000;
 /** One poll of the watchdog, kubectl under its CPU limit, and Traefik's throttle of 2 s. */
 const SLACK_MS = 25_000;
 
-const inputsOf = ({ images }: Scene): Inputs => ({
+export const watchdogInputs = ({ images }: Scene): Inputs => ({
   weights: '50',
   interval: '5m',
   'watchdog-image': images.byDigest('kubectl'),
@@ -16,14 +16,14 @@ const inputsOf = ({ images }: Scene): Inputs => ({
 });
 
 /** The steps of docs/operate/watchdog.md. Returns the watchdog's own Role and RoleBinding, not yet applied. */
-const setUp = async (scene: Scene): Promise<string> => {
+export const setUp = async (scene: Scene, inputs: Inputs = watchdogInputs(scene)): Promise<string> => {
   await scene.kubectl(['create', 'serviceaccount', 'canary-watchdog']);
-  const { summary } = await scene.start('v2', { ...inputsOf(scene), command: 'plan' }).done;
+  const { summary } = await scene.start('v2', { ...inputs, command: 'plan' }).done;
   const blocksIn = (text: string): readonly string[] =>
     [...text.matchAll(/```yaml\n(.*?)```/gs)].map(([, yaml = '']) => yaml);
   // The first plan is refused, and prints the runner's Role with Jobs.
   for (const yaml of blocksIn(summary)) await scene.kubectl(['apply', '-f', '-'], yaml);
-  const plan = await scene.start('v2', { ...inputsOf(scene), command: 'plan' }).done;
+  const plan = await scene.start('v2', { ...inputs, command: 'plan' }).done;
   const role = blocksIn(plan.summary).find((yaml) => yaml.includes('name: "canary-watchdog"'));
   if (role === undefined) throw new Error(`the plan prints no Role for the watchdog: ${plan.summary}`);
   return role;
@@ -36,7 +36,7 @@ const canaryWeight = async (scene: Scene): Promise<number> => {
 
 export const lostRunner = async (scene: Scene): Promise<void> => {
   await scene.kubectl(['apply', '-f', '-'], await setUp(scene));
-  const action = scene.start('v2', inputsOf(scene));
+  const action = scene.start('v2', watchdogInputs(scene));
   try {
     await until('the first weight', 180_000, async () => (await canaryWeight(scene)) > 0);
     const ready = await scene.kubectl(['get', 'job/checkout-canary-watchdog', '-o', 'jsonpath={.status.ready}']);
@@ -67,7 +67,7 @@ export const lostRunner = async (scene: Scene): Promise<void> => {
 
 export const missingRole = async (scene: Scene): Promise<void> => {
   await setUp(scene);
-  const release = await scene.release('v2', { ...inputsOf(scene), interval: '10s' });
+  const release = await scene.release('v2', { ...watchdogInputs(scene), interval: '10s' });
   assertOutcome(scene, release, 'rolled-back, watchdog-not-ready');
   const reason = release.run.outputs['reason'] ?? '';
   scene.claim('the reason names RBAC', reason.includes('lacks RBAC permissions to read the Lease'), reason);

@@ -50,7 +50,7 @@ import { withAddress, withPreviewAndMirror } from './preview.ts';
 import { checkLateRbac, checkRbac, namedRoutePermissions } from './rbac.ts';
 import { rulePermissions, runRules } from './run-rules.ts';
 import { withDefaultCopies, withScrapedCopies } from './scraped-copies.ts';
-import { metricsByService, selectorFallback, withSelectors } from './selector.ts';
+import { selectorFallback, selectorWarnings, withSelectors } from './selector.ts';
 import { plannedChecks, smokePermissions, tryChecks } from './smoke.ts';
 import { type CheckedMetrics, checkMetrics } from './validate-metrics.ts';
 import { nothingThere } from './validate-namespace.ts';
@@ -278,7 +278,7 @@ const withTarget = async (
   const routeFindings = [
     ...occupiedNames(seen, target),
     ...router.check(seen, target),
-    ...metricsByService(spec, target),
+    ...selectorWarnings(spec, target),
   ];
   const [metrics, finest, admitted] = await Promise.all([
     checkMetrics(input, target, seen),

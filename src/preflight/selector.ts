@@ -62,10 +62,7 @@ export const withSelectors = (target: Target, cache: ObjectCache): Target => {
 };
 
 /** Only a warning: `{{service}}` is right for a label that Prometheus adds when it scrapes through the canary Service. */
-export const metricsByService = (
-  { metrics }: Spec,
-  { selectors, service, canaryService }: Target,
-): readonly Finding[] =>
+const metricsByService = ({ metrics }: Spec, { selectors, service, canaryService }: Target): readonly Finding[] =>
   metrics.flatMap((metric) => {
     const used = placeholdersIn(JSON.stringify(metric)).map(({ name }) => name);
     const isByService = used.includes('service') && !used.includes('pods') && !used.includes('deployment');
@@ -77,3 +74,21 @@ export const metricsByService = (
       'Select by `{{pods}}` or `{{deployment}}`.',
     );
   });
+
+const heldConnections = ({ conduct }: Spec, { selectors }: Target): readonly Finding[] =>
+  selectors === undefined || conduct.onFailure !== 'hold'
+    ? []
+    : [
+        finding(
+          'selector-hold-keeps-connections',
+          'on-failure',
+          'A selector switch closes no connections, so their clients stay on a failed canary for as long as its pods are held.',
+          'Remove `on-failure: hold` if clients keep their connections to the Service open.',
+        ),
+      ];
+
+/** Warnings about inputs that work differently with `route: selector`. */
+export const selectorWarnings = (spec: Spec, target: Target): readonly Finding[] => [
+  ...metricsByService(spec, target),
+  ...heldConnections(spec, target),
+];

@@ -245,7 +245,7 @@ const byHandGroups = (rollout: Rollout): readonly (string | null)[] => {
   const state = stateName(deployment);
   return [
     stableBack,
-    commandGroup('Send 100% to stable and remove the canary backend from the route', [
+    commandGroup(toStableTitle(target), [
       ...routes.map((route) =>
         kubectlLine({ ...target, namespace: route.namespace }, 'edit', kindOf(route), route.name),
       ),
@@ -260,7 +260,13 @@ const byHandGroups = (rollout: Rollout): readonly (string | null)[] => {
   ];
 };
 
-const kindOf = ({ plural, apiVersion }: ObjectRef): string => `${plural}.${apiVersion.split('/')[0] ?? ''}`;
+const kindOf = ({ plural, apiVersion }: ObjectRef): string =>
+  apiVersion === 'v1' ? plural : `${plural}.${apiVersion.split('/')[0] ?? ''}`;
+
+const toStableTitle = ({ selectors }: Target): string =>
+  selectors === undefined
+    ? 'Send 100% to stable and remove the canary backend from the route'
+    : "Point the Service's selector back at stable's pods";
 
 const stableBackCommands = ({ plan }: Rollout): readonly (string | null)[] => {
   const { target, fromImages } = plan;

@@ -4,9 +4,12 @@ import { ALL_TRAFFIC } from '../../util/units.ts';
 import { SECOND } from '../text/durations.ts';
 import { choiceOf, type Reading, textOf } from '../text/fields.ts';
 
-/** They stay valid next to `skip-analysis`, so that one workflow or config file serves both cases. */
+/**
+ * They stay valid next to `skip-analysis`, so that one workflow or config file serves both cases. `strategy` is still read,
+ * because blue-green may do without a route.
+ */
 const SKIPPED: readonly string[] = [
-  ...['weights', 'interval', 'steps', 'strategy', 'keep-stable', 'canary-replicas', 'min-canary-replicas'],
+  ...['weights', 'interval', 'steps', 'keep-stable', 'canary-replicas', 'min-canary-replicas'],
   ...['metrics', 'require-evidence', 'min-requests', 'prometheus', 'scrape', 'store'],
   ...['checks', 'load', 'mirror', 'preview', 'match', 'match-for', 'sticky'],
 ];

@@ -379,7 +379,10 @@ const routeFindings = ({ target, plan, fields }: Situation, cache: ObjectCache):
       owner.tool === 'argo-cd' || owner.tool === 'config-sync'
         ? `${early}. If it is reverted at any time, traffic returns to stable.`
         : `${early}, but Flux reconciles less often than that. If Flux reverts the backend, traffic returns to stable.`;
-    const text = `the route backends are managed by ${ownerText(owner)}, which may revert the rollout's changes. ${when} To prevent reverts, add:`;
+    const text =
+      target.selectors === undefined
+        ? `the route backends are managed by ${ownerText(owner)}, which may revert the rollout's changes. ${when} To prevent reverts, add:`
+        : `its selector is managed by ${ownerText(owner)}, which may switch it back to stable and so end the rollout. To prevent that, add:`;
     return [finding('gitops-owns-route', refText(route), `${refText(route)}: ${text}`, snippet)];
   });
 
