@@ -1,5 +1,5 @@
 import { GATEWAYS } from '../sandbox/cluster/context.ts';
-import type { KubeObject, PodTemplate, RouteSpec, WorkloadSpec } from '../sandbox/cluster/objects.ts';
+import type { KubeObject, PodTemplate, RouteSpec, ServiceSpec, WorkloadSpec } from '../sandbox/cluster/objects.ts';
 import { viewSpec } from '../sandbox/cluster/objects.ts';
 import type { Sandbox } from '../sandbox/index.ts';
 import { later } from './later.ts';
@@ -24,7 +24,8 @@ const edit = <Spec>(
 };
 
 const editRoute = (sandbox: Sandbox, { route }: Shape, change: (spec: RouteSpec) => void): void => {
-  if (route !== 'replicas') edit<RouteSpec>(sandbox, [`${GATEWAYS.group}/v1`, KINDS[route], 'checkout'], change);
+  if (route !== 'replicas' && route !== 'selector')
+    edit<RouteSpec>(sandbox, [`${GATEWAYS.group}/v1`, KINDS[route], 'checkout'], change);
 };
 
 const podsOf = ({ cluster }: Sandbox, isOurs: (pod: KubeObject) => boolean): readonly KubeObject[] =>
@@ -84,6 +85,11 @@ const annotateTemplate = (sandbox: Sandbox, key: string, value: string): void =>
 /** Somebody else's hand in the shop. Resolves when it is withdrawn, where it is. */
 export const changeWorld = async (sandbox: Sandbox, { shape, app }: Schedule, what: Change): Promise<void> => {
   const { cluster } = sandbox;
+  // Helm or GitOps applies the Service again.
+  if (shape.route === 'selector' && what === 'entry removed')
+    return edit<ServiceSpec>(sandbox, ['v1', 'Service', 'checkout'], (spec) => {
+      spec.selector = { app: 'checkout' };
+    });
   switch (what) {
     case 'weights edited':
       return editRoute(sandbox, shape, ({ rules = [] }) => {

@@ -82,6 +82,12 @@ const shapeOf = (random: Random, app: App): Shape => {
   };
 };
 
+/** Two in five of the releases without an HTTPRoute switch the Service's selector. */
+const withSelector = (shape: Shape, random: Random): Shape =>
+  shape.route !== 'httproute' && random() < 0.4
+    ? { ...shape, route: 'selector', weights: [0, 100], promoteAt: '100' }
+    : shape;
+
 const AHEAD: Choice<Shape['ahead']> = [
   [null, 6],
   ['preview', 2],
@@ -213,7 +219,7 @@ const SEEN_ANYWAY: readonly Change[] = ['weights edited', 'entry removed'];
 export const draw = (seed: number): Schedule => {
   const random = randomStream(seed * 7_919 + 17);
   const app = choose(random, APPS);
-  const shape = shapeOf(random, app);
+  const shape = withSelector(shapeOf(random, app), randomStream(seed * 6_007 + 29));
   const latency = latencyOf(random);
   const count = choose(random, [
     [0, 3],

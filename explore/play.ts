@@ -103,7 +103,7 @@ const rescue = async (stage: Stage): Promise<readonly Ran[]> => {
     ...inputsOf({ ...shape, approval: false, metrics: 'none', ahead: null }, sandbox.prometheus.url),
     until: '',
   };
-  const release = { ...plain, weights: '50', interval: '1s', image: RESCUE };
+  const release = { ...plain, weights: shape.route === 'selector' ? '' : '50', interval: '1s', image: RESCUE };
   while (remainsIn(sandbox).length > 0 && rescues.length < MOST_RESCUES) {
     rescues.push(await startRun(sandbox, { name: `rescue ${rescues.length + 1}`, inputs: release }).ended);
   }

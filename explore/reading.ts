@@ -1,5 +1,5 @@
 // What the promises read out of a story.
-import type { BackendRef, KubeObject, RouteSpec, WorkloadSpec } from '../sandbox/cluster/objects.ts';
+import type { BackendRef, KubeObject, RouteSpec, ServiceSpec, WorkloadSpec } from '../sandbox/cluster/objects.ts';
 import { viewSpec, viewStatus } from '../sandbox/cluster/objects.ts';
 import { type Saved, savedIn } from './journal.ts';
 import { type Act, actsOf, type Change, type Schedule } from './schedule.ts';
@@ -19,8 +19,9 @@ export const ROUTES = ['HTTPRoute', 'GRPCRoute'];
 
 const weightOf = ({ weight = 1 }: BackendRef): number => weight;
 
-/** The canary's share of the first rule, 0 to 1. */
+/** The canary's share of the first rule, or of a Service by its selector; 0 to 1. */
 export const shareIn = (route: KubeObject | null): number => {
+  if (route?.kind === 'Service') return Number(viewSpec<ServiceSpec>(route).selector?.['app'] === CANARY);
   const entries = route === null ? [] : (viewSpec<RouteSpec>(route).rules?.[0]?.backendRefs ?? []);
   const total = entries.reduce((sum, entry) => sum + weightOf(entry), 0);
   const own = entries.filter(({ name }) => name === CANARY).reduce((sum, entry) => sum + weightOf(entry), 0);
@@ -49,7 +50,8 @@ export interface Shift {
 }
 
 export const shiftsOf = (story: Story): readonly Shift[] => {
-  const routes = story.versions.filter(({ kind, name }) => ROUTES.includes(kind) && name === 'checkout');
+  const kinds = story.schedule.shape.route === 'selector' ? ['Service'] : ROUTES;
+  const routes = story.versions.filter(({ kind, name }) => kinds.includes(kind) && name === 'checkout');
   return routes.flatMap(({ at, object, byHand }, index) => {
     const last = routes[index - 1];
     const before = last?.object ?? null;

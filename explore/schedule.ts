@@ -46,7 +46,7 @@ export interface Happening {
 export type App = 'good' | 'fails half' | 'fails a fifth' | 'slow' | 'crashes';
 
 export interface Shape {
-  readonly route: 'httproute' | 'grpcroute' | 'replicas';
+  readonly route: 'httproute' | 'grpcroute' | 'replicas' | 'selector';
   readonly metrics: 'counted' | 'latency' | 'query' | 'scrape' | 'none';
   /** In percent, rising. */
   readonly weights: readonly number[];

@@ -61,6 +61,8 @@ const ofIstio = (route: Manifest): Manifest => ({
   spec: { ...route.spec, hostnames: ['shop.example'] },
 });
 
+const hasNoRoute = ({ route }: Shape): boolean => route === 'replicas' || route === 'selector';
+
 const objectsFor = ({ route, ahead }: Shape): readonly object[] => {
   const [deployment, service, httpRoute] = shopObjects({ image: STABLE }) as unknown as readonly [
     Manifest,
@@ -68,6 +70,7 @@ const objectsFor = ({ route, ahead }: Shape): readonly object[] => {
     Manifest,
   ];
   if (route === 'replicas') return [withRole(deployment), service];
+  if (route === 'selector') return [deployment, service];
   const own = ahead === 'mirror' ? ofIstio(httpRoute) : httpRoute;
   return [deployment, service, ...withNeighbours(own, route === 'grpcroute' ? 'GRPCRoute' : 'HTTPRoute')];
 };
@@ -85,10 +88,10 @@ export const openShop = async ({ seed, shape, confirmsMs }: Schedule): Promise<S
   if (shape.hasLoad) serveApp(sandbox, { seed });
   await sandbox.ready(NAMESPACE, 'checkout');
   const { endpoints, rules } = cluster.dataPlane;
-  const isRouted = (): boolean => shape.route === 'replicas' || rules.size > 0;
+  const isRouted = (): boolean => hasNoRoute(shape) || rules.size > 0;
   await sandbox.until('the gateway', () => isRouted() && endpoints.get('shop/checkout')?.length === 3);
-  const target = shape.route === 'replicas' ? 'service/checkout' : `${shape.route}/checkout`;
-  traffic.start({ rps: RPS, target, ...(shape.route !== 'replicas' && { rules: [0] }) });
+  const target = hasNoRoute(shape) ? 'service/checkout' : `${shape.route}/checkout`;
+  traffic.start({ rps: RPS, target, ...(!hasNoRoute(shape) && { rules: [0] }) });
   await sandbox.measured();
   // By now the route has been accepted as it is.
   cluster.pace.routeStatusDelayMs = confirmsMs;
@@ -109,8 +112,9 @@ const METRICS: Readonly<Record<Shape['metrics'], string>> = {
   none: '',
 };
 
-const stepsOf = ({ weights, intervalMs, approval }: Shape): Readonly<Record<string, string>> => {
+const stepsOf = ({ route, weights, intervalMs, approval }: Shape): Readonly<Record<string, string>> => {
   const interval = `${intervalMs / 1000}s`;
+  if (!approval && route === 'selector') return { interval, 'keep-stable': interval };
   if (!approval) return { weights: weights.join(', '), interval };
   const steps = weights.map(
     (weight, index) => `- { weight: ${weight}, interval: ${interval}, approval: ${index === 0} }`,
@@ -128,7 +132,7 @@ const AHEAD: Readonly<Record<NonNullable<Shape['ahead']>, Readonly<Record<string
 export const inputsOf = (shape: Shape, store: string): Readonly<Record<string, string>> => ({
   deployment: 'checkout',
   namespace: NAMESPACE,
-  route: shape.route === 'replicas' ? 'replicas' : `${shape.route}/checkout`,
+  route: hasNoRoute(shape) ? shape.route : `${shape.route}/checkout`,
   metrics: METRICS[shape.metrics],
   ...(shape.metrics === 'scrape'
     ? { scrape: ':9102/metrics' }

@@ -25,6 +25,8 @@ export const simplerThan = (schedule: Schedule): readonly Schedule[] => {
     simplerHappening(one).map((simpler) => happenings.map((other, at) => (at === index ? simpler : other))),
   );
   const plainer = (Object.keys(PLAIN) as (keyof typeof PLAIN)[])
+    // A selector and its weights are valid only together.
+    .filter((part) => shape.route !== 'selector' || (part !== 'route' && part !== 'weights'))
     .filter((part) => JSON.stringify(shape[part]) !== JSON.stringify(PLAIN[part]))
     .map((part) => ({ ...schedule, shape: { ...shape, [part]: PLAIN[part] } }));
   return [

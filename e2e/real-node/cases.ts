@@ -16,6 +16,7 @@ import { HANDOVER_CASES } from './handover.ts';
 import { LOAD_CASES } from './load.ts';
 import { rollbackReport } from './report.ts';
 import type { Scene, Setup } from './scene.ts';
+import { SELECTOR_CASES } from './selector.ts';
 import { SHAPE_CASES } from './shapes.ts';
 import { STICKY_CASES } from './sticky.ts';
 import { lostRunner, missingRole } from './watchdog.ts';
@@ -184,6 +185,7 @@ export const CASES: readonly Case[] = [
     play: replicasRollback,
   },
   { name: 'watchdog', title: 'the runner is killed at 50%', app: 'express', isShort: true, play: lostRunner },
+  ...SELECTOR_CASES,
   { name: 'unauthorized', title: 'answers 401 to everyone', app: 'express', play: bad('unauthorized', 1) },
   { name: 'watchdog-rbac', title: "the watchdog's Role is missing", app: 'express', play: missingRole },
   { name: 'no-probe', title: 'no readiness probe', app: 'fastapi', hasProbe: false, play: noProbe },

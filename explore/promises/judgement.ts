@@ -1,3 +1,4 @@
+import { tagOf } from '../../sandbox/cluster/behaviour.ts';
 import {
   asOf,
   disturbances,
@@ -49,7 +50,7 @@ const soonBack: Promised = {
     if (schedule.app !== 'fails half' || !isSeen(story) || !isLeftAlone || !reachesCluster(schedule)) return null;
     const failures = users.filter(({ code, version }) => code >= 500 && version !== null && version.includes('bad'));
     const [begun, ended] = [failures[0]?.at ?? 0, failures.at(-1)?.at ?? 0];
-    const least = Math.min(...schedule.shape.weights);
+    const least = Math.min(...schedule.shape.weights.filter((weight) => weight > 0));
     const patience = PATIENCE_MS * (least < 20 ? 2 : 1);
     return ended - begun <= patience ? null : `users met its failures for ${secondsText(ended - begun)}`;
   },
@@ -91,7 +92,11 @@ const neverBlamed: Promised = {
       if (run.outputs['reason-code'] !== 'metric-failed') return null;
       const during = users.filter(({ at }) => at >= run.startedAt && at <= run.endedAt);
       const rate = (isStable: boolean): number => {
-        const own = during.filter(({ service }) => (service === 'shop/checkout') === isStable);
+        const own = during.filter(
+          ({ service, version }) =>
+            (schedule.shape.route === 'selector' ? version === tagOf(STABLE) : service === 'shop/checkout') ===
+            isStable,
+        );
         return own.filter(({ code }) => code >= 500).length / Math.max(1, own.length);
       };
       return rate(false) > rate(true) ? null : `${run.name}: ${run.outputs['reason']}`;

@@ -11,6 +11,7 @@ import {
   ROUTES,
   type Shift,
   secondsText,
+  shareIn,
   shiftsOf,
   stateAt,
   updatedAt,
@@ -30,6 +31,8 @@ const rises = (story: Story): readonly Shift[] =>
   );
 
 const isConfirmed = (route: KubeObject): boolean => {
+  // A selector has one weight, and none before it.
+  if (route.kind === 'Service') return true;
   const { parents = [] } = viewStatus<{ parents: readonly { readonly conditions: readonly Condition[] }[] }>(route);
   const seen = parents.flatMap(({ conditions }) => conditions).find(({ type }) => type === 'Accepted');
   return seen?.observedGeneration === route.metadata.generation;
@@ -87,6 +90,7 @@ const closedFirst: Promised = {
     const marked = [
       ...ROUTES.map((kind) => [kind, 'checkout']),
       ['Service', CANARY],
+      ['Service', 'checkout'],
       ['Deployment', 'checkout'],
     ] as const;
     return first(marked, ([kind = '', name = '']) => {
@@ -146,13 +150,16 @@ const foreignInWorkload = (deployment: KubeObject): string => {
   return JSON.stringify([rest, { ...spec, containers: spec.containers.map(({ image: _image, ...own }) => own) }]);
 };
 
+const foreignInService = ({ schedule }: Story, { spec }: KubeObject): string =>
+  schedule.shape.route === 'selector' ? JSON.stringify(spec).replace(CANARY, 'checkout') : JSON.stringify(spec);
+
 const foreignKept: Promised = {
   says: 'what is not the rollout’s stays as it is at any time',
   brokenBy: (story) => {
     const parts = [
       ...ROUTES.map((kind) => [kind, 'checkout', foreignIn] as const),
       ['Deployment', 'checkout', foreignInWorkload] as const,
-      ['Service', 'checkout', ({ spec }: KubeObject) => JSON.stringify(spec)] as const,
+      ['Service', 'checkout', (service: KubeObject) => foreignInService(story, service)] as const,
       ['Service', 'assets', ({ spec }: KubeObject) => JSON.stringify(spec)] as const,
     ];
     return first(parts, ([kind, name, foreign]) => {
@@ -169,6 +176,8 @@ const foreignKept: Promised = {
 const entriesBack: Promised = {
   says: 'in the end the route is as it was',
   brokenBy: (story) => {
+    if (shareIn(versionsOf(story, 'Service', 'checkout').at(-1)?.object ?? null) > 0)
+      return 'the Service still selects the canary';
     if (has(story.schedule, 'weights edited', 'entry removed')) return null;
     return first(ROUTES, (kind) => {
       const all = versionsOf(story, kind, 'checkout');
