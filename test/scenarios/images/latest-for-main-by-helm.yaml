@@ -1,4 +1,4 @@
-scenario: the tag latest that main always gets is said not to be released
+scenario: the tag latest that main always gets is resolved, and is unchanged while it has not moved
 source: AET-DevOps25/team-1, .github/workflows/deploy-k8s.yml
 with:
   image: ghcr.io/acme/team-1-frontend:latest
@@ -26,7 +26,8 @@ files:
       context: {cluster: c, user: u}
     current-context: local
 ends: unchanged already-running
-shows: [latest, NOT released]
+shows: [latest, 'sha256:']
+hides: [image-mutable-tag]
 ---
 apiVersion: v1
 kind: Namespace

@@ -1,4 +1,4 @@
-scenario: a file that never changes, after which the workflow restarted the pods, is said not to be released
+scenario: a file that never changes, after which the workflow restarted the pods, is compared by digest
 source: 5afe/safe-client-gateway, .github/workflows/deploy-k8s.yml
 with:
   deployment: web
@@ -26,7 +26,8 @@ files:
             - secretRef: {name: web}
             imagePullPolicy: Always
 ends: unchanged already-running
-shows: [latest, NOT released]
+shows: [latest, 'sha256:']
+hides: [image-mutable-tag]
 ---
 apiVersion: v1
 kind: Secret

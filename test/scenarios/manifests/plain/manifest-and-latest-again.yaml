@@ -1,4 +1,4 @@
-scenario: a manifest that is the same, with latest again, is told why no pod changes
+scenario: a manifest that is the same, with latest again, is compared by digest
 source: https://github.com/Azure/k8s-deploy/issues/314
 with:
   manifest: k8s/deployment.yaml
@@ -21,7 +21,8 @@ files:
               imagePullPolicy: Always
 users: ingress/my-app
 ends: unchanged already-running
-shows: [digest]
+shows: [latest, 'sha256:']
+hides: [image-mutable-tag]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,10 +1,11 @@
-scenario: latest pushed again is not green without a word
+scenario: latest is unchanged only after its digest was compared
 source: docker push app:latest, then the same workflow again
 with:
   image: registry.example/app:latest
   deployment: app
 ends: unchanged already-running
-shows: [was NOT released, such as the commit]
+shows: [latest, 'sha256:']
+hides: [image-mutable-tag]
 ---
 apiVersion: apps/v1
 kind: Deployment
