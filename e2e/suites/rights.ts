@@ -11,7 +11,7 @@ import {
 } from '../harness/case.ts';
 import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
 import { grant, optionalIn, quickStartAccount, type Right, rightsIn } from '../harness/roles.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
+import { type Context, identityOf, releaseInputs } from '../harness/shop.ts';
 import { someOf } from '../harness/some-of.ts';
 import type { Suite } from '../harness/suite.ts';
 
@@ -31,7 +31,7 @@ const without = async (context: Context, inputs: Inputs, rights: readonly Right[
   );
   const run: ActionRun = await runAction(context, { ...inputs, kubeconfig });
   const told = run.outputs['reason'] ?? '';
-  const named = told.includes(`${verb} ${resource}`) && told.includes(NAMESPACE);
+  const named = told.includes(`${resource}: ${verb}`) && told.includes(NAMESPACE);
   const writes = writesOf(auditOf(context.stack.auditLog, userOf(account))).map(
     (write) => `${write.verb} ${write.uri}`,
   );
@@ -64,6 +64,54 @@ const byQuickStart = async (context: Context, opened: Case, inputs: Inputs): Pro
   const run = await runAction(context, { ...inputs, image, kubeconfig });
   claimStatus(context, run, 'promoted', 'completed', 0);
   await claimPromoted(context, opened, 'checkout', image);
+};
+
+const SURROUNDINGS = [
+  {
+    apiVersion: 'autoscaling/v2',
+    kind: 'HorizontalPodAutoscaler',
+    metadata: { name: 'checkout', namespace: NAMESPACE },
+    spec: {
+      scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
+      minReplicas: 2,
+      maxReplicas: 6,
+    },
+  },
+  {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { name: 'checkout', namespace: NAMESPACE },
+    spec: { podSelector: { matchLabels: { app: 'checkout' } }, ingress: [{}] },
+  },
+];
+
+/** A ServiceAccount without permissions, a route to discover, an HPA, a NetworkPolicy and Prometheus in another namespace. */
+const inOneRound = async (context: Context, opened: Case, given: Inputs): Promise<void> => {
+  const { stack, claims } = context;
+  await stack.kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items: SURROUNDINGS }));
+  const image = imageOf('checkout', '4.0');
+  const kubeconfig = await identityOf(context, NAMESPACE, 'newcomer');
+  const inputs = { ...given, image, kubeconfig, prometheus: 'service://monitoring/prometheus:9090' };
+  const refused = await runAction(context, inputs);
+  claimStatus(context, refused, 'rejected', 'forbidden', 1);
+  const blocks = [...refused.summary.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, block = '']) => block);
+  claims.claim(
+    'the rejection prints one YAML block',
+    blocks.length === 1,
+    `${rightsIn(refused.summary).length} permissions`,
+  );
+  await stack.kubectl(['apply', '-f', '-'], blocks.join(''));
+  claimStatus(context, await runAction(context, inputs), 'promoted', 'completed', 0);
+  await claimPromoted(context, opened, 'checkout', image);
+  const created = writesOf(auditOf(stack.auditLog, userOf('newcomer'))).flatMap(({ verb, resource }) =>
+    verb === 'create' ? [resource] : [],
+  );
+  const isCopied = ['networkpolicies', 'horizontalpodautoscalers'].every((one) => created.includes(one));
+  claims.claim(
+    'after one round, the canary gets its NetworkPolicy and HPA',
+    isCopied,
+    [...new Set(created)].join(', '),
+  );
 };
 
 /** Rights that no release of this shape used: the Role asks for more than it needs. */
@@ -109,6 +157,7 @@ export const rights: Suite = {
     await promoted(context, opened, inputs, needed);
     noteUnused(context, needed);
     await byQuickStart(context, opened, inputs);
+    await inOneRound(context, opened, inputs);
     claimNoneLost(context, await opened.traffic.end());
     await claimRestored(context, opened, ['HTTPRoute/checkout']);
   },
