@@ -44,8 +44,8 @@ const MANY_MS = 300_000;
 test(
   'the Role and RoleBinding in the log of a run that lacks a right give it, as they stand',
   inShop({ rps: 50 }, async (shop) => {
-    const { needed } = await roleOf(shop);
-    const some = needed.filter(({ resource }) => resource !== 'leases');
+    const { all } = await roleOf(shop);
+    const some = all.filter(({ resource }) => resource !== 'leases');
     const refused = await shop.release({ command: 'plan', kubeconfig: credentials(shop, 'octocat', some) });
 
     expectRejected(shop, refused, 'forbidden');
