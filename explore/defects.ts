@@ -16,6 +16,12 @@ export const DEFECTS: readonly Defect[] = [
     put: "verdict: { kind: 'pass', odds: byName.size, explanation: '' } }",
   },
   {
+    name: 'load starts with the first weight',
+    file: 'src/rollout/machine/phases/load.ts',
+    find: 'applies: ({ plan }) => hasLoadStage(plan),',
+    put: 'applies: () => false,',
+  },
+  {
     name: 'missing data passes',
     file: 'src/rollout/machine/step-gate.ts',
     find: "if (spec.onNoData === 'ignore') return [];\n      const why",

@@ -4,7 +4,6 @@ import { rightsIn } from '../../e2e/harness/roles.ts';
 import { type AppOptions, type Served, serveApp } from '../../sandbox/pod-app.ts';
 import { blocksOn } from '../../sandbox/runner/workflow.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
-import type { ResultJson } from '../../src/report/result.ts';
 import { expectFinding, rulesIn } from './findings.ts';
 import { HOLDING } from './log-lines.ts';
 import { serve } from './serve.ts';
@@ -33,7 +32,13 @@ const LOAD: Inputs = { load: '/api/orders', prometheus: '', weights: '20, 50', i
 
 const tagged = (word: string): string => `registry.example/checkout:2.0.0-${word}`;
 const isCanary = ({ pod }: Served): boolean => pod.startsWith('checkout-canary-');
-const resultOf = (release: Release): ResultJson => release.result as unknown as ResultJson;
+
+interface WithLoad {
+  readonly load?: readonly {
+    readonly errors: { readonly canary: Readonly<Record<'requests' | 'failures', number>> };
+  }[];
+}
+const resultOf = (release: Release): WithLoad => release.result as WithLoad;
 
 /** When the canary first got a weight; Infinity: never. */
 const firstWeightAt = ({ cluster }: Shop): number =>

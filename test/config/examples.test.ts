@@ -54,6 +54,8 @@ const STATUS: Inputs = { command: 'status', image: '', ...examplesOf('page', 'cl
 const COMPANIONS: Readonly<Record<string, Inputs>> = {
   from: { command: 'migrate', image: '' },
   'keep-stable': examplesOf('strategy'),
+  'load-headers': examplesOf('load'),
+  'load-url': examplesOf('load', 'preview'),
   'match-for': examplesOf('match'),
   'prometheus-headers': HTTPS,
   'prometheus-login': HTTPS,

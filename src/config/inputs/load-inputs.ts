@@ -5,7 +5,7 @@ export const LOAD_INPUTS: readonly InputDefinition[] = [
     name: 'load',
     type: 'yaml',
     example: '/api/orders',
-    description: 'HTTP requests to send to both versions. Their errors, latency and body size are compared.',
+    description: 'HTTP requests to send to both versions, to compare their errors, latency and body size.',
     details:
       'Entries are paths, or `{path, method, body, rate, status, within, port, min-size, latency}`. Needs `pods/proxy`, unless `load-url` is set.',
   }),
@@ -22,7 +22,8 @@ export const LOAD_INPUTS: readonly InputDefinition[] = [
     type: 'url',
     default: 'the pods, through the API server',
     example: 'https://shop.example',
-    description: "The users' address, to send `load` through the router. Needs `preview`.",
+    description: "The users' address, to send `load` through the router.",
+    details: 'Needs `preview`.',
     inConfigFile: false,
   }),
 ];
