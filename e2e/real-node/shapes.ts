@@ -299,7 +299,7 @@ const killedInHelm = async (scene: Scene): Promise<void> => {
 
 /** The action installs the chart anew, then releases with a worker that Helm waits for in vain. */
 const installAndAtomic = async (scene: Scene): Promise<void> => {
-  const args = hookArgs(scene.images, 'bad-worker', '--atomic', '--timeout', '45s');
+  const args = hookArgs(scene.images, 'bad-worker', '--atomic', '--timeout', '90s');
   const undone = await scene.finish(
     'bad-worker',
     scene.start('v2', { ...QUICK, helm: args.join(' ') }, {}, { PATH: helmFolder(3) }),

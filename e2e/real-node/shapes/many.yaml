@@ -35,6 +35,7 @@ kind: Deployment
 metadata: { name: import }
 spec:
   replicas: 1
+  minReadySeconds: 10
   selector: { matchLabels: { app: import } }
   template:
     metadata:
@@ -43,8 +44,7 @@ spec:
       containers:
         - name: app
           image: "${image}"
-          args: [sh, -c, 'test $FAULT != bad-worker && touch /tmp/up; trap exit TERM; sleep 2147483647 & wait']
-          readinessProbe: { exec: { command: [cat, /tmp/up] }, periodSeconds: 5, timeoutSeconds: 5 }
+          args: [sh, -c, 'test $FAULT != bad-worker || exit 1; trap exit TERM; sleep 2147483647 & wait']
           resources: { requests: { cpu: 5m } }
 ---
 apiVersion: apps/v1
@@ -52,6 +52,7 @@ kind: Deployment
 metadata: { name: export }
 spec:
   replicas: 1
+  minReadySeconds: 10
   selector: { matchLabels: { app: export } }
   template:
     metadata:
@@ -60,8 +61,7 @@ spec:
       containers:
         - name: app
           image: "${image}"
-          args: [sh, -c, 'test $FAULT != bad-worker && touch /tmp/up; trap exit TERM; sleep 2147483647 & wait']
-          readinessProbe: { exec: { command: [cat, /tmp/up] }, periodSeconds: 5, timeoutSeconds: 5 }
+          args: [sh, -c, 'test $FAULT != bad-worker || exit 1; trap exit TERM; sleep 2147483647 & wait']
           resources: { requests: { cpu: 5m } }
 ---
 apiVersion: batch/v1

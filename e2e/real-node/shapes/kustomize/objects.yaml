@@ -35,6 +35,7 @@ kind: Deployment
 metadata: { name: queue }
 spec:
   replicas: 1
+  minReadySeconds: 10
   selector: { matchLabels: { app: queue } }
   template:
     metadata:
@@ -43,8 +44,7 @@ spec:
       containers:
         - name: app
           image: queue
-          args: [sh, -c, 'test $FAULT != bad-worker && touch /tmp/up; trap exit TERM; sleep 2147483647 & wait']
-          readinessProbe: { exec: { command: [cat, /tmp/up] }, periodSeconds: 5, timeoutSeconds: 5 }
+          args: [sh, -c, 'test $FAULT != bad-worker || exit 1; trap exit TERM; sleep 2147483647 & wait']
           resources: { requests: { cpu: 5m } }
           envFrom: [{ configMapRef: { name: checkout } }]
 ---

@@ -3,6 +3,7 @@ kind: Deployment
 metadata: { name: worker }
 spec:
   replicas: 1
+  minReadySeconds: 10
   selector: { matchLabels: { app: worker } }
   template:
     metadata:
@@ -11,8 +12,7 @@ spec:
       containers:
         - name: app
           image: "{{ .Values.image }}"
-          args: [sh, -c, 'test $FAULT != bad-worker && touch /tmp/up; trap exit TERM; sleep 2147483647 & wait']
-          readinessProbe: { exec: { command: [cat, /tmp/up] }, periodSeconds: 5, timeoutSeconds: 5 }
+          args: [sh, -c, 'test $FAULT != bad-worker || exit 1; trap exit TERM; sleep 2147483647 & wait']
           resources: { requests: { cpu: 5m } }
 ---
 apiVersion: batch/v1
