@@ -12,6 +12,8 @@ export const SCREEN = { columns: 110, rows: 50 } as const;
 /** The prompt starts with an invisible mark that has the last exit code. */
 const PROMPT = String.raw`\[\e]133;D;$?\a\]$ `;
 const MARK = /\]133;D;(\d+)/g;
+/** The terminal is closed after this, and its case fails. */
+const LONGEST_SESSION_MS = 12 * 60_000;
 
 export interface Shell extends Pty {
   readonly folder: string;
@@ -26,12 +28,14 @@ export const inShell = async (body: (shell: Shell) => Promise<void>): Promise<vo
   const folder = join(home, 'checkout');
   fs.mkdirSync(folder);
   const env = {
-    ...{ HOME: home, TMPDIR: home, USER: 'dev', LANG: 'C.UTF-8', PS1: PROMPT, KUBECONFIG: process.env['KUBECONFIG'] },
+    ...{ HOME: home, TMPDIR: home, USER: 'dev', LANG: 'C.UTF-8', KUBECONFIG: process.env['KUBECONFIG'] },
     ...{ npm_config_prefix: join(home, '.local'), npm_config_offline: 'true', npm_config_update_notifier: 'false' },
     PATH: [join(home, '.local/bin'), BIN, dirname(process.execPath), process.env['PATH']].join(':'),
   };
   const packed = execFileSync('npm', ['pack', '--silent', ROOT], { cwd: home, env, encoding: 'utf8' }).trim();
-  const pty = startInPty(['bash', '--norc', '--noprofile'], { cwd: folder, env, ...SCREEN });
+  // A wrapper script around Python, such as pyenv's, would unset PS1.
+  const pty = startInPty(['env', `PS1=${PROMPT}`, 'bash', '--norc', '--noprofile'], { cwd: folder, env, ...SCREEN });
+  const limit = setTimeout(pty.hangUp, LONGEST_SESSION_MS);
   const codes = (): readonly number[] => [...pty.raw().matchAll(MARK)].map(([, code]) => Number(code));
   const enter: Shell['enter'] = async (line) => {
     const before = codes().length;
@@ -43,6 +47,7 @@ export const inShell = async (body: (shell: Shell) => Promise<void>): Promise<vo
     await pty.shows(/\$ ?$/);
     await body({ ...pty, folder, tarball: `../${packed}`, enter });
   } finally {
+    clearTimeout(limit);
     pty.hangUp();
     await pty.exited;
     fs.rmSync(home, { recursive: true, force: true });
