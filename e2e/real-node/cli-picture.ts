@@ -13,7 +13,7 @@ import { SCREEN } from './shell.ts';
 
 const PICTURE = join(import.meta.dirname, '../../docs/images/live-view.png');
 /** The view, and the last lines of the event log above it. */
-const LINES = 21;
+const LINES = 19;
 const COLOURS = ['#484f58', '#ff7b72', '#3fb950', '#e3b341', '#58a6ff', '#bc8cff', '#39c5cf', '#b1bac4'];
 
 const STYLE = `body { margin: 0; padding: 18px 20px; background: #0d1117; color: #e6edf3 }
