@@ -2,6 +2,7 @@
 import { CLUSTER_CATALOG } from '../src/findings/catalog/cluster.ts';
 import { CONFIG_CATALOG } from '../src/findings/catalog/config.ts';
 import { EXTERNAL_CATALOG } from '../src/findings/catalog/external.ts';
+import { LOAD_CATALOG } from '../src/findings/catalog/load.ts';
 import { METRICS_CATALOG } from '../src/findings/catalog/metrics.ts';
 import { POLICIES_CATALOG } from '../src/findings/catalog/policies.ts';
 import { ROLLOUT_CATALOG } from '../src/findings/catalog/rollout.ts';
@@ -19,6 +20,7 @@ export const CATALOGS: Readonly<Record<string, Readonly<Record<string, Rule>>>> 
   Routers: ROUTES_CATALOG,
   Policies: POLICIES_CATALOG,
   Metrics: METRICS_CATALOG,
+  'Generated load': LOAD_CATALOG,
   'Argo Rollouts and Flagger': EXTERNAL_CATALOG,
 };
 
