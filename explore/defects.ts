@@ -190,4 +190,16 @@ export const DEFECTS: readonly Defect[] = [
     find: 'status: { state, description }, isLast });',
     put: "status: { state: 'pending', description }, isLast });",
   },
+  {
+    name: 'sticky clients are not pinned',
+    file: 'src/rollout/machine/phases/rule.ts',
+    find: 'plan.target.sticky !== undefined &&',
+    put: 'plan.target.sticky === null &&',
+  },
+  {
+    name: 'a rollback keeps sticky clients on the canary',
+    file: 'src/routers/base/sticky/cookie-rules.ts',
+    find: 'release: (route) => release(kind, route),',
+    put: 'release: (route) => release(kind, route).slice(0, 0),',
+  },
 ];

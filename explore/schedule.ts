@@ -60,6 +60,7 @@ export interface Shape {
   readonly holdsFailed?: true;
   /** With `load`. */
   readonly hasLoad?: true;
+  readonly sticky?: true;
   /** How the new version is met before the first weight. */
   readonly ahead: 'preview' | 'match' | 'mirror' | null;
 }

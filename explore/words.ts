@@ -33,6 +33,7 @@ const shapeText = ({ route, metrics, weights, intervalMs, ...special }: Shape): 
     ...(special.hasLoad ? ['with load'] : []),
     ...(promoteAt === '100' ? [] : [`promote-at: ${promoteAt}`]),
     ...(until === null ? [] : [`until: ${until}`]),
+    ...(special.sticky ? ['sticky'] : []),
     ...(special.holdsFailed ? ['on-failure: hold'] : []),
     ...(approval ? ['the first step needs an approval'] : []),
     ...(onCancel === 'rollback' ? [] : [`on-cancel: ${onCancel}`]),

@@ -7,6 +7,7 @@ import { lifecycle } from './lifecycle.ts';
 import { load } from './load.ts';
 import type { Promised } from './promise.ts';
 import { reports } from './reports.ts';
+import { sticky } from './sticky.ts';
 import { weights } from './weights.ts';
 import { writers } from './writers.ts';
 
@@ -16,6 +17,7 @@ export const PROMISES: readonly Promised[] = [
   ...weights,
   ...ahead,
   ...load,
+  ...sticky,
   ...writers,
   ...commands,
   ...lifecycle,
