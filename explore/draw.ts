@@ -238,13 +238,9 @@ export const draw = (seed: number): Schedule => {
   const lifecycle = lifecycleOf(random, shape.until !== null && answers.length === 0);
   const happenings = [...answers.map((one) => ({ ...one, afterMs: one.afterMs + laterMs })), ...drawn, ...lifecycle];
   const load = randomStream(seed * 7_919 + 53)() < 0.125 && ({ hasLoad: true } as const);
-<<<<<<< Updated upstream
   const hold =
     randomStream(seed * 7_919 + 71)() < 0.125 && shape.route !== 'replicas' && ({ holdsFailed: true } as const);
-  return { seed, app, shape: { ...held, ahead, ...load, ...hold }, latency, confirmsMs, happenings };
-=======
   const canStick = shape.route === 'httproute' && ahead !== 'preview';
   const sticky = canStick && randomStream(seed * 6_007 + 3)() < 0.25 && ({ sticky: true } as const);
-  return { seed, app, shape: { ...held, ahead, ...load, ...sticky }, latency, confirmsMs, happenings };
->>>>>>> Stashed changes
+  return { seed, app, shape: { ...held, ahead, ...load, ...hold, ...sticky }, latency, confirmsMs, happenings };
 };

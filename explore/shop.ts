@@ -61,25 +61,17 @@ const ofIstio = (route: Manifest): Manifest => ({
   spec: { ...route.spec, hostnames: ['shop.example'] },
 });
 
-<<<<<<< Updated upstream
 const hasNoRoute = ({ route }: Shape): boolean => route === 'replicas' || route === 'selector';
 
-const objectsFor = ({ route, ahead }: Shape): readonly object[] => {
-=======
 const objectsFor = ({ route, ahead, sticky }: Shape): readonly object[] => {
->>>>>>> Stashed changes
   const [deployment, service, httpRoute] = shopObjects({ image: STABLE }) as unknown as readonly [
     Manifest,
     Manifest,
     Manifest,
   ];
   if (route === 'replicas') return [withRole(deployment), service];
-<<<<<<< Updated upstream
   if (route === 'selector') return [deployment, service];
-  const own = ahead === 'mirror' ? ofIstio(httpRoute) : httpRoute;
-=======
   const own = ahead === 'mirror' || sticky ? ofIstio(httpRoute) : httpRoute;
->>>>>>> Stashed changes
   return [deployment, service, ...withNeighbours(own, route === 'grpcroute' ? 'GRPCRoute' : 'HTTPRoute')];
 };
 
@@ -98,18 +90,8 @@ export const openShop = async ({ seed, shape, confirmsMs }: Schedule): Promise<S
   const { endpoints, rules } = cluster.dataPlane;
   const isRouted = (): boolean => hasNoRoute(shape) || rules.size > 0;
   await sandbox.until('the gateway', () => isRouted() && endpoints.get('shop/checkout')?.length === 3);
-<<<<<<< Updated upstream
   const target = hasNoRoute(shape) ? 'service/checkout' : `${shape.route}/checkout`;
-  traffic.start({ rps: RPS, target, ...(!hasNoRoute(shape) && { rules: [0] }) });
-=======
-  const target = shape.route === 'replicas' ? 'service/checkout' : `${shape.route}/checkout`;
-  traffic.start({
-    rps: RPS,
-    target,
-    ...(shape.sticky && { clients: RPS }),
-    ...(shape.route !== 'replicas' && { rules: [0] }),
-  });
->>>>>>> Stashed changes
+  traffic.start({ rps: RPS, target, ...(shape.sticky && { clients: RPS }), ...(!hasNoRoute(shape) && { rules: [0] }) });
   await sandbox.measured();
   // By now the route has been accepted as it is.
   cluster.pace.routeStatusDelayMs = confirmsMs;
