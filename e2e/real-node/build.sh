@@ -156,7 +156,7 @@ stamp_of() {
 }
 
 (($#)) || set -- runtime helm base kubectl traefik prometheus nodejs client express fastapi spring
-"$HERE/../stack/build.sh" kubernetes gatewayapi traefik
+"$HERE/../stack/build.sh" kubernetes gatewayapi traefik traefikcrds
 [[ " $* " != *" runtime "* ]] || "$HERE/../stack/build.sh" etcd
 mkdir -p "$CACHE"/{bin,layers,stamps}
 for step in "$@"; do
