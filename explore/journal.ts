@@ -11,6 +11,7 @@ export interface Saved {
   readonly phase: string;
   readonly stage: { readonly name: string };
   readonly committedAt: number | null;
+  readonly plan: { readonly target: { readonly rolloutId: string } };
   /** In hundredths of a percent. */
   readonly traffic: { readonly wanted: { readonly canary: number } };
 }

@@ -138,7 +138,8 @@ const readyFirst: Promised = {
 /** Of a route, what is nobody's but its owner's: everything but the entries and the copies of the first rule. */
 const foreignIn = (route: KubeObject): string => {
   const { rules = [], ...rest } = viewSpec<RouteSpec>(route);
-  const [own, ...others] = rules;
+  // The copies that `sticky` adds match on its cookie.
+  const [own, ...others] = rules.filter(({ matches }) => !JSON.stringify(matches ?? []).includes('"Cookie"'));
   const filters = own?.filters?.filter((filter) => !isCopying(filter));
   return JSON.stringify([rest, { ...own, filters, backendRefs: [] }, others]);
 };
