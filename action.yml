@@ -31,6 +31,21 @@ inputs:
   manifest:
     description: A manifest whose Deployment has the new pod template.
     required: false
+  helm:
+    description: The arguments of your `helm upgrade`, to release the whole chart.
+    required: false
+  apply:
+    description: Files, folders or kustomizations to release as a whole, as `kubectl apply` would.
+    required: false
+  followers:
+    description: Workloads that get `image` after the promotion, by name or by label selector.
+    required: false
+  migrations:
+    description: Jobs that must complete before the canary starts.
+    required: false
+  prune:
+    description: "A label selector: applied objects that match it and are no longer in `apply` are deleted after the promotion."
+    required: false
   config:
     description: The path of the config file in the workspace.
     required: false
@@ -53,7 +68,7 @@ inputs:
     description: Steps with their own interval or manual approval, instead of `weights` and `interval`.
     required: false
   route:
-    description: The objects that split traffic, as `KIND/NAME`, or `replicas` to split by pod count.
+    description: "The objects that split traffic, as `KIND/NAME` or `KIND/NAMESPACE/NAME`. Without a router: `replicas` or `selector`."
     required: false
   service:
     description: The Service that selects the stable pods.
@@ -72,6 +87,9 @@ inputs:
     required: false
   mirror:
     description: The share of requests to mirror to the canary (shadow traffic) before it gets users.
+    required: false
+  sticky:
+    description: Keep each client on one version with a cookie (session affinity).
     required: false
   min-canary-replicas:
     description: The minimum number of canary pods at every weight.
@@ -144,6 +162,15 @@ inputs:
     required: false
   checks:
     description: Smoke tests that the canary must pass before it gets traffic and at each step.
+    required: false
+  load:
+    description: HTTP requests to send to both versions, to compare their errors, latency and body size.
+    required: false
+  load-headers:
+    description: HTTP headers for `load`.
+    required: false
+  load-url:
+    description: The users' address, to send `load` through the router.
     required: false
   preview:
     description: A header or cookie that routes testers to the canary throughout the rollout.
@@ -229,6 +256,9 @@ inputs:
     required: false
   pod-logs:
     description: Where to show the canary's error logs and the last log lines of failing pods.
+    required: false
+  services:
+    description: Every Deployment that this commit releases, to report them in one comment.
     required: false
   fail-on-rollback:
     description: Whether a rollback fails the step.

@@ -1,4 +1,5 @@
 // The sections of docs/reference/rules.md.
+import { APPLICATION_CATALOG } from '../src/findings/catalog/application.ts';
 import { CLUSTER_CATALOG } from '../src/findings/catalog/cluster.ts';
 import { CONFIG_CATALOG } from '../src/findings/catalog/config.ts';
 import { EXTERNAL_CATALOG } from '../src/findings/catalog/external.ts';
@@ -8,6 +9,7 @@ import { POLICIES_CATALOG } from '../src/findings/catalog/policies.ts';
 import { ROLLOUT_CATALOG } from '../src/findings/catalog/rollout.ts';
 import { ROUTES_CATALOG } from '../src/findings/catalog/routes.ts';
 import type { Rule } from '../src/findings/catalog/rule.ts';
+import { STICKY_CATALOG } from '../src/findings/catalog/sticky.ts';
 import { WORKLOAD_CATALOG } from '../src/findings/catalog/workload.ts';
 import { code } from './tables.ts';
 
@@ -17,7 +19,9 @@ export const CATALOGS: Readonly<Record<string, Readonly<Record<string, Rule>>>> 
   'Cluster access, discovery and checks': CLUSTER_CATALOG,
   'Steps and the plan': ROLLOUT_CATALOG,
   Workloads: WORKLOAD_CATALOG,
+  'Helm, apply and followers': APPLICATION_CATALOG,
   Routers: ROUTES_CATALOG,
+  'Session affinity': STICKY_CATALOG,
   Policies: POLICIES_CATALOG,
   Metrics: METRICS_CATALOG,
   'Generated load': LOAD_CATALOG,

@@ -74,6 +74,7 @@ describe('the catalogue of inputs', () => {
         'config',
         'namespace',
         'services',
+        ...['helm', 'load-headers', 'load-url', 'skip-analysis'],
         'prometheus-headers',
         'prometheus-login',
         'store',
