@@ -10,6 +10,30 @@ export interface Defect {
 /** Of every part that decides or acts. Each has to be found, or the promises have no teeth. */
 export const DEFECTS: readonly Defect[] = [
   {
+    name: 'the canary reads the old config',
+    file: 'src/workloads/deployment/canary/copy.ts',
+    find: 'target.application?.copies',
+    put: '[]',
+  },
+  {
+    name: 'followers are left behind',
+    file: 'src/application/tasks/steps.ts',
+    find: '...(failure === undefined ? rest : [])',
+    put: '...rest.slice(0, Number(failure))',
+  },
+  {
+    name: 'a migration is not waited for',
+    file: 'src/application/tasks/migrations.ts',
+    find: "    if (state === 'passed') {",
+    put: "    if (state !== 'failed') {",
+  },
+  {
+    name: 'Helm runs the hooks again',
+    file: 'src/application/tasks/helm.ts',
+    find: 'helm.upgrade(hooks)',
+    put: 'helm.upgrade(true)',
+  },
+  {
     name: 'the judge is off',
     file: 'src/rollout/machine/metrics.ts',
     find: 'verdict: withSignals(rollout, spec, metric, withErrors) }',

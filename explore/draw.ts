@@ -95,6 +95,18 @@ const AHEAD: Choice<Shape['ahead']> = [
   ['mirror', 1],
 ];
 
+/** From a stream of its own, so that the rest of each seed's schedule stays as it was. */
+const wholeOf = (seed: number, { until }: Shape): Pick<Shape, 'whole'> =>
+  until === 'promotion'
+    ? {}
+    : choose<Pick<Shape, 'whole'>>(randomStream(seed * 6_151 + 36), [
+        [{}, 15],
+        [{ whole: 'apply' }, 2],
+        [{ whole: 'helm' }, 1],
+        [{ whole: 'helm with its route' }, 1],
+        [{ whole: 'followers' }, 1],
+      ]);
+
 const latencyOf = (random: Random): Latency => ({
   usualMs: between(random, 1, 5),
   spikes: random() < 0.3 ? 0.001 * between(random, 1, 5) : 0,
@@ -242,5 +254,6 @@ export const draw = (seed: number): Schedule => {
     randomStream(seed * 7_919 + 71)() < 0.125 && shape.route !== 'replicas' && ({ holdsFailed: true } as const);
   const canStick = shape.route === 'httproute' && ahead !== 'preview';
   const sticky = canStick && randomStream(seed * 6_007 + 3)() < 0.25 && ({ sticky: true } as const);
-  return { seed, app, shape: { ...held, ahead, ...load, ...hold, ...sticky }, latency, confirmsMs, happenings };
+  const options = { ...load, ...hold, ...sticky, ...wholeOf(seed, shape) };
+  return { seed, app, shape: { ...held, ahead, ...options }, latency, confirmsMs, happenings };
 };

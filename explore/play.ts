@@ -1,4 +1,5 @@
 import { startFaultProxy } from '../e2e/harness/fault-proxy.ts';
+import { MAIL_KEY } from '../sandbox/application.ts';
 import type { Sandbox } from '../sandbox/index.ts';
 import { randomStream } from '../sandbox/random.ts';
 import type { Virtual } from '../sandbox/virtual/index.ts';
@@ -7,13 +8,13 @@ import { type Journal, keepJournal } from './journal.ts';
 import { remainsIn } from './remains.ts';
 import { type Asked, type Running, saidBy, startRun } from './runs.ts';
 import { type Act, actsOf, type Latency, type Moment, type Schedule, type Word } from './schedule.ts';
-import { imageOf, inputsOf, NAMESPACE, OTHER, openShop, RESCUE, SECRET } from './shop.ts';
+import { imageOf, inputsOf, NAMESPACE, OTHER, openShop, RESCUE, SECRET, type Shop } from './shop.ts';
 import type { Happened, Ran, Story } from './story.ts';
 import { bringTrouble, type Servers } from './troubles.ts';
 
 /** A schedule under way. */
 interface Stage {
-  readonly sandbox: Sandbox;
+  readonly sandbox: Shop;
   readonly journal: Journal;
   readonly schedule: Schedule;
   readonly servers: Servers;
@@ -72,7 +73,8 @@ const carryOut = async (stage: Stage, act: Act): Promise<unknown> => {
       if (act.by === 'annotation') return annotate(stage, act.word);
       const event = act.by === 'comment' ? { event: saidBy(sandbox, act.word) } : {};
       const as = act.by === 'job of an older run' ? 'older push' : undefined;
-      return begin(stage, { inputs: commandInputs(stage, act.word), as, ...event }).ended;
+      return begin(stage, { inputs: commandInputs(stage, act.word), checkout: imageOf(schedule.app), as, ...event })
+        .ended;
     }
   }
 };
@@ -157,7 +159,7 @@ const storyOf = (stage: Stage, startedAt: number): Omit<Story, 'runs' | 'open' |
     reactions: github.reactions,
     statuses: github.statuses,
     violations: github.violations,
-    secrets: [SECRET, github.token],
+    secrets: [SECRET, github.token, MAIL_KEY, btoa(MAIL_KEY)],
   };
 };
 
@@ -175,6 +177,7 @@ export const play = async (virtual: Virtual, schedule: Schedule): Promise<Story>
     } finally {
       stage.servers.api.stop();
       stage.servers.metrics.stop();
+      stage.sandbox.whole?.close();
       await stage.sandbox.stop();
     }
   });

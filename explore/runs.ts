@@ -4,7 +4,7 @@ import { EVERYTHING } from '../sandbox/cluster/access.ts';
 import { commentEvent, pullRequestEvent } from '../sandbox/github/events.ts';
 import type { Sandbox } from '../sandbox/index.ts';
 import type { RunEvent, RunOptions, RunResult } from '../sandbox/runner/index.ts';
-import { HEAD } from './shop.ts';
+import { HEAD, type Shop } from './shop.ts';
 import type { Ran } from './story.ts';
 import type { Servers } from './troubles.ts';
 
@@ -21,6 +21,8 @@ export interface Asked {
   /** Only the first run meets the troubles of the servers; without them it talks to the real ones. */
   readonly through?: Pick<Servers, 'api'>;
   readonly event?: RunEvent;
+  /** The image whose files a command's job has checked out. */
+  readonly checkout?: string;
   readonly as?: 'older push' | 're-run' | undefined;
   readonly onStarted?: () => void;
 }
@@ -58,18 +60,21 @@ const toldBy = (run: RunResult): Pick<Ran, 'log' | 'lastLine' | 'everything' | '
   return { log, outputs, everything: tidy(everything, run), lastLine: said.findLast((line) => line !== '') ?? '' };
 };
 
-const started = ({ cluster, github }: Sandbox, { name, inputs, through, event = ON_PULL, as }: Asked): RunOptions => {
+const started = ({ cluster, github, whole }: Shop, asked: Asked): RunOptions => {
+  const { name, inputs, through, event = ON_PULL, as, checkout = inputs['image'] } = asked;
   const config = cluster.kubeconfig(cluster.token(name, EVERYTHING));
   const kubeconfig = through === undefined ? config : config.replaceAll(cluster.url, through.api.url);
   const author = (event.payload as { comment?: { user?: { login?: string } } }).comment?.user?.login ?? 'mona';
   return {
     bundle: BUNDLE,
     actionFile: join(ROOT, 'action.yml'),
-    inputs: { ...inputs, kubeconfig },
+    inputs: { ...inputs, ...(checkout === undefined ? {} : whole?.inputs(checkout)), kubeconfig },
+    ...(whole !== null && { workspace: whole.run.workspace }),
     event,
     github,
     // Pods are read through the API server: their own addresses are nobody's here.
     env: {
+      ...whole?.run.env,
       http_proxy: 'http://127.0.0.1:9',
       GITHUB_ACTOR: author,
       GITHUB_TRIGGERING_ACTOR: author,
@@ -83,7 +88,7 @@ const started = ({ cluster, github }: Sandbox, { name, inputs, through, event = 
 };
 
 /** A run of the action, with a user of its own in the cluster, so that its writes can be told from others'. */
-export const startRun = (sandbox: Sandbox, asked: Asked): Running => {
+export const startRun = (sandbox: Shop, asked: Asked): Running => {
   const [cancel, die, crash] = [new AbortController(), new AbortController(), new AbortController()];
   const end: { interrupted: Ran['interrupted'] } = { interrupted: null };
   const startedAt = Date.now();

@@ -63,6 +63,8 @@ export interface Shape {
   readonly sticky?: true;
   /** How the new version is met before the first weight. */
   readonly ahead: 'preview' | 'match' | 'mirror' | null;
+  /** How config, a worker and a migration are released with it; absent: the Deployment alone. */
+  readonly whole?: 'apply' | 'helm' | 'helm with its route' | 'followers';
 }
 
 /** How long pieces of requests and answers take one way. */

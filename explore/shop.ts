@@ -1,3 +1,4 @@
+import { installApplication, type WholeApp } from '../sandbox/application.ts';
 import { type Sandbox, startSandbox } from '../sandbox/index.ts';
 import { serveApp } from '../sandbox/pod-app.ts';
 import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
@@ -75,8 +76,23 @@ const objectsFor = ({ route, ahead, sticky }: Shape): readonly object[] => {
   return [deployment, service, ...withNeighbours(own, route === 'grpcroute' ? 'GRPCRoute' : 'HTTPRoute')];
 };
 
+export interface Shop extends Sandbox {
+  readonly whole: WholeApp | null;
+}
+
+/** Only a chart `with its route` has more than the Deployment and its Service. */
+const install = ({ cluster }: Sandbox, shape: Shape): WholeApp | null => {
+  const objects = objectsFor(shape);
+  const { whole } = shape;
+  const own = whole === undefined ? 0 : whole === 'helm with its route' ? objects.length : 2;
+  cluster.apply(objects.slice(own));
+  return whole === undefined
+    ? null
+    : installApplication(cluster, whole === 'helm with its route' ? 'helm' : whole, objects.slice(0, own));
+};
+
 /** Stable with its route, serving users whom the metrics store knows. */
-export const openShop = async ({ seed, shape, confirmsMs }: Schedule): Promise<Sandbox> => {
+export const openShop = async ({ seed, shape, confirmsMs }: Schedule): Promise<Shop> => {
   const sandbox = await startSandbox({
     seed,
     pace: { startDelayMs: 100, stopDelayMs: 300 },
@@ -84,7 +100,7 @@ export const openShop = async ({ seed, shape, confirmsMs }: Schedule): Promise<S
     github: { pulls: [{ number: 7, headSha: HEAD }], roles: { mona: 'write' } },
   });
   const { cluster, traffic } = sandbox;
-  cluster.apply(objectsFor(shape));
+  const whole = install(sandbox, shape);
   if (shape.hasLoad) serveApp(sandbox, { seed });
   await sandbox.ready(NAMESPACE, 'checkout');
   const { endpoints, rules } = cluster.dataPlane;
@@ -95,7 +111,7 @@ export const openShop = async ({ seed, shape, confirmsMs }: Schedule): Promise<S
   await sandbox.measured();
   // By now the route has been accepted as it is.
   cluster.pace.routeStatusDelayMs = confirmsMs;
-  return sandbox;
+  return { ...sandbox, whole };
 };
 
 const MEAN = (part: string): string => `sum(rate(http_request_duration_seconds_${part}{pod=~"{{pods}}"}[{{window}}]))`;

@@ -20,6 +20,7 @@ const simplerHappening = (one: Happening): readonly Happening[] => {
 /** Each a little shorter or plainer, the greatest step first. Pure. */
 export const simplerThan = (schedule: Schedule): readonly Schedule[] => {
   const { happenings, shape, latency } = schedule;
+  const { whole, ...alone } = shape;
   const without = happenings.map((_, index) => happenings.filter((__, other) => other !== index));
   const changed = happenings.flatMap((one, index) =>
     simplerHappening(one).map((simpler) => happenings.map((other, at) => (at === index ? simpler : other))),
@@ -34,6 +35,7 @@ export const simplerThan = (schedule: Schedule): readonly Schedule[] => {
     ...(latency.spikes > 0 ? [{ ...schedule, latency: { ...latency, spikes: 0 } }] : []),
     ...(schedule.confirmsMs > QUICK_MS ? [{ ...schedule, confirmsMs: QUICK_MS }] : []),
     ...plainer,
+    ...(whole === undefined ? [] : [{ ...schedule, shape: alone }]),
     ...(latency.usualMs > 1 ? [{ ...schedule, latency: { ...latency, usualMs: 1 } }] : []),
     ...changed.map((left) => ({ ...schedule, happenings: left })),
   ];

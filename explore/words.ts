@@ -25,10 +25,11 @@ const happeningText = ({ moment, afterMs, act }: Happening): string =>
   `${afterMs === 0 ? 'at' : `${seconds(afterMs)} after`} ${moment}: ${actText(act)}`;
 
 const shapeText = ({ route, metrics, weights, intervalMs, ...special }: Shape): string => {
-  const { promoteAt, until, approval, onCancel, ahead } = special;
+  const { promoteAt, until, approval, onCancel, ahead, whole } = special;
   return [
     `${route}, ${metrics === 'none' ? 'without metrics' : `judged by ${metrics}`}`,
     `${weights.join(', ')} % for ${seconds(intervalMs)} each`,
+    ...(whole === undefined ? [] : [`the whole application, by ${whole}`]),
     ...(ahead === null ? [] : [`with ${ahead}`]),
     ...(special.hasLoad ? ['with load'] : []),
     ...(promoteAt === '100' ? [] : [`promote-at: ${promoteAt}`]),

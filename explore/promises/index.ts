@@ -1,5 +1,6 @@
 import type { Story } from '../story.ts';
 import { ahead } from './ahead.ts';
+import { application } from './application.ts';
 import { commands } from './commands.ts';
 import { ends } from './ends.ts';
 import { judgement } from './judgement.ts';
@@ -21,6 +22,7 @@ export const PROMISES: readonly Promised[] = [
   ...writers,
   ...commands,
   ...lifecycle,
+  ...application,
   ...reports,
   ...ends,
 ];

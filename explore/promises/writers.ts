@@ -52,6 +52,8 @@ const VERSION = '/metadata/resourceVersion';
 const isGuarded = (call: Call): boolean => {
   if (call.verb === 'create') return true;
   if (call.verb === 'delete') return isObject(call.body) && isObject(call.body['preconditions'] ?? null);
+  const metadata = isObject(call.body) ? call.body['metadata'] : null;
+  if (isObject(metadata)) return typeof metadata['resourceVersion'] === 'string';
   return operationsOf(call).some(({ op, path }) => op === 'test' && (path.includes(MARK) || path === VERSION));
 };
 
