@@ -181,6 +181,17 @@ describe.concurrent('a whole release', () => {
     }),
   );
 
+  test('is rolled back after a minute in which the API server does not answer for the migration', () =>
+    inWholeShop('followers', async (shop) => {
+      const until = Date.now() + 200_000;
+      shop.cluster.faults.push({
+        matches: ({ resource }) => resource === 'jobs' && shop.app.migrations.length > 0 && Date.now() < until,
+        answer: { kind: 'silence' },
+      });
+      expectStatus(await shop.deploy(GOOD), 'rolled-back', 'cluster-unreachable', 1);
+      expect(shop.versions()).toEqual(OLD);
+    }));
+
   test('refuses a Helm release that somebody else left pending', () =>
     inWholeShop('helm', async (shop) => {
       shop.app.helm?.history.push({ revision: 2, status: 'pending-upgrade', description: '', config: {}, objects: [] });

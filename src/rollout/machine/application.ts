@@ -19,7 +19,13 @@ export const recordAdvance = (
     plan: template === undefined ? plan : { ...plan, target: { ...plan.target, template } },
     revision: canonical(progress) === canonical(rollout.application) ? revision : revision + 1,
     warnings: [...warnings, ...notes],
-    stage: { ...stage, trouble: waitingFor, troubleCode: null, retryAt: waitingFor === null ? now : now + POLL_MS },
+    stage: {
+      ...stage,
+      countedUntil: now,
+      trouble: waitingFor,
+      troubleCode: null,
+      retryAt: waitingFor === null ? now : now + POLL_MS,
+    },
   };
   return undoes === undefined
     ? advanced

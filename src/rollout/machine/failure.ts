@@ -7,6 +7,7 @@ import { hasUsers } from '../model/cohort.ts';
 import type { Reason, ReasonCode } from '../model/reason.ts';
 import { type ArmStatus, NEVER, type Observation, type Rollout, type StageName } from '../model/rollout.ts';
 import { canaryText, kindOf, stableText } from '../model/workload-kind.ts';
+import { stalledMs } from './phases/application.ts';
 import { canaryGone, isInPlace, isOldVersion, stableGone } from './phases/in-place.ts';
 import { badLoad } from './phases/load.ts';
 import { isReturning } from './phases/promoting.ts';
@@ -183,6 +184,9 @@ const lateCode = ({ plan, stage }: Rollout, rule: StageRule): ReasonCode =>
 /** A control plane that is replaced is away for minutes. Going forward is given up then; going back and finishing are not. */
 const AWAY_MS: Ms = 10 * 60_000;
 
+/** The stages of a whole application may take as long as `timeout`, but only while their tasks get answers. */
+const STALLED_MS: Ms = 60_000;
+
 const isPatient = ({ phase, committedAt }: Rollout): boolean => phase === 'rolling-back' || committedAt !== null;
 
 const patience = (rollout: Rollout, rule: StageRule): Ms => {
@@ -201,6 +205,12 @@ const stageFailed = (rollout: Rollout, rule: StageRule, now: Ms): Reason | null 
   const { stage } = rollout;
   if (stage.retryAt === NEVER)
     return reason(stage.troubleCode ?? rule.code, stage.trouble ?? `Stage ${rule.name} was rejected`);
+  const limit = isPatient(rollout) ? AWAY_MS : STALLED_MS;
+  if (stalledMs(rollout, rule.intent(rollout), now) >= limit)
+    return reason(
+      stage.troubleCode ?? 'cluster-unreachable',
+      `No progress for ${formatDuration(limit)}: ${stage.trouble ?? stage.name}`,
+    );
   const deadline = patience(rollout, rule);
   if (now - startOf(rollout) < deadline) return null;
   const waitingFor = rule.waitingFor(rollout, now);

@@ -25,6 +25,13 @@ export const stepOf = (intent: Intent): ApplicationStep | null => {
   return intent.stage.kind === 'update-stable' ? 'promote' : intent.stage.kind === 'revert-stable' ? 'revert' : null;
 };
 
+/** How long no task has been answered. A task that waits is answered every second, and Helm is one write that stays open. */
+export const stalledMs = (rollout: Rollout, intent: Intent | null, now: Ms): Ms => {
+  const isDue =
+    hasApplication(rollout) && intent !== null && stepOf(intent) !== null && rollout.stage.write.kind === 'none';
+  return isDue && !rollout.open.some(({ kind }) => kind === 'write') ? now - rollout.stage.countedUntil : 0;
+};
+
 const step = (name: StageName, step: ApplicationStep, rule: Partial<StageRule>): StageRule =>
   stage(name, step === 'prepare' ? 'migration-failed' : 'release-incomplete', {
     applies: hasApplication,
