@@ -10,7 +10,7 @@ import {
   type ResourceKind,
   SCALED_OBJECT,
 } from '../kube/objects/objects.ts';
-import { conditional, grantYaml, serviceAccountYaml } from '../kube/objects/rbac.ts';
+import { byNamespace, conditional, grantYaml, serviceAccountYaml } from '../kube/objects/rbac.ts';
 import { stateName } from '../kube/objects/state-name.ts';
 import type { ExternalController } from '../ports/external-controller.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
@@ -179,7 +179,7 @@ const watchdogYaml = (input: NeedsInput, { target, chosen }: Found, routes: read
   const account = `# The watchdog has its own ServiceAccount.\n${serviceAccountYaml(serviceAccount, namespace)}---\n`;
   if (target !== null && chosen !== null) return `${account}${watchdog.role({ target, watchdog: spec.watchdog })}`;
   const state = { name: stateName(spec.deployment), verbs: ['get'], why: '' };
-  const patched =
+  const patched: readonly Pick<Permission, 'group' | 'resource' | 'namespace'>[] =
     spec.route?.kind === 'replicas'
       ? [{ group: 'apps', resource: 'deployments' }]
       : [
@@ -189,9 +189,18 @@ const watchdogYaml = (input: NeedsInput, { target, chosen }: Found, routes: read
   const permissions = [
     { ...state, group: 'coordination.k8s.io', resource: 'leases' },
     { ...state, group: '', resource: 'configmaps' },
-    ...patched.map(({ group, resource }) => ({ group, resource, verbs: ['get', 'patch'], why: '' })),
+    ...patched.map(({ group, resource, namespace: own = namespace }) => ({
+      group,
+      resource,
+      namespace: own,
+      verbs: ['get', 'patch'],
+      why: '',
+    })),
   ];
-  const grant = grantYaml(permissions, namespace, `system:serviceaccount:${namespace}:${serviceAccount}`);
+  const user = `system:serviceaccount:${namespace}:${serviceAccount}`;
+  const grant = byNamespace(permissions, namespace)
+    .map(([one, own]) => grantYaml(own, one, user))
+    .join('---\n');
   return `${account}# \`command: plan\` prints a narrower Role for it, limited to named objects.\n${grant}`;
 };
 

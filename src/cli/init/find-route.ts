@@ -63,7 +63,9 @@ export const findRoute = async (cli: Cli, input: InputWithPaths): Promise<Result
   const found = { service: service.value, isServiceNeeded: workload.services(read.seen, request).length > 1 };
   const chosen = await routeOf(input, service.value, request, read.seen);
   if (chosen.ok) {
-    const routes = chosen.value.routes.map(({ name }, index) => `${chosen.value.words[index]}/${name}`);
+    const routes = chosen.value.routes.map(({ namespace, name }, index) =>
+      [chosen.value.words[index], ...(namespace === input.namespace ? [] : [namespace]), name].join('/'),
+    );
     return ok({ ...found, routes: routes.length === 0 ? [chosen.value.router.name] : routes });
   }
   const { rule, code, message } = chosen.problem;
@@ -72,10 +74,12 @@ export const findRoute = async (cli: Cli, input: InputWithPaths): Promise<Result
     code !== 'forbidden' &&
     (rule === 'route-none-found' || rule === 'route-without-service')
   ) {
-    cli.run.log.warning(
-      `${message} Using \`route: replicas\`, which splits traffic by pod count. --route overrides it`,
-    );
-    return ok({ ...found, routes: ['replicas'] });
+    const isSwitched = spec.fallsBackToSelector === true && service.value !== null;
+    const [route, how] = isSwitched
+      ? ['selector', "switches the Service's selector"]
+      : ['replicas', 'splits traffic by pod count'];
+    cli.run.log.warning(`${message} Using \`route: ${route}\`, which ${how}. --route overrides it`);
+    return ok({ ...found, routes: [route] });
   }
   const [first, ...others] = rule === 'route-ambiguous' ? await routeChoices(input, service.value ?? '') : [];
   if (first === undefined) return problem(refused([chosen.problem], null));
