@@ -141,7 +141,7 @@ const ofPolicies = (kinds: readonly CopiedKind[], { target }: Found, presenceOf:
     return copyPermissions([kind]).map((one) =>
       isUnchecked
         ? { ...one, verbs: [], optional: one.verbs, why: `copy stable's ${COPIED[kind].kind} for the canary` }
-        : conditional(one, `if stable has a ${COPIED[kind].kind}, to copy it for the canary`),
+        : conditional(one, `if any ${COPIED[kind].kind} covers stable, to copy it for the canary`),
     );
   });
 

@@ -1,0 +1,8 @@
+deployment: checkout
+route: httproute/checkout
+weights: 50
+interval: 1s
+prometheus: service://monitoring/prometheus:9090
+metrics:
+  - preset: http
+drain: 1s
