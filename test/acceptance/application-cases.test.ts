@@ -5,7 +5,7 @@ import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { BAD, expectUntouched, GOOD, STABLE } from './shop.ts';
 import { expectStatus, give } from './steering.ts';
-import { expectNothingLeft, inWholeShop, settingsOf } from './whole.ts';
+import { expectNothingLeft, FORMS, type Form, inWholeShop, settingsOf } from './whole.ts';
 
 const OLD = ['1.4.1', '1.4.1', '1.4.1'];
 
@@ -15,6 +15,24 @@ const replacing =
     objects.map((one) => (one.metadata.name === name ? JSON.parse(JSON.stringify(one).replaceAll(from, to)) : one));
 
 const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'web' } };
+
+const newIn = (form: Form): readonly string[] => ['1.4.2', '1.4.2', form === 'followers' ? '1.4.1' : '1.4.2'];
+
+describe.concurrent.each(FORMS)('a whole release by %s', (form) => {
+  test('migrates once, promotes everything, is then unchanged, and `command: rollback` takes it all back', () =>
+    inWholeShop(form, async (shop) => {
+      expectStatus(await shop.deploy(GOOD), 'promoted', 'completed', 0);
+      expect([shop.versions(), shop.app.migrations]).toEqual([newIn(form), [GOOD]]);
+      expectStatus(await shop.deploy(GOOD), 'unchanged', 'already-running', 0);
+
+      const back = await shop.deploy(GOOD, { command: 'rollback', image: '' });
+      expectStatus(back, 'promoted', 'completed', 0);
+      expectFinding(back, 'rollback-incomplete', 'warning', 'Job migrate');
+      if (form === 'apply') expectFinding(back, 'rollback-incomplete', 'warning', 'Secret mail');
+      expect([shop.versions(), shop.app.migrations]).toEqual([OLD, [GOOD]]);
+      expectNothingLeft(shop);
+    }));
+});
 
 describe.concurrent.each(['apply', 'helm'] as const)('with %s', (form) => {
   test('a bad release reads copies of the config, and leaves only its migration', () =>
