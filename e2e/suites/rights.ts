@@ -31,7 +31,9 @@ const without = async (context: Context, inputs: Inputs, rights: readonly Right[
   );
   const run: ActionRun = await runAction(context, { ...inputs, kubeconfig });
   const told = run.outputs['reason'] ?? '';
-  const named = told.includes(`${resource}: ${verb}`) && told.includes(NAMESPACE);
+  // Route discovery words a denied `list` in its own way.
+  const named =
+    [`${resource}: ${verb}`, `${verb} ${resource}`].some((text) => told.includes(text)) && told.includes(NAMESPACE);
   const writes = writesOf(auditOf(context.stack.auditLog, userOf(account))).map(
     (write) => `${write.verb} ${write.uri}`,
   );
