@@ -16,6 +16,8 @@ const WORKFLOW = '.github/workflows/release-checkout.yml';
 const CONFIG = '.github/canary.yml';
 /** The tag that the registry has for the new version. It stands for the commit that a build job has pushed. */
 const SHA = 'v2';
+/** An open question of `init`. Enter takes its first answer. */
+const QUESTION = /^◆ /m;
 
 /** An empty input is not given, so the step gets nothing from the scene. */
 const NO_DEFAULTS: Inputs = Object.fromEntries(
@@ -44,7 +46,8 @@ const withCli = (scene: Scene, body: (shell: Shell) => Promise<void>): Promise<v
 const removeAccount = async (scene: Scene): Promise<void> => {
   await scene.kubectl(['delete', 'role,rolebinding,secret', '--all']);
   await scene.kubectl(['delete', 'serviceaccount', 'canary-rollout']);
-  await kubectl(['-n', PLATFORM, 'delete', 'role,rolebinding', scene.namespace]);
+  // All scenes share the Role for Prometheus, and each has its own binding.
+  await kubectl(['-n', PLATFORM, 'delete', 'rolebinding', scene.namespace]);
 };
 
 /** The command that `init` printed and that starts with these words. */
@@ -69,7 +72,10 @@ const firstRelease = async (scene: Scene, route: string): Promise<void> => {
   await removeAccount(scene);
   await withCli(scene, async (shell) => {
     const read = (path: string): string => fs.readFileSync(join(shell.folder, path), 'utf8');
-    await succeeds(scene, shell, `canary-rollout init -n ${scene.namespace} --interval 20s`);
+    const answering = setInterval(() => QUESTION.test(shell.text()) && shell.type('\r'), 2_000);
+    await succeeds(scene, shell, `canary-rollout init -n ${scene.namespace} --interval 20s`).finally(() =>
+      clearInterval(answering),
+    );
     scene.claim(`init finds ${route}`, parse(read(CONFIG)).route === route, read(CONFIG));
     await succeeds(scene, shell, printed(shell, 'kubectl apply'));
     await succeeds(scene, shell, printed(shell, 'canary-rollout plan'));
