@@ -154,7 +154,7 @@ const seenByClock = (verdict: MetricVerdict): Rollout => {
   const seen = {
     paused: null,
     steps: [],
-    plan: { steps: [], judgement: { mode: 'decide' }, metrics: [ERRORS] },
+    plan: { target: {}, steps: [], judgement: { mode: 'decide' }, metrics: [ERRORS] },
     metrics: [{ name: ERRORS.name, verdict, noDataSince: null }],
   };
   return seen as unknown as Rollout;

@@ -220,6 +220,7 @@ export const HANDOVER_CASES: readonly Case[] = [
     play: (scene) => playHandOver(scene, {}, /App benefits/),
   },
   {
+    // Also the case of the pre-flight check 'other-namespace', with a ReferenceGrant that passes it.
     name: 'gateway-route',
     title: "the HTTPRoute is in the gateway's namespace",
     app: 'express',

@@ -89,7 +89,7 @@ describe.concurrent('policies that cover stable and not the canary', () => {
 
       expectRejected(shop, release, 'policy-mismatch');
       for (const name of ALLOW.split(', ')) expect(release.everything).toContain(`\`allow: ${name}\``);
-      expect(release.everything).toContain('`copy: NetworkPolicy`');
+      expect(release.everything).toMatch(/resources: \[[^\]]*networkpolicies/);
     }),
   );
 

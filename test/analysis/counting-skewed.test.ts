@@ -181,9 +181,7 @@ describe('counting through', () => {
   test('two stores that differ is told once', () => {
     const { rollout } = run(1, caseOf('two stores asked in turn'));
 
-    expect(rollout.warnings).toEqual([
-      expect.stringMatching(/^counters went down although no container began anew: those of \S+;/),
-    ]);
+    expect(rollout.warnings).toEqual([expect.stringMatching(/^Counters decreased .*\(pod canary-0\)/)]);
   });
 
   test('one store is nothing to tell of, also when a pod begins anew', () => {

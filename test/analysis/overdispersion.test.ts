@@ -37,7 +37,7 @@ describe('without a past', () => {
     expect(metricOf(firstLook(5)).verdict.kind).toBe('pass');
     expect(metricOf(firstLook(13)).verdict).toMatchObject({
       kind: 'failed',
-      explanation: expect.stringContaining('may come in clumps of 5'),
+      explanation: expect.stringContaining('bursts of 5'),
     });
   });
 
@@ -47,7 +47,7 @@ describe('without a past', () => {
     const next = (failures: number, requests: number) =>
       metricOf(fold(burst, 3, { canary: [failures, requests], stable: [0, requests] })).verdict.kind;
 
-    expect(metricOf(burst).verdict).toMatchObject({ kind: 'held', explanation: expect.stringContaining('clumps') });
+    expect(metricOf(burst).verdict).toMatchObject({ kind: 'held', explanation: expect.stringContaining('bursts') });
     expect([next(30, 62), next(45, 90), next(12, 200)]).toEqual(['held', 'failed', 'pass']);
   });
 

@@ -26,7 +26,7 @@ describe('the JSON Schema of the config file', () => {
   test('describes every key that the file may have', () => {
     const properties: unknown = schema['properties'];
 
-    expect(Object.keys(properties ?? {})).toEqual([...FILE_KEY_NAMES, 'environments']);
+    expect(Object.keys(properties ?? {})).toEqual([...FILE_KEY_NAMES, 'environments', 'services']);
     for (const property of Object.values(properties ?? {})) expect(property).toHaveProperty('description');
   });
 

@@ -19,6 +19,7 @@ const GIVEN: Readonly<Record<string, string>> = {
   'inputs.weights': '5, 20, 50',
   'matrix.cluster': 'eu-west',
   'matrix.service': 'checkout',
+  'needs.changes.outputs.services': '["cart", "checkout"]',
   'inputs.deployment': 'checkout',
   'secrets.SLACK_WEBHOOK': 'https://hooks.invalid/key',
   'secrets.TEAMS_WEBHOOK': 'https://hooks.invalid/key',
@@ -91,15 +92,20 @@ describe('what the documentation shows is accepted', () => {
   });
 
   test.each(fragments.map((one) => [one.where, one] as const))('%s: some inputs', (_, { document }) => {
-    expect(mistakes({ ...BASE, ...inputsOf(mapOf(mapOf(document)['with'])) }, null)).toEqual([]);
+    const inputs = inputsOf(mapOf(mapOf(document)['with']));
+    const needsImage = !('helm' in inputs || 'apply' in inputs || inputs['command'] === 'rollback');
+
+    expect(mistakes({ ...BASE, ...(!needsImage && { image: '' }), ...inputs }, null)).toEqual([]);
   });
 
   test.each(metricLists.map((one) => [one.where, one] as const))('%s: a list of metrics', (_, { text }) => {
     expect(mistakes({ ...BASE, metrics: text }, null)).toEqual([]);
   });
 
-  test.each(examples.filter(hasEnvironments))('$where: every environment', ({ text }) => {
-    expect(mistakes({ image: 'a/b:2' }, text)).toEqual([]);
+  test.each(examples.filter(hasEnvironments))('$where: every environment', ({ text, document }) => {
+    const [deployment = ''] = Object.keys(mapOf(mapOf(document)['services']));
+
+    expect(mistakes({ image: 'a/b:2', deployment }, text)).toEqual([]);
   });
 
   test('and what is wrong is not', () => {

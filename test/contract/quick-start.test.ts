@@ -32,7 +32,9 @@ describe('whole workflows in the documentation', () => {
     );
 
     expect(scripts.length).toBeGreaterThan(1);
-    expect(scripts.filter(({ run }) => !run.includes('--kubeconfig')).map(({ where }) => where)).toEqual([]);
+    expect(scripts.filter(({ run }) => !/--kubeconfig|> "\$KUBECONFIG"/.test(run)).map(({ where }) => where)).toEqual(
+      [],
+    );
   });
 
   test('check out by one version, which is that of our own workflows', () => {

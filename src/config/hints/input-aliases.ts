@@ -6,7 +6,7 @@ const INSTEAD: readonly (readonly [names: RegExp, advice: string])[] = [
   // https://github.com/Azure/k8s-deploy/blob/main/action.yml
   [/^percentage$/, "Use `weights` to set the canary's share of traffic"],
   [/^trafficsplitmethod$/, 'Use `route` to choose how traffic is split'],
-  [/^baselineandcanaryreplicas$/, 'Remove it. The canary is scaled to match its weight'],
+  [/^baselineandcanaryreplicas$/, 'Use `canary-replicas`'],
   [
     /^(?:privatecluster|resourcegroup)$/,
     'Remove it. The runner connects directly to the API server in `kubeconfig`, so a private cluster needs a runner inside its network',

@@ -245,7 +245,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         default: 'the only route to the Service',
         example: 'httproute/checkout',
         description:
-          'The objects that split traffic, as `KIND/NAME` or `KIND/NAMESPACE/NAME`. Without a router: `replicas` or `selector`.',
+          'The objects that split traffic, as `KIND/NAME` or `KIND/NAMESPACE/NAME`, or `replicas` or `selector` without a router.',
       }),
       input({
         name: 'service',

@@ -56,9 +56,7 @@ describe('kinds of errors', () => {
       errors: errorKinds(['ERROR ``` hunter2'], ['']),
     };
 
-    expect(errorSection({ phase: 'rolled-back' }, signs, false)?.body).toMatch(
-      /^The canary logged errors of a kind[^2]*$/,
-    );
+    expect(errorSection({ phase: 'rolled-back' }, signs, false)?.body).toMatch(/^The canary logged errors [^2]*$/);
     expect(errorSection({ phase: 'rolled-back' }, signs, true)?.body).toMatch(/\n````\n.*hunter2\n````$/);
   });
 });

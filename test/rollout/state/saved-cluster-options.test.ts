@@ -5,7 +5,8 @@ import { deserialise, serialise } from '../../../src/rollout/state/saved-rollout
 import { aPlan, aRollout } from '../../fakes/rollout.ts';
 
 const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
-const BOUNDS = { namespace: 'shop', deployment: 'checkout', routeKinds: [HTTP_ROUTE] };
+const INGRESS = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
+const BOUNDS = { namespace: 'shop', deployment: 'checkout', routeKinds: [HTTP_ROUTE, INGRESS] };
 
 const whyNot = (changes: Partial<Target>): string | null => {
   const rollout = aRollout({ plan: aPlan({ target: { ...aPlan().target, ...changes } as Target }) });
@@ -18,6 +19,12 @@ const MINIMUM = { path: '/spec/minReplicas', was: null, held: 3 };
 const MAXIMUM = { path: '/spec/maxReplicas', was: 9, held: 3 };
 const PAUSED = { path: '/metadata/annotations/autoscaling.keda.sh~1paused', was: 'false', held: 'true' };
 const COPY: CopiedResource = { ref: { ...HPA, name: 'checkout-canary' }, body: { spec: {} } };
+
+test('a route in another namespace is read back only if its kind can name a Service across namespaces', () => {
+  expect(whyNot({ routes: [objectRef(HTTP_ROUTE, 'edge', 'y')] })).toBeNull();
+  expect(whyNot({ routes: [objectRef(INGRESS, 'shop', 'y')] })).toBeNull();
+  expect(whyNot({ routes: [objectRef(INGRESS, 'edge', 'y')] })).toContain('Ingress edge/y');
+});
 
 test('a held autoscaler and a copy are read back', () => {
   const keda = { ref: objectRef(SCALED_OBJECT, 'shop', 'checkout'), fields: [PAUSED] };

@@ -90,11 +90,6 @@ describe('the state', () => {
     ['of another namespace', (state) => withTarget(state, { namespace: 'kube-system' }), /kube-system/],
     ['of another Deployment', (state) => withTarget(state, { deployment: 'billing' }), /billing/],
     ['with a name that is a path', (state) => withTarget(state, { canaryDeployment: '../../x' }), /canaryDeployment/],
-    [
-      'with a route elsewhere',
-      (state) => withTarget(state, { routes: [{ ...HTTP_ROUTE, namespace: 'x', name: 'y' }] }),
-      /HTTPRoute x\/y/,
-    ],
     ['with a route of no known kind', (state) => withTarget(state, { routes: [SECRET] }), /Secret shop\/y/],
     [
       'with a weight above all',

@@ -74,7 +74,7 @@ describe('a policy for stable’s pods alone', () => {
     });
     expect(lineOf(finding)).toMatch(consequence);
     expect(finding?.message).toMatch(new RegExp(`^${name} shop/guard .*Deployment checkout.*canary`));
-    expect(finding?.advice).toContain(`\`copy: ${name}\``);
+    expect(finding?.advice).toContain(`create, patch and delete on ${name} `);
   });
 
   test.each<[CopiedKind, object]>([
@@ -248,7 +248,7 @@ describe('a policy on stable’s Service', () => {
     const guard = of(type, 'HealthCheckPolicy', { targetRef: { group: '', kind: 'Service', name: 'checkout' } });
     const target = targetIn([...WORLD, guard], { copy: COPIED_KINDS });
 
-    expect(found([guard])).toMatchObject([{ advice: expect.stringContaining('`copy: AzureHealthCheckPolicy`') }]);
+    expect(found([guard])).toMatchObject([{ advice: expect.stringContaining('delete on AzureHealthCheckPolicy') }]);
     expect(target.companions).toMatchObject([{ ref: { apiVersion: type, name: 'one-canary' } }]);
     expect(found([guard], target)).toEqual([]);
   });
@@ -270,7 +270,7 @@ describe('a policy of a mesh', () => {
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ severity: 'error', code: 'policy-mismatch', allow });
-    expect(finding?.advice?.includes('copy:')).toBe(name !== 'Server');
+    expect(finding?.advice?.includes(`delete on ${name} `)).toBe(name !== 'Server');
   });
 
   test('is in nobody’s way once it is copied, or where the canary has one too', () => {

@@ -166,7 +166,7 @@ describe('the version before', () => {
     const stable = withImage('app:2', 'info', { labels: { app: 'shop' }, selector });
     const all = [stable, service('web', { app: 'web' }), revision(2, withImage('app:1'))];
 
-    expect(findings(all)).toContainEqual(expect.objectContaining(ofRule('template-labels-changed', 'label app')));
+    expect(findings(all)).toContainEqual(expect.objectContaining(ofRule('template-labels-changed', 'Label app')));
   });
 
   test('with a stable that serves nobody is answered with the command that undoes at once', () => {
