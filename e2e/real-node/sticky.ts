@@ -44,10 +44,11 @@ const firstStepOf = ({ samples }: Release): readonly Sample[] => {
 };
 
 const assertDrawnAgain = ({ claim }: Scene, first: Release, second: Release): void => {
-  const [before, now] = [pathsOf(firstStepOf(first)), pathsOf(firstStepOf(second))];
+  // A bad canary may be gone within seconds, so all of its rollout counts.
+  const [before, now] = [pathsOf(first.samples), pathsOf(firstStepOf(second))];
   const moved = (from: string, to: string): number =>
     [...before].filter(([client, path]) => path === from && now.get(client) === to).length;
-  const [toStable, toCanary] = [moved('new', 'old'), moved('old', 'new')];
+  const [toStable, toCanary] = [moved('old new old', 'old'), moved('old', 'new')];
   const text = `${toStable} earlier canary clients on stable, ${toCanary} earlier stable clients on the canary`;
   claim('cookies of the first rollout pin nobody in the second', toStable > 0 && toCanary > 0, text);
 };
