@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
 import type { FakeCluster } from '../../fakes/cluster.ts';
 import { aPlan, aRollout } from '../../fakes/rollout.ts';
-import { HTTP_ROUTE, LOCK, lostTo, ours, STATE, setUp, theirs } from './store-fixture.ts';
+import { LOCK, lostTo, ours, STATE, setUp, theirs } from './store-fixture.ts';
 
 const { signal } = new AbortController();
 
