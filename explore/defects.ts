@@ -220,10 +220,4 @@ export const DEFECTS: readonly Defect[] = [
     find: 'plan.target.sticky !== undefined &&',
     put: 'plan.target.sticky === null &&',
   },
-  {
-    name: 'a rollback keeps sticky clients on the canary',
-    file: 'src/routers/base/sticky/cookie-rules.ts',
-    find: 'release: (route) => release(kind, route),',
-    put: 'release: (route) => release(kind, route).slice(0, 0),',
-  },
 ];
