@@ -68,7 +68,7 @@ inputs:
     description: Steps with their own interval or manual approval, instead of `weights` and `interval`.
     required: false
   route:
-    description: The objects that split traffic, as `KIND/NAME` or `KIND/NAMESPACE/NAME`, or `replicas` or `selector` without a router.
+    description: The objects that split traffic, as `KIND/NAME`, or `replicas` or `selector` without a router.
     required: false
   service:
     description: The Service that selects the stable pods.

@@ -82,7 +82,7 @@ const TEXTS = [
   ['namespace', 'Namespace', 'shop'],
   ['deployment', 'Deployment', 'checkout'],
   ['service', 'Service', 'checkout'],
-  ['suffix', "Canary name suffix", '-canary'],
+  ['suffix', 'Canary name suffix', '-canary'],
 ] as const;
 
 const ANNOTATIONS = {

@@ -169,11 +169,6 @@ describe('a good release', () => {
   test('says in the log what it does, a group for each step', () => {
     const groups = release.shown.filter((line) => line.startsWith('▼ '));
 
-    expect(groups.map((line) => line.slice(2))).toEqual([
-      'prepare',
-      'step 1 of 2: 20%',
-      'step 2 of 2: 50%',
-      'promote',
-    ]);
+    expect(groups.map((line) => line.slice(2))).toEqual(['prepare', 'step 1 of 2: 20%', 'step 2 of 2: 50%', 'promote']);
   });
 });

@@ -9,7 +9,7 @@ import { expectStatus, give } from './steering.ts';
 const RECORD = { 'deployment-record': 'true', environment: 'production', 'cluster-name': 'eu' };
 
 const digestOf = (image: string): string | undefined =>
-  imageIdOf(image, { moved: new Map(), named: new Map() }).split('@')[1];
+  imageIdOf(image, { moved: new Map(), named: new Map(), gone: new Set() }).split('@')[1];
 const records = ({ github }: Shop): readonly object[] => [...github.records.values()];
 
 describe.concurrent('the deployment record', () => {

@@ -147,7 +147,11 @@ export const SHAPES: readonly Shape[] = [
       assert.equal(totals(store, (await store.counts(3))[0]), '0/0 100/0 113/3 123/3');
     },
   },
-  troubled('partial', 'takes nothing of an answer that is not whole', /partial response|timed out|is not from the Graphite/),
+  troubled(
+    'partial',
+    'takes nothing of an answer that is not whole',
+    /partial response|timed out|is not from the Graphite/,
+  ),
   troubled(
     'refused',
     'says that the credentials were refused, without them',

@@ -187,7 +187,9 @@ describe('a release that begins with what somebody wrote', () => {
     'takes the right to write where anybody can cause `%s`',
     async (event) => {
       expect(await releases(written(event, 'mona'))).toBe('ok');
-      expect(await releases(written(event, 'mallory'))).toMatch(new RegExp(`\`${event}\`.*mallory.*\`read\`.*manually`));
+      expect(await releases(written(event, 'mallory'))).toMatch(
+        new RegExp(`\`${event}\`.*mallory.*\`read\`.*manually`),
+      );
       expect(await releases(written(event, 'mallory', null))).toMatch(/mallory/);
     },
   );

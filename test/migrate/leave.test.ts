@@ -63,10 +63,7 @@ describe('leaving Flagger', () => {
   test.each([
     ['in progress', { canary: { ...canary({}), status: { phase: 'Progressing' } } }],
     ['in progress', { canary: { ...canary({}), status: { phase: 'Failed', canaryWeight: 100 } } }],
-    [
-      'differs from the serving pods',
-      { target: objectOf('apps/v1', 'Deployment', podsOf('web', { image: 'bad' })) },
-    ],
+    ['differs from the serving pods', { target: objectOf('apps/v1', 'Deployment', podsOf('web', { image: 'bad' })) }],
     ['No route managed by Flagger', { route: {} }],
     ['has not initialised', { primary: {} }],
     ['`gloo`', { canary: { ...canary({}, { provider: 'gloo' }), status: idle } }],

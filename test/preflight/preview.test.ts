@@ -11,7 +11,17 @@ const seenBy = (name: string, target: Parameters<typeof targetOf>[1], mirror?: n
   const router = routers.find((one) => one.name === name);
   if (router === undefined) throw new Error(`there is no router ${name}`);
   const spec = mirror === undefined ? { preview } : { mirror };
-  return withPreviewAndMirror(targetOf([], target), { ...spec, metrics: [{ preset: 'auto' }] }, router, routers);
+  return withPreviewAndMirror(
+    targetOf([], target),
+    {
+      ...spec,
+      timeoutMs: 60_000,
+      surroundings: { allow: [], copy: [], promoteAt: 'all-traffic' },
+      metrics: [{ preset: 'auto' }],
+    },
+    router,
+    routers,
+  );
 };
 
 describe('a preview', () => {

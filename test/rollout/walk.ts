@@ -139,6 +139,7 @@ export const walk = (plan: Plan, trouble: Trouble, options: WalkOptions = {}): W
         return { ...id, kind: 'observed', observation: { ...look(world, effect, trouble, plan), at: sentAt } };
       if (effect.kind === 'resize') return { ...id, kind: 'written', outcome: { kind: 'done', notes: [] } };
       if (effect.kind === 'smoke') return { ...id, kind: 'smoked', outcome: { kind: 'passed' } };
+      if (effect.kind === 'load') throw new Error('these plans have no `load`');
       if (effect.kind === 'workflow')
         return { ...id, kind: 'workflow-seen', outcome: workflowOf(snapshot, effect, trouble, sentAt) };
       const samples = effect.metrics.flatMap((metric) =>

@@ -56,9 +56,15 @@ describe('placeholders of a query', () => {
   });
 
   test('refuse a value that would change the query around it', () => {
-    expect(() => bindPlaceholders('up{a=`{{pods}}`}', { ...VALUES, pods: 'a`' })).toThrow('change the structure of the query');
-    expect(() => bindPlaceholders('up[{{window}}]', { ...VALUES, window: '5m] or up[5m' })).toThrow('change the structure of the query');
-    expect(() => bindPlaceholders('up # {{arm}}', { ...VALUES, arm: 'a\nor up' })).toThrow('change the structure of the query');
+    expect(() => bindPlaceholders('up{a=`{{pods}}`}', { ...VALUES, pods: 'a`' })).toThrow(
+      'change the structure of the query',
+    );
+    expect(() => bindPlaceholders('up[{{window}}]', { ...VALUES, window: '5m] or up[5m' })).toThrow(
+      'change the structure of the query',
+    );
+    expect(() => bindPlaceholders('up # {{arm}}', { ...VALUES, arm: 'a\nor up' })).toThrow(
+      'change the structure of the query',
+    );
   });
 
   test('never change the structure of a query, whatever stands in quotes', () => {

@@ -244,8 +244,8 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         type: 'list',
         default: 'the only route to the Service',
         example: 'httproute/checkout',
-        description:
-          'The objects that split traffic, as `KIND/NAME` or `KIND/NAMESPACE/NAME`, or `replicas` or `selector` without a router.',
+        description: 'The objects that split traffic, as `KIND/NAME`, or `replicas` or `selector` without a router.',
+        details: '`KIND/NAMESPACE/NAME` names a route in another namespace.',
       }),
       input({
         name: 'service',
