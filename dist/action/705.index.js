@@ -1,8 +1,8 @@
-export const id = 660;
-export const ids = [660];
+export const id = 705;
+export const ids = [705];
 export const modules = {
 
-/***/ 63660:
+/***/ 55705:
 /***/ ((__unused_webpack___webpack_module__, __webpack_exports__, __webpack_require__) => {
 
 // ESM COMPAT FLAG
@@ -13,12 +13,12 @@ __webpack_require__.d(__webpack_exports__, {
   migrate: () => (/* binding */ migrate)
 });
 
-// EXTERNAL MODULE: external "node:path"
-var external_node_path_ = __webpack_require__(76760);
 // EXTERNAL MODULE: ./lib/adapters/clock.js
 var clock = __webpack_require__(61642);
-// EXTERNAL MODULE: ./lib/config/read.js + 36 modules
-var config_read = __webpack_require__(23573);
+// EXTERNAL MODULE: external "node:path"
+var external_node_path_ = __webpack_require__(76760);
+// EXTERNAL MODULE: ./lib/config/read.js + 41 modules
+var config_read = __webpack_require__(82930);
 // EXTERNAL MODULE: ./lib/config/text/path.js
 var text_path = __webpack_require__(29909);
 // EXTERNAL MODULE: ./lib/config/text/tree.js
@@ -27,8 +27,6 @@ var text_tree = __webpack_require__(6266);
 var words = __webpack_require__(23281);
 // EXTERNAL MODULE: ./lib/findings/position.js
 var position = __webpack_require__(45187);
-// EXTERNAL MODULE: ./lib/github/reporters.js
-var reporters = __webpack_require__(49701);
 // EXTERNAL MODULE: ./node_modules/markdown-table/index.js
 var markdown_table = __webpack_require__(735);
 // EXTERNAL MODULE: ./lib/config/text/credentials.js
@@ -85,7 +83,7 @@ const durationAt = (field, ...path) => durationIn(textAt(field, ...path));
 const pathText = ({ path }) => path.reduce(words/* below */.Gz, '');
 /** `Canary shop/checkout` */
 const titleOf = ({ type, namespace, name }) => `${type.split('.')[0]} ${namespace === null ? '' : `${namespace}/`}${name}`;
-/** `k8s/canary.yaml:14`; what is of the cluster has no lines. */
+/** `k8s/canary.yaml:14`. Objects from the cluster have no line numbers. */
 const placeOf = ({ source, path }) => source.file === null ? titleOf(source) : `${source.file}:${source.lineOf(path) ?? 1}`;
 
 ;// CONCATENATED MODULE: ./lib/migrate/read/sources.js
@@ -120,13 +118,13 @@ const NAMED_KINDS = [
 const WORKFLOW = 'Workflow';
 const typeOf = (type) => (0,objects/* groupOf */.F8)(type) === '' ? type.kind : `${type.kind}.${(0,objects/* groupOf */.F8)(type)}`;
 const OF_A_CONTROLLER = /\bkind["']?\s*:\s*["']?(?:Canary|MetricTemplate|AlertProvider|Rollout|(?:Cluster)?AnalysisTemplate|Experiment)\b|azure\/k8s-deploy@/i;
-/** What tells the image, and the settings of Flagger itself. */
+/** The kinds that provide the image and Flagger's own settings. */
 const SUPPORTING_KINDS = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
-/** The engines' own definitions are long, and name their kinds. */
+/** The controllers' CRDs are long, and mention their kinds. */
 const DEFINITION = /^kind: *CustomResourceDefinition/m;
 /** Queries and annotations have braces too. */
 const OF_HELM = /\{\{[^{}\n]*\.(?:Values|Release|Chart)\b|\{\{-? *include /;
-const RENDER = 'a template: render it first, with `helm template` for one, and name the result in `from`';
+const RENDER = 'This is a template. Render it first, for example with `helm template`, and pass the output in `from`';
 const isWorthReading = (text) => OF_A_CONTROLLER.test(text) || SUPPORTING_KINDS.test(text);
 const sourceOf = (content, file = null, lineOf = () => null) => {
     const { apiVersion, kind, metadata, jobs, runs } = (0,shape/* fieldsOf */.Pf)(content);
@@ -174,7 +172,7 @@ const together = (all) => ({
     sources: all.flatMap(({ sources }) => sources),
     skipped: all.flatMap(({ skipped }) => skipped),
 });
-/** Document by document: a slip in one that is nobody's business here must not hide the others. */
+/** Parse each document separately, so that an error in an unrelated one does not hide the others. */
 const readSources = ({ path, text }) => {
     let before = 0;
     return together(text.split(/^---(?=\s|$)/m).map((document) => {
@@ -190,8 +188,8 @@ const nearness = ({ file: one }, { file: other }) => {
     return parting < 0 ? mine.length : parting;
 };
 /**
- * What `from` names. Files often leave the namespace to kustomize, and have the same name once for each environment: the one
- * that says the namespace counts, then the one in the nearest folder.
+ * The objects in `from`. Files often omit the namespace and repeat a name per environment. An explicit namespace wins,
+ * then the nearest folder.
  */
 const named = (sources, from, kind, name, namespace = from.namespace) => {
     const isExact = (one) => Number(namespace !== null && one.namespace === namespace);
@@ -222,7 +220,7 @@ const unchanged = (source, ...paths) => {
     const all = ['metadata.uid', ...paths];
     return `test "${current(source, ...all)}" = ${word(all.map((path) => textAt(wholeOf(source), ...path.split('.'))).join(' '))}`;
 };
-const GUARD = 'Stop if this is another cluster, or if something has changed since this was printed.';
+const GUARD = 'Stop if this is a different cluster, or if anything changed since the script was generated.';
 /** The default of `drain`. */
 const DRAIN = 'sleep 30';
 const started = (deployment) => [
@@ -246,13 +244,13 @@ const free = (scaler, like = scaler) => {
     const spec = Object.fromEntries(keys.map((key) => [key, numberAt(specOf(like), key)]));
     return [patch(scaler, { spec }), ...(isKeda ? [kubectl('annotate', scaler, `${PAUSED}-`)] : [])];
 };
-/** A tool that applies the manifests would bring the engine back half way. */
+/** A GitOps tool would recreate the controller's resource during the cutover. */
 const ownerNotes = (sources) => {
     const owners = sources.flatMap((source) => {
         const owner = (0,objects_owner/* ownerOf */.bf)(source.content, []);
         return owner === null ? [] : [[(0,objects_owner/* ownerText */.dP)(owner), titleOf(source)]];
     });
-    return [...new Map(owners.toReversed())].map(([owner, title]) => `\`${title}\` is applied by ${owner}. Let it apply nothing until your manifests say what the cluster has afterwards.`);
+    return [...new Map(owners.toReversed())].map(([owner, title]) => `\`${title}\` is managed by ${owner}. Suspend syncing until your manifests match the cluster after the cutover.`);
 };
 const scriptOf = ({ moves }) => [
     '#!/bin/sh\nset -eux',
@@ -271,22 +269,22 @@ const scriptOf = ({ moves }) => [
 
 
 const TITLES = [
-    ['by-hand', 'To do by hand'],
-    ['lost', 'No counterpart'],
-    ['changed', 'Another meaning'],
+    ['by-hand', 'Manual steps'],
+    ['lost', 'Not supported'],
+    ['changed', 'Changed behaviour'],
 ];
 const WITHOUT_CONTROLLER = [
-    'A release starts from the workflow and lasts as long as its job. A change of the Deployment by anybody else, or of a ConfigMap, starts no canary.',
-    'Missing data is no failed check: the step waits, and is rolled back after `no-data-timeout`.',
-    'A bad version is rolled back at once, not at the next interval.',
-    'When the runner is lost, the canary keeps its share until a watchdog, a sweep or the next run comes.',
+    'A rollout starts from the workflow and lasts as long as its job. Changing the Deployment or a ConfigMap in another way does not start a canary.',
+    'Missing data does not count as a failed check. The step waits, and rolls back after `no-data-timeout`.',
+    'A bad version is rolled back immediately, not at the next interval.',
+    'If the runner dies, the canary keeps its traffic until the watchdog, a sweep or the next run recovers it.',
 ];
 const report_text = (message) => (0,inline/* toMarkdown */.l6)((0,inline/* prose */.CS)(message));
 const bullets = (lines) => lines.map((line) => `- ${report_text(line)}`).join('\n');
 const table = (rows) => (0,markdown_table/* markdownTable */.Q)(rows, { alignDelimiters: false });
 const hasController = ({ tool, files }) => files.length > 0 && ['Flagger', 'Argo Rollouts'].includes(tool);
 const whereOf = ({ field }) => `${(0,report_escape/* markdownCode */.D9)(placeOf(field))} ${(0,report_escape/* markdownCode */.D9)(pathText(field).replace(/^spec\./, ''))}`;
-/** In the order of the files. What is said of several fields is said once. */
+/** In file order. Fields with the same note share one row. */
 const groupsOf = (rows, fate) => {
     const noted = new Set(fate === 'carried' ? rows.filter((row) => row.fate !== fate).map(whereOf) : []);
     const sorted = rows
@@ -301,39 +299,39 @@ const rowBlocks = ({ rows }, isForLog) => {
             return [];
         if (isForLog)
             return [groups.map(([said, places]) => `${places.join('\n')}\n    ${report_text(said)}`).join('\n')];
-        return [table([['where', 'what'], ...groups.map(([said, places]) => [places.join('<br>'), report_text(said)])])];
+        return [table([['Source', 'Notes'], ...groups.map(([said, places]) => [places.join('<br>'), report_text(said)])])];
     };
     return [
         ...TITLES.flatMap(([fate, title]) => blockOf(fate).flatMap((block) => [`#### ${title}`, block])),
-        ...(isForLog ? [] : blockOf('carried')).map((block) => `<details><summary>Carried over</summary>\n\n${block}\n\n</details>`),
+        ...(isForLog ? [] : blockOf('carried')).map((block) => `<details><summary>Converted</summary>\n\n${block}\n\n</details>`),
     ];
 };
 const leavingBlocks = (migration) => {
     const { leaving, tool } = migration;
     if (!hasController(migration))
         return [];
-    const title = `#### Leaving ${tool}`;
-    const danger = `Do not just delete the ${tool === 'Flagger' ? 'Canary' : 'Rollout'}: the pods that serve go with it.`;
+    const title = `#### Cutover from ${tool}`;
+    const danger = `Do not simply delete the ${tool === 'Flagger' ? 'Canary' : 'Rollout'}, because that also deletes the serving pods.`;
     if (leaving === null)
-        return [title, `${danger} \`from: cluster\` prints the order in which to leave.`];
+        return [title, `${danger} Run \`migrate\` with \`from: cluster\` to get a cutover script.`];
     if (!leaving.ok)
-        return [title, `⚠️ No order is printed. ${report_text(leaving.problem)} ${danger}`];
+        return [title, `⚠️ No cutover script was generated. ${report_text(leaving.problem)} ${danger}`];
     const { before, after } = leaving.value;
     return [
         title,
         'Before:',
-        bullets(['Release nothing meanwhile, and have room for a second set of pods.', ...before]),
-        'Save this as a file, and run it with `sh`. It stops at the first command that fails; users are served at every point. Then mend the cause, and go on by hand from that line.',
+        bullets(['Pause releases, and make sure there is capacity for a second set of pods.', ...before]),
+        'Save this script and run it with `sh`. It stops at the first failing command, and traffic is served at every point. After a failure, fix the cause and continue manually from that line.',
         (0,report_escape/* markdownFence */.p0)(scriptOf(leaving.value), 'sh'),
         'Afterwards:',
-        bullets([...after, 'Run the workflow, read its plan, and delete the line `command: plan`.']),
+        bullets([...after, 'Run the workflow, review the plan, then remove `command: plan`.']),
     ];
 };
 const migrationText = (migration, isForLog) => {
     const { name, tool, field, files, warnings } = migration;
     return [
         `### ${(0,report_escape/* markdownCode */.D9)(name)} from ${tool}, ${(0,report_escape/* markdownCode */.D9)(placeOf(field))}`,
-        ...(files.length === 0 ? ['⛔ It cannot come over as it is.'] : []),
+        ...(files.length === 0 ? ['⛔ This release cannot be converted as it is.'] : []),
         ...files.flatMap((file) => [(0,report_escape/* markdownCode */.D9)(file.path), (0,report_escape/* markdownFence */.p0)(file.text, 'yaml')]),
         ...warnings.map((warning) => `⚠️ ${report_text(warning)}`),
         ...rowBlocks(migration, isForLog),
@@ -345,9 +343,9 @@ const headlineOf = ({ migrations }) => {
     const done = migrations.filter(({ files }) => files.length > 0);
     const tasks = done.reduce((sum, { rows }) => sum + groupsOf(rows, 'by-hand').length, 0);
     const some = done.length === migrations.length ? '' : `${done.length} of `;
-    return `${some}${counted(migrations.length, 'release')} translated, ${counted(tasks, 'thing')} to do by hand; nothing was written`;
+    return `${some}${counted(migrations.length, 'release')} converted, with ${counted(tasks, 'manual step')}. Nothing was changed`;
 };
-/** No field that is meant for credentials is quoted; this is for those that stand where none belongs. */
+/** Credential fields are never quoted. This masks credentials that appear in other fields. */
 const withoutSecrets = (block) => (0,redact/* pieceRedactor */.V)((0,credentials/* credentialsIn */.Wr)(block))(block);
 const blocksOf = (translation, isForLog) => {
     const { migrations, skipped } = translation;
@@ -357,7 +355,7 @@ const blocksOf = (translation, isForLog) => {
         ...(skipped.length === 0
             ? []
             : [
-                `### Not translated\n\n${skipped.map(({ place, why }) => `- ${(0,report_escape/* markdownCode */.D9)(place)}: ${report_text(why)}`).join('\n')}`,
+                `### Not converted\n\n${skipped.map(({ place, why }) => `- ${(0,report_escape/* markdownCode */.D9)(place)}: ${report_text(why)}`).join('\n')}`,
             ]),
         ...(migrations.some(hasController) ? [`### Without a controller\n\n${bullets(WITHOUT_CONTROLLER)}`] : []),
     ].map(withoutSecrets);
@@ -371,7 +369,7 @@ const summaryOf = (translation) => {
         return room >= 0;
     });
     const rest = shown.length < all.length
-        ? ['⚠️ The rest is too long for a summary, and stands in the log. `deployment` asks for one release.']
+        ? ['⚠️ The rest exceeds the job summary limit and is in the log. Set `deployment` to convert one release.']
         : [];
     return `${[...shown, ...rest].join('\n\n')}\n`;
 };
@@ -389,7 +387,7 @@ const changed = rowOf('changed');
 const carried = rowOf('carried');
 const becomes = (field, config) => carried(field, (0,words/* listed */.KE)(Object.keys(config)), config);
 const remark = (row) => ({ ...row, isRemark: true });
-/** Nothing where it is no duration: then it is among the fields that were not understood. */
+/** Returns no row for an invalid duration, so that it is listed as unrecognised. */
 const becomesDuration = (field, key) => {
     const duration = durationAt(field);
     return duration === null ? [] : [becomes(field, { [key]: (0,durations/* formatDuration */.a3)(duration) })];
@@ -403,44 +401,44 @@ const fatesIn = (field, fates) => fates.flatMap(([names, make, text]) => names
 const expression = (text) => `\${{ ${text} }}`;
 const begins = (path, start) => start.every((key, index) => path[index] === key);
 const isEmpty = (field) => field.value === '' || (typeof field.value === 'object' && partsOf(field).length === 0);
-/** A row for each part of `field` that has none: what a later version of an engine adds is never dropped in silence. */
+/**
+ * Adds a row for each part of `field` that has none, so that fields of newer controller versions are never dropped
+ * silently.
+ */
 const unaccounted = (field, rows) => {
     const own = rows.filter((row) => row.field.source === field.source && row.isRemark !== true);
     if (own.some((row) => begins(field.path, row.field.path)))
         return [];
     if (isEmpty(field))
-        return [carried(field, 'empty')];
+        return [carried(field, 'Empty.')];
     const within = rows.filter((row) => row.field.source === field.source && begins(row.field.path, field.path));
     const parts = partsOf(field);
     return parts.length > 0 && (within.length > 0 || parts.every(isEmpty))
         ? parts.flatMap((part) => unaccounted(part, within))
         : [
-            byHand(field, 'Left out: this field, or its value, is not known at this place. Check its spelling and indentation.'),
+            byHand(field, 'Not converted, because this field or its value is not recognised here. Check its spelling and indentation.'),
         ];
 };
 
 ;// CONCATENATED MODULE: ./lib/migrate/alerts.js
 
 
-const TEAMS = ['teams-webhook', 'the address of a flow of Teams (Workflows)'];
-/** By the engines' words: our input, and what its secret holds. */
+const TEAMS = ['teams-webhook', 'the URL of a Microsoft Teams workflow'];
+/** By the controllers' provider names: our input, and what its secret holds. */
 const RECEIVERS = {
-    slack: [
-        'slack-webhook',
-        'an incoming webhook of the channel; with `slack-token` instead, one message follows the release',
-    ],
+    slack: ['slack-webhook', "the channel's incoming webhook URL (or use `slack-token` for one live message)"],
     msteams: TEAMS,
     teams: TEAMS,
-    event: ['events-webhook', "this address; it gets CloudEvents, not Flagger's payload"],
+    event: ['events-webhook', "this URL. The payload is a CloudEvent, not Flagger's format"],
 };
-/** The engine's own address is a secret, wherever it stands, and is never read. */
+/** The controller's webhook URL is a secret, and is never read. */
 const alertRow = (field, type) => {
     const [input, what] = entryIn(RECEIVERS, type) ?? [];
     if (input === undefined)
-        return byHand(field, 'Send it in a step after the release, from the outputs `status` and `reason`.');
+        return byHand(field, 'Send this notification from a step after the release, using the outputs `status` and `reason`.');
     const secret = input.toUpperCase().replace('-', '_');
     return {
-        ...byHand(field, `Make the secret \`${secret}\`, with ${what}. There is one for a release, and it hears of good ones too.`),
+        ...byHand(field, `Create the secret \`${secret}\` with ${what}. A release has one such destination, which is also notified of successful rollouts.`),
         inputs: { [input]: expression(`secrets.${secret}`) },
     };
 };
@@ -454,15 +452,15 @@ var cohort_text = __webpack_require__(4264);
 
 
 const MINUTE = 60_000;
-/** For what an engine released without holding any share of the users. */
+/** Used if the source has no partial traffic step. */
 const LOW_WEIGHT = 10;
 const HOUR = 60 * MINUTE;
 /** The default of `timeout`, less an hour for pods and promotion. */
 const FITS_MS = 4 * HOUR;
-const APPROVAL = '`approval: true`, given by `/canary resume` or `command: resume`. It does not wait for ever: after `approval-timeout` (1 h) the release is rolled back.';
-const BEFORE_USERS = 'Give the job an `environment` with required reviewers: it then waits before it starts.';
-/** The other tools take a weight that is finer than one pod, so it must not be refused here. */
-const byPodsRow = (field) => changed(field, 'Without a router the share follows the number of pods, and stable keeps all of its own. With `allow: rounding` one pod may get more than the first weight: the plan says how much.', { route: 'replicas', allow: ['rounding'] });
+const APPROVAL = 'The step gets `approval: true`. Approve with `/canary resume` or `command: resume`. Without approval, it rolls back after `approval-timeout` (default 1h).';
+const BEFORE_USERS = 'To require approval before the job starts, give it an `environment` with required reviewers.';
+/** The other tools accept a weight finer than one pod, so it must be accepted here too. */
+const byPodsRow = (field) => changed(field, 'Without a router, traffic is split by pod count and stable keeps all its pods. With `allow: rounding`, one pod may get more than the first weight. The plan shows the actual share.', { route: 'replicas', allow: ['rounding'] });
 const keysOf = (steps) => {
     const all = steps.map(({ weight, intervalMs, approval }) => ({
         weight,
@@ -476,30 +474,46 @@ const keysOf = (steps) => {
 };
 /** A release that needs more than the default `timeout`. */
 const timeoutRows = (field, total) => {
-    const long = `The steps take \`${(0,durations/* formatDuration */.a3)(total)}\`, and a runner works as long; one of GitHub's stops after 6 h. Shorten them, use a runner of your own with \`timeout-minutes\`, or keep the controller.`;
+    const long = `The steps take \`${(0,durations/* formatDuration */.a3)(total)}\` and occupy a runner throughout, but GitHub-hosted jobs stop after 6h. Shorten the steps, use a self-hosted runner with \`timeout-minutes\`, or keep the controller.`;
     return total > FITS_MS ? [remark(byHand(field, long, { timeout: (0,durations/* formatDuration */.a3)(total + HOUR) }))] : [];
 };
-/** The steps in their shortest form, and the time that they need. `isGated`: somebody approves, even without a step. */
+/** The steps in their shortest form, and their total duration. `isGated`: approval is required even without a step. */
 const courseRows = (field, steps, isGated = false) => {
     if (steps.every(({ weight }) => weight === 0) && (isGated || steps.length > 0))
         return [
-            remark(changed(field, `It holds no share of the traffic: a step of ${LOW_WEIGHT} % is added.`)),
+            remark(changed(field, `The source has no partial traffic step, so a ${LOW_WEIGHT}% step is added.`)),
             ...courseRows(field, [...steps, { weight: LOW_WEIGHT, intervalMs: MINUTE, approval: isGated }]),
         ];
     if (steps.length === 0)
         return [
-            remark(changed(field, 'It holds no share of the traffic: the default `weights` apply, a minute each.', {
+            remark(changed(field, 'The source has no partial traffic step, so the default `weights` apply, for one minute each.', {
                 interval: '1m',
             })),
         ];
     const total = steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0);
     return [remark(becomes(field, keysOf(steps))), ...timeoutRows(field, total)];
 };
+const SWITCH = "Converted to `route: selector`, which switches the Service's selector. Before the switch, only `checks`, `load` and pod health apply. `metrics` are analysed after it, while the old version is kept for an instant rollback.";
+/** Blue-green without a router. `isGated`: the switch needs approval. */
+const switchRows = (field, beforeMs, afterMs, isGated) => {
+    const [interval, kept] = [(0,durations/* formatDuration */.a3)(beforeMs), (0,durations/* formatDuration */.a3)(afterMs)];
+    const steps = isGated
+        ? {
+            steps: [
+                { weight: 0, interval, approval: true },
+                { weight: 100, interval: kept },
+            ],
+        }
+        : { strategy: 'blue-green', interval, 'keep-stable': kept };
+    return [remark(changed(field, SWITCH, { route: 'selector', ...steps })), ...timeoutRows(field, beforeMs + afterMs)];
+};
 /** Why a weight cannot follow the steps so far; null: it can. */
 const unfit = (weight, before, byPods) => {
     if (weight < (before.at(-1)?.weight ?? 0))
-        return 'Weights only rise here: this one is left out.';
-    return byPods && weight >= 100 ? 'By pods the canary never has all traffic: stable is updated instead.' : null;
+        return 'Not converted, because weights can only increase.';
+    return byPods && weight >= 100
+        ? 'With replica-based splitting, the canary never gets all traffic. Stable is updated instead.'
+        : null;
 };
 /** One cookie among others, as the documentation of Flagger writes it: `^(.*?;)?(type=insider)(;.*)?$`. */
 const ONE_COOKIE = /^\^?(?:\(\.\*\??; ?[*?]?\)\?|\.\*)?\(?([\w-]+)=([\w-]+)\)?(?:\(;\.\*\)\?|\.\*)?\$?$/;
@@ -513,7 +527,7 @@ const cohortIn = (header, matcher, isNginx = false) => {
     const [, name = isNginx ? exact : '', value = 'always'] = ONE_COOKIE.exec(exact || regex) ?? [];
     return cohortOf('cookie', name, value);
 };
-const ONE_COHORT = 'Users are chosen by one header or cookie with one exact value: `header NAME=VALUE` or `cookie NAME=VALUE`. Let your CDN or login set one for all of them.';
+const ONE_COHORT = 'Users can only be selected by one exact header or cookie value, as `header NAME=VALUE` or `cookie NAME=VALUE`. Have your CDN or login service set one for the whole group.';
 
 ;// CONCATENATED MODULE: ./lib/migrate/release.js
 
@@ -523,8 +537,8 @@ const ONE_COHORT = 'Users are chosen by one header or cookie with one exact valu
 /** null: it names a Deployment. */
 const otherWorkload = (reference) => ['', 'Deployment'].includes(textAt(reference, 'kind'))
     ? null
-    : lost(reference, `Only Deployments and Services of Knative are released, not a \`${textAt(reference, 'kind')}\`.`);
-const partial = (field, what) => byHand(field, `It has no ${what}. If it is a patch, name what \`kustomize build\` prints in \`from\`.`);
+    : lost(reference, `Only Deployments and Knative Services are supported, not \`${textAt(reference, 'kind')}\`.`);
+const partial = (field, what) => byHand(field, `The object has no ${what}. If it is a patch, pass the output of \`kustomize build\` in \`from\`.`);
 const REPOSITORY = /^[a-z0-9][\w.:/-]*$/;
 /** The image that a workflow would build for these pods. */
 const imageRow = (field, template, name) => {
@@ -540,8 +554,8 @@ const imageRow = (field, template, name) => {
     const repository = isKnown ? found : `ghcr.io/${expression('github.repository')}`;
     const image = `${REPOSITORY.test(container) ? `${container}=` : ''}${repository}:${expression('github.sha')}`;
     const row = isKnown
-        ? carried(field, '`image`, with the commit as its tag')
-        : byHand(field, 'What was read does not tell the image: correct `image` in the workflow.');
+        ? carried(field, '`image`, tagged with the commit SHA.')
+        : byHand(field, 'The sources do not name the image. Correct `image` in the workflow.');
     return { ...remark(row), inputs: { image } };
 };
 /** Of a reference to a Deployment. */
@@ -559,17 +573,201 @@ const namespaceRow = (source) => {
     const { namespace } = source;
     // In the workflow an expression would be evaluated.
     return namespace === null || namespace.includes('{')
-        ? byHand(field, "It names no namespace: add `namespace` to the workflow, unless it is that of the kubeconfig's context.")
+        ? byHand(field, 'The object has no namespace. Add `namespace` to the workflow, unless the kubeconfig context already sets it.')
         : { ...carried(field, '`namespace`'), inputs: { namespace } };
 };
-const notRead = (field, kind, name) => byHand(field, `Left out: the ${kind} \`${name}\` is not among what was read. ${field.source.file === null ? 'It does not exist, or may not be listed.' : 'Add its file to `from`, or read the cluster.'}`);
+const notRead = (field, kind, name) => byHand(field, `Not converted, because the ${kind} \`${name}\` was not found. ${field.source.file === null ? 'Check that it exists and that RBAC allows listing it.' : 'Add its file to `from`, or use `from: cluster`.'}`);
 /** The values by which a release, or the Deployment of this name, selects its pods. */
 const appsOf = (source, deployment, { sources }) => [source, named(sources, source, objects/* DEPLOYMENT */.uH, deployment) ?? source]
     .flatMap((one) => partsOf(at(specOf(one), 'selector', 'matchLabels')))
     .map((label) => textAt(label));
 
+// EXTERNAL MODULE: ./lib/rollout/model/load.js
+var load = __webpack_require__(78943);
+// EXTERNAL MODULE: ./lib/util/pod-path.js
+var pod_path = __webpack_require__(13815);
 // EXTERNAL MODULE: ./lib/util/units.js
 var units = __webpack_require__(48223);
+;// CONCATENATED MODULE: ./lib/migrate/flagger/provider.js
+
+
+
+
+/** By the provider's name before its version: flagger 1.44.0, pkg/router/factory.go. */
+const ROUTES = {
+    gatewayapi: 'httproute',
+    istio: 'virtualservice',
+    traefik: 'traefikservice',
+    contour: 'httpproxy',
+    gloo: 'routetable',
+    smi: 'trafficsplit',
+    linkerd: 'trafficsplit',
+    osm: 'trafficsplit',
+    appmesh: 'virtualrouter',
+    nginx: 'nginx',
+    skipper: 'skipper',
+    apisix: 'apisixroute',
+};
+/** With these the route is the user's own, and a field names it. */
+const NAMED_BY = { nginx: 'ingressRef', skipper: 'ingressRef', apisix: 'routeRef' };
+/** A controller setting from its Deployment or HelmRelease; '' if it is absent or they disagree. */
+const settingOf = (sources, flag, key) => {
+    const found = sources.flatMap((source) => {
+        const spec = specOf(source);
+        const given = isA(source, objects/* DEPLOYMENT */.uH)
+            ? itemsOf(at(spec, 'template', 'spec', 'containers'))
+                .filter((container) => textAt(container, 'name') === 'flagger')
+                .flatMap((container) => [...itemsOf(at(container, 'command')), ...itemsOf(at(container, 'args'))])
+                .map((word) => new RegExp(`^--?${flag}=(.*)`).exec(textAt(word))?.[1] ?? '')
+            : [source.type.startsWith('HelmRelease.') && source.name === 'flagger' ? textAt(spec, 'values', key) : ''];
+        // A host without dots is a Service in the controller's namespace.
+        const suffix = source.namespace === null ? '' : `.${source.namespace}.svc`;
+        return given
+            .filter(Boolean)
+            .map((value) => value.replace(/^https?:\/\/[\w-]+(?=[:/]|$)/, (host) => `${host}${suffix}`));
+    });
+    return new Set(found).size === 1 ? (found[0] ?? '') : '';
+};
+const metricsServerOf = (spec, sources) => textAt(spec, 'metricsServer') || settingOf(sources, 'metrics-server', 'metricsServer');
+/** Without its version; '' if unknown. */
+const providerOf = (spec, sources) => {
+    const said = textAt(spec, 'provider') || settingOf(sources, 'mesh-provider', 'meshProvider');
+    if (said !== '')
+        return said.split(':')[0] ?? '';
+    const owned = sources.filter((one) => isOwnedBy(one, spec.source));
+    const kinds = owned.map(({ type }) => type.split('.')[0]?.toLowerCase());
+    const made = Object.keys(ROUTES).find((provider) => kinds.includes(ROUTES[provider]));
+    if (made !== undefined)
+        return made;
+    if (owned.some((one) => isGiven(at(wholeOf(one), 'metadata', 'annotations', 'nginx.ingress.kubernetes.io/canary'))))
+        return 'nginx';
+    if (isGiven(at(spec, 'service', 'gatewayRefs')))
+        return 'gatewayapi';
+    return isGiven(at(spec, 'service', 'gateways')) ? 'istio' : '';
+};
+/** The Service that callers know: pkg/apis/flagger/v1beta1/canary.go, `GetServiceNames`. */
+const apexOf = (spec) => textAt(spec, 'service', 'name') || textAt(spec, 'targetRef', 'name');
+/** A TrafficSplit needs a backend other than the Service that it splits. */
+const stableServiceOf = (spec, provider) => entryIn(ROUTES, provider) === 'trafficsplit' ? `${apexOf(spec)}-primary` : apexOf(spec);
+const routeRow = (spec, provider) => {
+    const field = at(spec, 'provider');
+    if (provider === 'kubernetes')
+        return carried(field, '`route`');
+    if (provider === 'knative')
+        return carried(field, 'A Knative Service is its own route.');
+    if (provider === 'kuma')
+        return byHand(field, "Kuma's TrafficRoute is not supported. Create a MeshHTTPRoute, and set it as `route`.");
+    const [kind, reference] = [entryIn(ROUTES, provider), entryIn(NAMED_BY, provider)];
+    if (kind === undefined)
+        return byHand(field, "The sources do not name the router (Flagger's `-mesh-provider`). Without `route`, the action discovers it from the Service.");
+    return becomes(field, {
+        route: `${kind}/${reference === undefined ? apexOf(spec) : textAt(spec, reference, 'name')}`,
+    });
+};
+const routeRows = (spec, provider) => [
+    routeRow(spec, provider),
+    ...fatesIn(spec, [
+        entryIn(NAMED_BY, provider) === undefined
+            ? [
+                'ingressRef routeRef',
+                byHand,
+                'If this object splits traffic, set `route` to `nginx/NAME`, `skipper/NAME` or `apisixroute/NAME`.',
+            ]
+            : ['ingressRef routeRef', carried, '`route`'],
+    ]),
+    ...(provider === 'knative'
+        ? []
+        : [becomes(at(spec, 'service', 'name'), { service: stableServiceOf(spec, provider) })]),
+];
+
+;// CONCATENATED MODULE: ./lib/migrate/flagger/load.js
+// Translates the load tester's `hey` commands to `load`.
+
+
+
+
+
+
+const TOOL = /^(?:hey|ghz|wrk2?|k6|vegeta|ab|fortio|siege)\s/;
+const commandOf = (hook) => textAt(hook, 'metadata', 'cmd');
+const isLoadTest = (hook) => ['', 'rollout', 'pre-rollout'].includes(textAt(hook, 'type')) && TOOL.test(commandOf(hook));
+// The flags and their defaults: rakyll/hey 0003fee, hey.go.
+const WITH_VALUE = ['z', 'n', 'c', 'q', 'm', 'H', 'A', 'T', 't', 'o', 'd', 'D', 'a', 'host', 'cpus'];
+const WITHOUT_VALUE = ['disable-keepalive', 'disable-compression', 'disable-redirects'];
+const WORKERS = 50;
+const TIMEOUT_SECONDS = 20;
+const LONGEST_TIMEOUT_SECONDS = 30;
+/** For `hey` without a rate limit. */
+const MODERATE_RATE = 5;
+const WORD = /(?:'[^']*'|"[^"$`\\]*"|[^\s'"$`\\;&|<>()])+/g;
+/** null: it is another tool, needs a shell, or has an unknown flag. */
+const parseHey = (command) => {
+    const text = command.replaceAll('\\\n', ' ');
+    const [tool, ...words] = (text.match(WORD) ?? []).map((word) => word.replace(/'([^']*)'|"([^"]*)"/g, '$1$2'));
+    const url = words.pop() ?? '';
+    if (tool !== 'hey' || text.replace(WORD, '').trim() !== '' || !/^http:/.test(url) || !URL.canParse(url))
+        return null;
+    const flags = [];
+    while (words.length > 0) {
+        const [, name = '', inline] = /^--?([\w-]+)(?:=(.*))?$/s.exec(words.shift() ?? '') ?? [];
+        const value = WITH_VALUE.includes(name) ? (inline ?? words.shift()) : undefined;
+        if (value !== undefined)
+            flags.push([name, value]);
+        else if (!WITHOUT_VALUE.includes(name))
+            return null;
+    }
+    return { flags, url: new URL(url) };
+};
+const flagOf = ({ flags }, name) => flags.findLast(([one]) => one === name)?.[1] ?? '';
+const methodOf = (hey) => flagOf(hey, 'm').toUpperCase() || 'GET';
+const headersOf = ({ flags }) => flags.flatMap(([name, value]) => (['H', 'A'].includes(name) && !/^host:/i.test(value) ? [value] : []));
+const isDirect = ({ url }, spec) => [apexOf(spec), `${apexOf(spec)}-canary`].includes(url.hostname.split('.')[0] ?? '');
+/** Parameters, bodies and headers can hold secrets, and are never printed. */
+const readHey = (hook) => {
+    const [hey, spec] = [parseHey(commandOf(hook)), specOf(hook.source)];
+    if (hey === null)
+        return (0,units/* problem */.CC)('Only a single `hey` command over HTTP converts. List its requests in `load`, or run it as a Job in `checks`');
+    if (!['GET', 'HEAD'].includes(methodOf(hey)) || flagOf(hey, 'd') !== '' || flagOf(hey, 'D') !== '')
+        return (0,units/* problem */.CC)('`load` also sends each request to stable. If that is safe, add it with its `method` and `body`');
+    if (hey.url.username !== '' || flagOf(hey, 'a') !== '' || headersOf(hey).some((one) => /^authorization:/i.test(one)))
+        return (0,units/* problem */.CC)('The API server does not forward `Authorization`. Add it to `load`, with `load-url` and `load-headers`');
+    if (hey.url.search !== '' || !(0,pod_path/* isPodPath */.p)(hey.url.pathname))
+        return (0,units/* problem */.CC)('Its URL has parameters, which may be secret, or special characters. Add its path to `load`');
+    if (isDirect(hey, spec) && (hey.url.port || '80') !== (textAt(spec, 'service', 'port') || hey.url.port || '80'))
+        return (0,units/* problem */.CC)("It does not use the Service's main port. Add it to `load`, with the pod's `port`");
+    return (0,units.ok)(hey);
+};
+const WITHOUT_USERS = 'They do not count for `metrics`: if the service has no users, remove `metrics` or set `on-no-data: ignore`.';
+const convertedRow = (hook, hey, mostRate) => {
+    // `-q` is per worker.
+    const asked = Math.ceil((numberIn(flagOf(hey, 'q')) ?? 0) * (numberIn(flagOf(hey, 'c')) ?? WORKERS));
+    const rate = Math.min(mostRate, asked > 0 ? asked : MODERATE_RATE);
+    const seconds = Math.min(LONGEST_TIMEOUT_SECONDS, (numberIn(flagOf(hey, 't')) ?? TIMEOUT_SECONDS) || Infinity);
+    const method = methodOf(hey) === 'GET' ? {} : { method: methodOf(hey) };
+    const request = { path: hey.url.pathname, ...method, rate, within: `${seconds}s` };
+    const hasHeaders = headersOf(hey).length > 0;
+    const tasks = [
+        ...(isDirect(hey, specOf(hook.source))
+            ? []
+            : ['Requests bypass the router, so check that the pods serve this path.']),
+        ...(hasHeaders ? ['Create the secret `LOAD_HEADERS` with one `Name: value` per line.'] : []),
+    ];
+    const instead = rate === asked ? '' : ` (was ${asked > 0 ? asked : 'unlimited'})`;
+    const text = `Converted to \`load\`, which sends ${rate} requests/s${instead} to each version until the last step, through \`pods/proxy\`, and compares the responses. ${WITHOUT_USERS}`;
+    return {
+        ...(tasks.length > 0 ? byHand : changed)(hook, [...tasks, text].join(' '), { load: [request] }),
+        ...(hasHeaders && { inputs: { 'load-headers': expression('secrets.LOAD_HEADERS') } }),
+    };
+};
+/** The converted tests share the rate limit of `load`. */
+const loadRows = (hooks, provider) => {
+    if (provider === 'knative')
+        return hooks.map((hook) => byHand(hook, '`load` does not support Knative. Run the load test as a Job in `checks`.'));
+    const read = hooks.map((hook) => ({ hook, hey: readHey(hook) }));
+    const mostRate = Math.max(1, Math.floor(load/* MOST_LOAD_RATE */.kQ.proxy / read.filter(({ hey }) => hey.ok).length));
+    return read.map(({ hook, hey }) => hey.ok ? convertedRow(hook, hey.value, mostRate) : byHand(hook, `The load test is not converted. ${hey.problem}.`));
+};
+
 // EXTERNAL MODULE: ./lib/config/metrics/syntax.js
 var syntax = __webpack_require__(24673);
 // EXTERNAL MODULE: ./lib/promql/tree.js + 4 modules
@@ -610,8 +808,8 @@ const check = (config, given, catalogue) => {
     return { issues: 'issues' in read ? read.issues : [], warnings: read.warnings.map(position/* renderFinding */.Kj) };
 };
 
-// EXTERNAL MODULE: ./lib/config/inputs/inputs.js
-var inputs = __webpack_require__(28257);
+// EXTERNAL MODULE: ./lib/config/inputs/inputs.js + 1 modules
+var inputs = __webpack_require__(9680);
 ;// CONCATENATED MODULE: ./lib/migrate/print/settle.js
 // Merges rows into a configuration, and drops those that fail validation.
 
@@ -621,24 +819,24 @@ var inputs = __webpack_require__(28257);
 
 const keysIn = (row) => ({ ...row.config, ...row.inputs });
 const refusedRow = (row, text) => ({ ...row, ...byHand(row.field, text), inputs: {} });
-/** Where an engine has a value for each metric or step and we have one for all, the first counts. */
+/** If the controller has one value per metric or step and we have one in total, the first wins. */
 const withoutRivals = (rows) => {
     const first = new Map();
     return rows.map((row) => {
         const single = Object.entries(keysIn(row)).filter(([, value]) => !Array.isArray(value));
         const taken = single.filter(([key, value]) => (first.get(key) ?? value) !== value).map(([key]) => key);
         if (taken.length > 0)
-            return refusedRow(row, `Left out: a release has one ${(0,words/* listed */.KE)(taken.slice(0, 1))}, and an earlier field gave it another value.`);
+            return refusedRow(row, `Not converted. A release has only one ${(0,words/* listed */.KE)(taken.slice(0, 1))}, and an earlier field set a different value.`);
         for (const [key, value] of single)
             first.set(key, value);
         return row;
     });
 };
-/** An engine may split at several kinds of router at once. */
+/** A controller may split traffic on several kinds of router at once. */
 const withOneRouter = (rows, { routeKinds }) => {
     const routerOf = ({ config = {} }) => routeKinds.find(({ aliases }) => aliases.includes(String(config['route']).split('/')[0] ?? ''))?.router;
     const first = rows.map(routerOf).find((router) => router !== undefined);
-    const text = `Left out: a release goes through one router, here \`${first}\`. Requests that come this way stay with stable; the plan says what that needs.`;
+    const text = `Not converted. A rollout uses one router, here \`${first}\`. Requests through this route stay on stable. See the plan for what that requires.`;
     return rows.map((row) => ((routerOf(row) ?? first) === first ? row : refusedRow(row, text)));
 };
 const withOwnNames = (items) => {
@@ -662,7 +860,7 @@ const merged = (all) => {
     const valuesOf = (key) => all.filter((one) => key in one).map((one) => one[key] ?? null);
     return Object.fromEntries(keys.map((key) => [key, joined(valuesOf(key))]));
 };
-/** A metric has to say its language only beside a `store`. */
+/** `language` is only needed when `store` is set. */
 const withoutLanguage = (config) => 'metrics' in config
     ? { ...config, metrics: config['metrics'].map(({ language: _, ...metric }) => metric) }
     : config;
@@ -678,7 +876,7 @@ const settle_keysOf = (rows) => {
 const settle_keyOf = ({ at: { file, path } }) => file === CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file;
 /** Left out, these would release something else, or with less care than today. */
 const NEEDED = ['deployment', 'image', 'metrics', 'steps', 'strategy', 'keep-stable'];
-/** The keys of the rows, as far as our own checks accept them. A row whose key is refused says so instead. */
+/** The rows' keys that pass validation. A row with an invalid key reports the error instead. */
 const settle = (given, catalogue) => {
     const rows = withOneRouter(withoutRivals(given), catalogue);
     const keys = settle_keysOf(rows);
@@ -689,11 +887,11 @@ const settle = (given, catalogue) => {
     if (issue === undefined)
         return { rows, keys, warnings };
     const key = settle_keyOf(issue);
-    const text = `As \`${key}\` it would be refused: ${issue.message}.`;
+    const text = `The converted \`${key}\` would be invalid. ${issue.message}.`;
     const isCause = (row) => key in keysIn(row);
     if (!rows.some(isCause))
         return { rows: [...rows, ...rows.slice(0, 1).map((row) => refusedRow(row, text))], keys: null, warnings: [] };
-    const rest = rows.map((row) => (isCause(row) ? refusedRow(row, `Left out. ${text}`) : row));
+    const rest = rows.map((row) => (isCause(row) ? refusedRow(row, `Not converted. ${text}`) : row));
     return NEEDED.includes(key) ? { rows: rest, keys: null, warnings: [] } : settle(rest, catalogue);
 };
 
@@ -701,7 +899,7 @@ const settle = (given, catalogue) => {
 
 
 
-/** Stand for the hashes of the pod templates, which an engine knows only during a release. */
+/** Placeholders for the pod template hashes, which the controller only knows during a rollout. */
 const CANARY_HASH = 'HASH_OF_CANARY';
 const STABLE_HASH = 'HASH_OF_STABLE';
 const sliceOf = (node, query) => query.slice(node?.from ?? 0, node?.to ?? 0);
@@ -755,7 +953,7 @@ const byService = (matcher, metric, names) => {
     const others = { ...matcher, operator: '!~', value: '.*{{service}}-canary.*' };
     return `${matcherText({ ...matcher, value })}, ${matcherText(others)}`;
 };
-/** The matcher for whichever version is asked about; null: it says nothing of versions. */
+/** The matcher rewritten for either version; null if it does not select a version. */
 const forEachArm = (matcher, metric, names) => {
     const { label, operator, value } = matcher;
     if (operator.startsWith('!'))
@@ -796,8 +994,8 @@ const compact = (query) => query
     return text ?? (isAtBracket ? '' : ' ');
 })
     .trim();
-const CANNOT_TELL = 'no name in its query is known to tell the canary from stable, so it might judge both together';
-const READS_STABLE = 'its query reads stable too; write it for one version, and compare by `max-increase`';
+const CANNOT_TELL = 'its query has no known label that distinguishes canary from stable, so it might measure both together';
+const READS_STABLE = 'its query also reads stable. Rewrite it for one version, and compare with `max-increase` or `max-decrease`';
 /** With one placeholder for both of its versions, a comparison would be of a version with itself, and never fail. */
 const readsStable = (all, { deployment, services }) => {
     const chosen = all.filter(({ operator }) => !operator.startsWith('!'));
@@ -805,7 +1003,7 @@ const readsStable = (all, { deployment, services }) => {
     return chosen.some(({ label, value, instead }) => marks.some((mark) => value.includes(mark)) ||
         (instead !== null && chosen.some((other) => other.label === label && other.value !== value)));
 };
-/** A query for the engine's canary as one for either version. */
+/** Rewrites a query for the controller's canary so that it works for either version. */
 const forArms = (written, names) => {
     const text = compact(written);
     const all = matcherNodes((0,tree/* readable */.HD)(text).top).map((node) => {
@@ -824,8 +1022,22 @@ const forArms = (written, names) => {
     if ((0,syntax/* selectsByVersion */.$Z)(query) && !query.includes(CANARY_HASH))
         return (0,units.ok)({ query, replaced: [...replaced], wasWider });
     return (0,units/* problem */.CC)(query.includes('nginx_ingress')
-        ? 'ingress-nginx counts each version in another way, which one query cannot ask; `preset: nginx` does'
-        : `${CANNOT_TELL}; if the series are the app's own, add \`pod=~"{{pods}}"\` to each selector`);
+        ? 'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`'
+        : `${CANNOT_TELL}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`);
+};
+/** Of two queries that measure the same for the canary and for stable, the one for either version. null: they do not. */
+const ofBothArms = (canary, stable, names) => {
+    const own = forArms(canary, names);
+    if (!own.ok || own.value.wasWider)
+        return null;
+    const renamed = [
+        stable.replaceAll(STABLE_HASH, CANARY_HASH),
+        ...['', '-canary'].map((suffix) => stable.replaceAll('-primary', suffix)),
+        ...[names.stableService ?? '']
+            .filter(Boolean)
+            .map((name) => stable.replaceAll(`"${name}"`, `"${names.canaryService}"`)),
+    ];
+    return renamed.some((one) => one !== stable && compact(one) === compact(canary)) ? own.value : null;
 };
 
 ;// CONCATENATED MODULE: ./lib/migrate/metrics/prometheus.js
@@ -868,7 +1080,7 @@ const combined = (left, operator, right) => {
         return { ...times(right, -1), offset: left.offset - right.offset };
     return null;
 };
-/** What stands in where there is no data or no traffic. */
+/** A fallback value for missing data or no traffic. */
 const prometheus_GUARD = /^(?:or(?:on\(\))?vector\([\d.]+\)|>0)$/i;
 const termOf = (node, query) => {
     if (node === null)
@@ -916,7 +1128,7 @@ const asCounted = (query, { min, max }) => {
         failures: selectorText(all.metric, failures),
         ceiling: percentText(100 * ceiling),
     });
-    // Which end is limited tells whether the part is the failures or the successes.
+    // The direction of the threshold shows whether the numerator counts failures or successes.
     if (least <= 0 && most > 0 && most < 1)
         return counted(part.matchers, most);
     if (!(most >= 1 && least > 0 && least < 1) || more.length > 0)
@@ -958,7 +1170,7 @@ const isSingle = (node, query, gone = []) => {
 /** Whether the query gives at most one series, however many pods there are. */
 const givesOneSeries = (query) => {
     const root = rootOf(query);
-    // A range is no number at all, which the check of the metric reports.
+    // A range vector is not a number, which metric validation reports.
     return root === null || isRange(root) || isSingle(root, query);
 };
 /** The power to which the value grows with traffic or pods: 1 for a sum, 0 for a ratio of sums or an average. */
@@ -983,19 +1195,19 @@ const isTotal = (query) => {
 const dependsOnRange = (query) => (0,tree/* nodesOf */.Nh)((0,tree/* readable */.HD)(query).top)
     .filter(isRange)
     .some((range) => !['rate', 'irate'].includes(nameOf(range.parent?.parent, query)));
-const ON_EVIDENCE = 'The canary is compared with stable on evidence, so it can be rolled back below your limit, which stays as `ceiling`.';
+const ON_EVIDENCE = 'The canary is compared with stable, so it can be rolled back below your threshold, which is kept as `ceiling`.';
 const dryKeys = ({ isDry }) => (isDry ? { 'dry-run': true } : {});
-/** Each metric is checked by itself, so that one that is refused takes no other with it. */
+/** Each metric is validated separately, so that an invalid one does not discard the others. */
 const accepted = (rows, { world, names }) => {
     const { config, inputs } = settle_keysOf(rows);
     const around = { deployment: names.deployment, prometheus: 'https://example.com' };
     const [issue] = check({ ...around, ...config }, inputs, world.catalogue).issues;
     return issue === undefined ? (0,units.ok)(rows) : (0,units/* problem */.CC)(issue.message);
 };
-const WIDER = "It measured stable, or both versions together. Here the limit applies to the canary alone: check that it fits the canary's share of the traffic.";
+const WIDER = "The query measured stable or both versions. The threshold now applies to the canary alone, so check that it suits the canary's share of traffic.";
 /** `> 0` asks only that there is traffic, which holds at any share. */
 const ANY_AT_ALL = 1e-9;
-const FLOOR = 'its lower limit is on a total, which the canary cannot reach with its first share of the traffic; write a ratio, or add the `query` with a `min` that fits the first weight';
+const FLOOR = 'it has a minimum on a total, which the canary cannot reach at its first weight. Use a ratio, or add the `query` with a `min` that suits the first weight';
 /** A `query` must give one number, so of several series the one that decides is taken: one metric for each end. */
 const reduced = (query, { limits, series }) => {
     const { min, max } = limits;
@@ -1005,9 +1217,10 @@ const reduced = (query, { limits, series }) => {
         ...(max === undefined ? [] : [{ query: `${highest}(${query})`, max }]),
     ];
 };
+const withRange = (query, range) => range !== undefined && dependsOnRange(query) ? query.replaceAll('{{window}}', range) : query;
 const queryRows = (written, limited) => {
     const { name, field, limits, pace, range, series } = limited;
-    const query = range !== undefined && dependsOnRange(written) ? written.replaceAll('{{window}}', range) : written;
+    const query = withRange(written, range);
     const isSingle = givesOneSeries(query) || Object.keys(limits).length === 0;
     const metrics = (isSingle ? [{ query, ...limits }] : reduced(query, limited)).map((keys) => ({
         name,
@@ -1016,13 +1229,42 @@ const queryRows = (written, limited) => {
         ...pace,
         ...dryKeys(limited),
     }));
-    const several = 'The query may give several series, of which the controller read only one. Here every series has to be within the limit: narrow the selector if only one is meant.';
+    const several = 'The query may return several series, and the controller read only one. Now every series must meet the threshold. Narrow the selector if you need only one.';
     return [
         isSingle || series !== undefined ? carried(field, '`query`', { metrics }) : changed(field, several, { metrics }),
     ];
 };
+const unwrapped = (node) => (node?.name === 'ParenExpr' ? unwrapped(node.firstChild) : node);
+/**
+ * A threshold on `CANARY / STABLE` as `max-decrease` and `max-increase`; null: it is something else. A ratio of totals
+ * depends on the weight, and is left to the user.
+ */
+const relativeRow = (limited, { names }) => {
+    const { name, field, query, limits, pace, range } = limited;
+    const { min, max } = limits;
+    const root = unwrapped(rootOf(query));
+    if (names.isSwitch === true || root?.name !== 'BinaryExpr' || root.getChild('Div') === null)
+        return null;
+    const [canary = '', stable = ''] = operandsOf(root).map((one) => sliceOf(unwrapped(one), query));
+    const found = ofBothArms(canary, stable, names);
+    if (found === null || isTotal(found.query) || !givesOneSeries(found.query))
+        return null;
+    if ((min ?? max) === undefined || (min !== undefined && (min <= 0 || min >= 1)) || (max ?? 2) <= 1)
+        return null;
+    const keys = {
+        ...(min === undefined ? {} : { 'max-decrease': percentText(100 * (1 - min)) }),
+        ...(max === undefined ? {} : { 'max-increase': percentText(100 * (max - 1)) }),
+    };
+    const metrics = [
+        { name, language: 'promql', query: withRange(found.query, range), ...keys, ...pace, ...dryKeys(limited) },
+    ];
+    return changed(field, `The ratio of canary to stable is now ${(0,words/* listed */.KE)(Object.keys(keys))}, on one query for both versions.`, { metrics });
+};
 const prometheusMetric = (limited, analysisInput) => {
     const { name, field, limits, series, isLate } = limited;
+    const relative = relativeRow(limited, analysisInput);
+    if (relative !== null)
+        return accepted([relative], analysisInput);
     const found = forArms(limited.query, analysisInput.names);
     if (!found.ok)
         return found;
@@ -1030,24 +1272,27 @@ const prometheusMetric = (limited, analysisInput) => {
     if ((wasWider || isLate === true) && (limits.min ?? 0) > ANY_AT_ALL && isTotal(query))
         return (0,units/* problem */.CC)(FLOOR);
     if (series === 'any' && Object.keys(limits).length > 1 && !givesOneSeries(query))
-        return (0,units/* problem */.CC)('it passes if any one series is within a range; write a query that gives one number');
+        return (0,units/* problem */.CC)('it passes if any series is within a range. Rewrite the query to return one value');
     const counted = asCounted(query, limits);
     const metrics = [{ name, language: 'promql', ...counted, ...dryKeys(limited) }];
-    const relabelled = `It selects each version by its pods or workload, no longer by ${(0,words/* listed */.KE)(replaced)}. The plan tells whether your series have that label.`;
+    const relabelled = `The query now selects each version by pod or workload instead of ${(0,words/* listed */.KE)(replaced)}. The plan checks that your series have that label.`;
     const rows = [
         ...(counted === null
             ? queryRows(query, limited)
-            : [changed(field, `Now \`requests\` and \`failures\`. ${ON_EVIDENCE}`, { metrics })]),
+            : [changed(field, `Converted to \`requests\` and \`failures\`. ${ON_EVIDENCE}`, { metrics })]),
         ...(replaced.length > 0 ? [changed(field, relabelled)] : []),
         ...(wasWider ? [changed(field, WIDER)] : []),
     ];
     return accepted(rows, analysisInput);
 };
-const leftOut = (field, name, why) => byHand(field, `The metric \`${name}\` is left out: ${why}.`);
+const leftOut = (field, name, why) => byHand(field, `The metric \`${name}\` is not converted, because ${why}.`);
 const IN_CLUSTER = /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
 /** `prometheus.monitoring` is a Service, `example.com` is not. */
 const TOP_LEVEL = /^(?:com|net|org|io|local|internal|cloud|[a-z]{2})$/;
-/** An address within the cluster as the runner reaches it; null: it is none, lacks its namespace, or has a login or parameters. */
+/**
+ * Converts an in-cluster URL to one that the runner can reach. null: it is external, has no namespace, or has
+ * credentials or parameters.
+ */
 const reachable = (address) => {
     const [, scheme, name, namespace = '', svc, port, path = ''] = IN_CLUSTER.exec(address) ?? [];
     if (name === undefined || (svc === undefined && TOP_LEVEL.test(namespace)))
@@ -1060,22 +1305,25 @@ const addressRow = (field, address = textAt(field)) => {
     if (prometheus !== null)
         return becomes(field, { prometheus });
     const why = /[@?]/.test(address)
-        ? 'The address may hold credentials'
-        : 'What was read does not tell how a runner reaches Prometheus';
-    const text = `${why}: make the secret \`PROMETHEUS_URL\`, with \`https://…\` or \`service://NAMESPACE/NAME:PORT\`.`;
+        ? 'The URL may contain credentials'
+        : 'The sources do not show how a runner can reach Prometheus';
+    const text = `${why}. Create the secret \`PROMETHEUS_URL\` with \`https://…\` or \`service://NAMESPACE/NAME:PORT\`.`;
     return { ...byHand(field, text), inputs: { prometheus: expression('secrets.PROMETHEUS_URL') } };
 };
 const headersRow = (field) => ({
-    ...byHand(field, 'Make the secret `PROMETHEUS_HEADERS`, one `Name: value` a line. `Authorization` needs an `https://` address that the runner reaches: the API server does not pass it on.'),
+    ...byHand(field, 'Create the secret `PROMETHEUS_HEADERS` with one `Name: value` per line. The API server does not forward `Authorization`, so that header needs an `https://` URL that the runner can reach.'),
     inputs: { 'prometheus-headers': expression('secrets.PROMETHEUS_HEADERS') },
 });
-const UNVERIFIED = 'The certificate of an `https://` address is always checked: give its authority as `prometheus-ca`.';
-/** A release that was judged must not come over as one that is not. `address`: of the Prometheus to use where no row has one. */
+const UNVERIFIED = 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.';
+/**
+ * A release that had analysis must not lose it in conversion. `address` is the Prometheus URL to use if no row sets
+ * one.
+ */
 const withFallbackPreset = (field, rows, address = '') => {
     const { config, inputs } = settle_keysOf(rows);
     if ('metrics' in config || 'checks' in config)
         return rows;
-    const text = 'None of its metrics came over. `preset: auto` stands in: failures and latency by their usual names.';
+    const text = 'No metrics could be converted. `preset: auto` is used instead, which analyses standard error rate and latency metrics.';
     const hasAddress = 'prometheus' in config || 'prometheus' in inputs;
     const added = [
         byHand(field, text, { metrics: [{ preset: 'auto' }] }),
@@ -1097,7 +1345,7 @@ const filled = (text, find) => {
         return value ?? use;
     });
     const [first] = unknown;
-    return first === undefined ? (0,units.ok)(whole) : (0,units/* problem */.CC)(`${(0,words/* quote */.hD)(first)} has no value in what was read, or is a secret`);
+    return first === undefined ? (0,units.ok)(whole) : (0,units/* problem */.CC)(`${(0,words/* quote */.hD)(first)} is a secret or has no value in the sources`);
 };
 
 // EXTERNAL MODULE: ./lib/config/text/names.js
@@ -1113,7 +1361,7 @@ var names = __webpack_require__(32288);
 
 const secret = (name) => expression(`secrets.${name}`);
 const urlOf = ({ address }) => reachable(address) ?? secret('STORE_URL');
-/** Those that are asked in the same language here. */
+/** Providers whose query language is the same here. */
 const VENDORS = {
     datadog: {
         inputs: ({ address }) => ({
@@ -1131,7 +1379,7 @@ const VENDORS = {
             'store-headers': `Api-Key: ${secret('NEW_RELIC_USER_KEY')}`,
         }),
         query: (written) => written.replace(/ since \d+ \w+ ago/i, ''),
-        note: ' An account in Europe needs `region: eu`.',
+        note: ' EU accounts need `region: eu`.',
     },
     dynatrace: {
         inputs: (asking) => ({
@@ -1150,18 +1398,19 @@ const VENDORS = {
             .replace(/^summarize\((.*),[^,]+,['"]avg['"]\)$/, '$1'),
     },
 };
-const rewrite = (store, form) => `write its query anew for \`store: ${store}\`, which takes ${form}`;
+const rewrite = (store, form) => `\`store: ${store}\` takes ${form}. Rewrite the query in that form`;
 const INSTEAD = {
     cloudwatch: rewrite('cloudwatch', 'a statistic, a metric and its dimensions on one line'),
     stackdriver: rewrite('google', 'a filter, not MQL'),
     influxdb: rewrite('influxdb', 'InfluxQL, not Flux'),
     splunk: rewrite('splunk-observability', 'one expression, without `publish`'),
-    kayenta: 'comparing the canary with stable needs no Kayenta here; name the counters that it compared in `metrics`',
-    job: "save it as the manifest of a Job, with `{{service}}` for the canary's Service, and add `- job: FILE` to `checks` (it may hold secrets, and is not printed)",
+    kayenta: 'the action compares canary and stable without Kayenta. Add the counters that it compared to `metrics`',
+    job: 'a Job may contain secrets and is not printed. Save it as a Job manifest, use `{{service}}` for the canary Service, and add `- job: FILE` to `checks`',
 };
-/** Why what is asked of this store does not come over; null: it can. */
+/** Why this provider's queries cannot be converted; null if they can. */
 const whyNotOf = (type) => entryIn(VENDORS, type.toLowerCase()) === undefined
-    ? (entryIn(INSTEAD, type.toLowerCase()) ?? `\`${type}\` cannot be read here; keep the controller if you need it`)
+    ? (entryIn(INSTEAD, type.toLowerCase()) ??
+        `the provider \`${type}\` is not supported. Keep the controller if you need it`)
     : null;
 /** `kube_deployment:checkout`, `deploymentName = 'checkout'`, `eq("k8s.workload.name","checkout")`; Graphite has only positions. */
 const vendors_forArms = (query, store, { deployment, services, byPods }) => {
@@ -1185,14 +1434,14 @@ const vendorMetric = (limited, asking, analysisInput) => {
     if (query.includes(STABLE_HASH) || query.includes('-primary') || services.size > 1)
         return (0,units/* problem */.CC)(READS_STABLE);
     if (!(0,syntax/* selectsByVersion */.$Z)(query) || query.includes(CANARY_HASH))
-        return (0,units/* problem */.CC)(`${CANNOT_TELL}; write it for \`store: ${store}\`, and select by \`{{deployment}}\``);
+        return (0,units/* problem */.CC)(`${CANNOT_TELL}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
     const { every: _, ...pace } = limited.pace;
     const metrics = [{ name: limited.name, query, ...limited.limits, ...pace, ...dryKeys(limited) }];
     const inputs = { store, ...vendor.inputs(asking) };
     const secrets = Object.values(inputs)
         .join()
         .match(/(?<=secrets\.)\w+/g) ?? [];
-    const text = `A \`query\` of \`store: ${store}\`, measured once a minute, over that minute: check a limit on a sum. As \`requests\` and \`failures\` it would be compared with stable.`;
+    const text = `Converted to a \`query\` for \`store: ${store}\`, measured over one-minute buckets. Check any threshold on a sum. Use \`requests\` and \`failures\` to compare with stable instead.`;
     const { isShared, canaryService } = analysisInput.names;
     const isOfCanary = [CANARY_HASH, canaryService || CANARY_HASH].some((name) => limited.query.includes(name));
     const wasWider = !isOfCanary && (isShared === true || !query.includes('{{deployment}}'));
@@ -1201,102 +1450,9 @@ const vendorMetric = (limited, asking, analysisInput) => {
         ...(wasWider ? [changed(limited.field, WIDER)] : []),
         ...(secrets.length === 0
             ? []
-            : [remark(byHand(asking.field, `Make the secrets ${(0,words/* listed */.KE)(secrets)}.${vendor.note ?? ''}`))]),
+            : [remark(byHand(asking.field, `Create the secrets ${(0,words/* listed */.KE)(secrets)}.${vendor.note ?? ''}`))]),
     ], analysisInput);
 };
-
-;// CONCATENATED MODULE: ./lib/migrate/flagger/provider.js
-
-
-
-
-
-/** By the provider's name before its version: flagger 1.44.0, pkg/router/factory.go. */
-const ROUTES = {
-    gatewayapi: 'httproute',
-    istio: 'virtualservice',
-    traefik: 'traefikservice',
-    contour: 'httpproxy',
-    gloo: 'routetable',
-    smi: 'trafficsplit',
-    linkerd: 'trafficsplit',
-    osm: 'trafficsplit',
-    appmesh: 'virtualrouter',
-    nginx: 'nginx',
-    skipper: 'skipper',
-    apisix: 'apisixroute',
-};
-/** With these the route is the user's own, and a field names it. */
-const NAMED_BY = { nginx: 'ingressRef', skipper: 'ingressRef', apisix: 'routeRef' };
-/** A setting of the controller itself, from its Deployment or its HelmRelease; '' where none tells, or they disagree. */
-const settingOf = (sources, flag, key) => {
-    const found = sources.flatMap((source) => {
-        const spec = specOf(source);
-        const given = isA(source, objects/* DEPLOYMENT */.uH)
-            ? itemsOf(at(spec, 'template', 'spec', 'containers'))
-                .filter((container) => textAt(container, 'name') === 'flagger')
-                .flatMap((container) => [...itemsOf(at(container, 'command')), ...itemsOf(at(container, 'args'))])
-                .map((word) => new RegExp(`^--?${flag}=(.*)`).exec(textAt(word))?.[1] ?? '')
-            : [source.type.startsWith('HelmRelease.') && source.name === 'flagger' ? textAt(spec, 'values', key) : ''];
-        // A host without dots is a Service beside the controller.
-        const suffix = source.namespace === null ? '' : `.${source.namespace}.svc`;
-        return given
-            .filter(Boolean)
-            .map((value) => value.replace(/^https?:\/\/[\w-]+(?=[:/]|$)/, (host) => `${host}${suffix}`));
-    });
-    return new Set(found).size === 1 ? (found[0] ?? '') : '';
-};
-const metricsServerOf = (spec, sources) => textAt(spec, 'metricsServer') || settingOf(sources, 'metrics-server', 'metricsServer');
-/** Without its version; '': nothing tells. */
-const providerOf = (spec, sources) => {
-    const said = textAt(spec, 'provider') || settingOf(sources, 'mesh-provider', 'meshProvider');
-    if (said !== '')
-        return said.split(':')[0] ?? '';
-    const owned = sources.filter((one) => isOwnedBy(one, spec.source));
-    const kinds = owned.map(({ type }) => type.split('.')[0]?.toLowerCase());
-    const made = Object.keys(ROUTES).find((provider) => kinds.includes(ROUTES[provider]));
-    if (made !== undefined)
-        return made;
-    if (owned.some((one) => isGiven(at(wholeOf(one), 'metadata', 'annotations', 'nginx.ingress.kubernetes.io/canary'))))
-        return 'nginx';
-    if (isGiven(at(spec, 'service', 'gatewayRefs')))
-        return 'gatewayapi';
-    return isGiven(at(spec, 'service', 'gateways')) ? 'istio' : '';
-};
-/** The Service that callers know: pkg/apis/flagger/v1beta1/canary.go, `GetServiceNames`. */
-const apexOf = (spec) => textAt(spec, 'service', 'name') || textAt(spec, 'targetRef', 'name');
-/** A TrafficSplit needs a backend beside the Service that it splits. */
-const stableServiceOf = (spec, provider) => entryIn(ROUTES, provider) === 'trafficsplit' ? `${apexOf(spec)}-primary` : apexOf(spec);
-const routeRow = (spec, provider) => {
-    const field = at(spec, 'provider');
-    if (provider === 'kubernetes')
-        return byPodsRow(field);
-    if (provider === 'knative')
-        return carried(field, 'a Service of Knative is its own route');
-    if (provider === 'kuma')
-        return byHand(field, "Flagger's TrafficRoute cannot be split here: write a MeshHTTPRoute, and name it in `route`.");
-    const [kind, reference] = [entryIn(ROUTES, provider), entryIn(NAMED_BY, provider)];
-    if (kind === undefined)
-        return byHand(field, "What was read does not tell the router (Flagger's `-mesh-provider`). Without `route` the one that leads to the Service is looked for.");
-    return becomes(field, {
-        route: `${kind}/${reference === undefined ? apexOf(spec) : textAt(spec, reference, 'name')}`,
-    });
-};
-const routeRows = (spec, provider) => [
-    routeRow(spec, provider),
-    ...fatesIn(spec, [
-        entryIn(NAMED_BY, provider) === undefined
-            ? [
-                'ingressRef routeRef',
-                byHand,
-                'If this splits the traffic, name it in `route`: `nginx/NAME`, `skipper/NAME` or `apisixroute/NAME`.',
-            ]
-            : ['ingressRef routeRef', carried, '`route`'],
-    ]),
-    ...(provider === 'knative'
-        ? []
-        : [becomes(at(spec, 'service', 'name'), { service: stableServiceOf(spec, provider) })]),
-];
 
 ;// CONCATENATED MODULE: ./lib/migrate/flagger/steps.js
 
@@ -1305,6 +1461,8 @@ const routeRows = (spec, provider) => [
 // How a Canary proceeds: flagger 1.44.0, pkg/controller/scheduler.go.
 const SHORTEST_MS = 10_000;
 const ITERATIONS_WITHOUT_ROUTER = 10;
+const GATES = ['confirm-promotion', 'confirm-traffic-increase'];
+const WEIGHTS = 'stepWeight stepWeights maxWeight';
 const intervalOf = (analysis) => Math.max(SHORTEST_MS, durationAt(analysis, 'interval') ?? MINUTE);
 /** `stepWeight` wins over the list, and is added until the most is reached or passed. */
 const byWeights = (analysis) => {
@@ -1317,9 +1475,9 @@ const byWeights = (analysis) => {
     return {
         steps: weights.map((weight) => ({ weight: Math.min(100, weight), intervalMs: intervalOf(analysis) })),
         rows: [
-            ...read.filter((one) => numberAt(one) !== null).map((one) => carried(one, 'the weights')),
+            ...read.filter((one) => numberAt(one) !== null).map((one) => carried(one, 'The weights.')),
             ...fatesIn(analysis, [
-                ['match', lost, 'Weights apply to all requests of the route. For chosen users first there is `match`.'],
+                ['match', lost, 'Weights apply to all requests on the route. Use `match` to start with selected users.'],
             ]),
         ],
     };
@@ -1333,60 +1491,81 @@ const cohortRows = (match, provider) => {
             : cohortIn(keyOf(header), header, provider === 'nginx');
     });
     const chosen = cohorts.findIndex((cohort) => cohort !== null);
-    const text = '`match`. Chosen users differ from the others: their numbers are shown, and only a total failure rolls back.';
+    const text = 'Converted to `match`. Matched users are not a random sample, so their metrics are reported but only a total failure triggers a rollback.';
     return itemsOf(match).map((condition, index) => index === chosen
         ? changed(condition, text, { match: cohorts[index] ?? '' })
-        : byHand(condition, `Left out. ${ONE_COHORT}`));
+        : byHand(condition, `Not converted. ${ONE_COHORT}`));
 };
 const byIterations = (analysis, iterations, provider) => {
-    const hasRouter = provider !== 'kubernetes';
     const intervalMs = iterations * intervalOf(analysis);
-    const cohort = hasRouter ? cohortRows(at(analysis, 'match'), provider) : [];
+    const cohort = cohortRows(at(analysis, 'match'), provider);
     const hasCohort = cohort.some(({ fate }) => fate === 'changed');
     const text = hasCohort
-        ? `The chosen users have the canary for so many intervals. Then ${LOW_WEIGHT} % of all users have it for as long, and are judged.`
-        : `Flagger gave the canary no share of all users. Here ${LOW_WEIGHT} % of them have it for so many intervals, and are compared with the others.`;
-    const unused = `stepWeight stepWeights maxWeight${hasRouter ? '' : ' match'}`;
+        ? `Matched users get the canary for this many intervals. Then ${LOW_WEIGHT}% of all traffic gets it for the same time, with analysis.`
+        : `Flagger sent no general traffic to the canary. Now it gets ${LOW_WEIGHT}% for this many intervals, and is compared with stable.`;
     return {
         steps: [...(hasCohort ? [0] : []), LOW_WEIGHT].map((weight) => ({ weight, intervalMs })),
         rows: [
             changed(at(analysis, 'iterations'), text),
             ...cohort,
-            ...fatesIn(analysis, [[unused, carried, 'not used by Flagger either, which counts iterations here']]),
+            ...fatesIn(analysis, [[WEIGHTS, carried, 'Flagger also ignores this when `iterations` is set.']]),
         ],
     };
 };
 const mirrorRows = (analysis, provider) => {
     if (!isOn(analysis, 'mirror'))
-        return fatesIn(analysis, [['mirror mirrorWeight', carried, 'off']]);
+        return fatesIn(analysis, [['mirror mirrorWeight', carried, 'Disabled.']]);
     // `runAB` never mirrors.
     if ((numberAt(analysis, 'iterations') ?? 0) > 0 && itemsOf(at(analysis, 'match')).length > 0)
-        return fatesIn(analysis, [['mirror mirrorWeight', carried, 'not used by Flagger either, in an A/B test']]);
+        return fatesIn(analysis, [['mirror mirrorWeight', carried, 'Flagger also ignores this in an A/B test.']]);
     if (!['istio', 'gatewayapi', ''].includes(provider))
-        return fatesIn(analysis, [
-            ['mirror mirrorWeight', lost, 'Only Istio and routes of the Gateway API copy requests.'],
-        ]);
+        return fatesIn(analysis, [['mirror mirrorWeight', lost, 'Traffic mirroring requires Istio or Gateway API.']]);
     const config = { mirror: `${numberAt(analysis, 'mirrorWeight') || 100}%`, allow: ['repeated-requests'] };
     return [
-        changed(at(analysis, 'mirror'), '`mirror`: copies for one interval, before the first users.', config),
+        changed(at(analysis, 'mirror'), 'Converted to `mirror`, which runs for one interval before the canary gets users.', config),
         ...fatesIn(analysis, [['mirrorWeight', carried, '`mirror`']]),
     ];
 };
-const stepRows = (analysis, provider) => {
-    const hasRouter = provider !== 'kubernetes';
-    const iterations = numberAt(analysis, 'iterations') || (hasRouter ? 0 : ITERATIONS_WITHOUT_ROUTER);
+/** Without a router, Flagger always runs blue-green. The metrics get as long after the switch as they had before it. */
+const blueGreenRows = (analysis, gates) => {
+    const length = (numberAt(analysis, 'iterations') || ITERATIONS_WITHOUT_ROUTER) * intervalOf(analysis);
+    return [
+        ...switchRows(analysis, length, length, gates.some((gate) => GATES.includes(gate))),
+        ...fatesIn(analysis, [
+            ['iterations', carried, 'The steps.'],
+            [`${WEIGHTS} match`, carried, 'Flagger also ignores this without a router.'],
+        ]),
+    ];
+};
+const routedRows = (analysis, gates, provider) => {
+    const iterations = numberAt(analysis, 'iterations') ?? 0;
     const { steps, rows } = iterations > 0 ? byIterations(analysis, iterations, provider) : byWeights(analysis);
-    const gates = itemsOf(at(analysis, 'webhooks')).map((hook) => textAt(hook, 'type'));
     const held = steps.map((step, index) => ({
         ...step,
         approval: gates.includes('confirm-traffic-increase') || (index === steps.length - 1 && gates.includes('confirm-promotion')),
     }));
-    const interval = at(analysis, 'interval');
     return [
         ...rows,
+        ...courseRows(analysis, held, gates.some((gate) => GATES.includes(gate))),
+    ];
+};
+const STICKY = 'Converted to `sticky: true`, which pins users to either version until the weight is 100%. The cookie has a generated name and fixed attributes, so an app that reads it by name must change.';
+const affinityRows = (affinity, provider) => {
+    if (!isGiven(affinity))
+        return [];
+    if (!['istio', 'gatewayapi', ''].includes(provider))
+        return [carried(affinity, 'Flagger also ignores this with this provider.')];
+    const controller = provider === 'istio' ? '' : ' The plan checks that your router supports it.';
+    return [changed(affinity, `${STICKY}${controller}`, { sticky: true })];
+};
+const stepRows = (analysis, provider) => {
+    const gates = itemsOf(at(analysis, 'webhooks')).map((hook) => textAt(hook, 'type'));
+    const interval = at(analysis, 'interval');
+    return [
+        ...(provider === 'kubernetes' ? blueGreenRows(analysis, gates) : routedRows(analysis, gates, provider)),
         ...(isGiven(interval) && durationAt(interval) !== null ? [carried(interval, '`interval`')] : []),
-        ...courseRows(analysis, held, gates.includes('confirm-promotion') || gates.includes('confirm-traffic-increase')),
         ...mirrorRows(analysis, provider),
+        ...affinityRows(at(analysis, 'sessionAffinity'), provider),
     ];
 };
 
@@ -1435,7 +1614,7 @@ const limitsOf = (metric) => {
     return { ...(min === null ? {} : { min }), ...(max === null ? {} : { max }) };
 };
 const limitFields = (metric) => [at(metric, 'threshold'), at(metric, 'thresholdRange', 'min'), at(metric, 'thresholdRange', 'max')].filter((one) => numberAt(one) !== null);
-const commonRows = (metric, limit = (field) => carried(field, 'the limit')) => [
+const commonRows = (metric, limit = (field) => carried(field, 'The threshold.')) => [
     ...limitFields(metric).map(limit),
     ...fatesIn(metric, [
         [
@@ -1446,7 +1625,7 @@ const commonRows = (metric, limit = (field) => carried(field, 'the limit')) => [
         [
             'interval',
             changed,
-            'A rate or ratio covers the time since the weight was set. A query such as `increase` keeps its range.',
+            'Rates and ratios cover the time since the weight was set. Functions such as `increase` keep their range.',
         ],
     ]),
 ];
@@ -1457,7 +1636,7 @@ const paceOf = ({ analysis }) => ({
 const durationRows = (metric, preset, analysed) => {
     const [histogram, limits] = [entryIn(HISTOGRAMS, preset), limitsOf(metric)];
     if (histogram === undefined || Object.keys(limits).length === 0)
-        return commonRows(metric, (field) => lost(field, "The preset compares latency with stable's, without a fixed limit. To keep one, add a `query` with `max`."));
+        return commonRows(metric, (field) => lost(field, 'The preset compares latency with stable instead of a fixed threshold. To keep the threshold, add a `query` with `max`.'));
     const query = `histogram_quantile(0.99, sum by (le) (rate(${histogram}[{{window}}])))${histogram.includes('_seconds') ? ' * 1000' : ''}`;
     const metrics = [{ name: DURATION, language: 'promql', query, ...limits, unit: 'ms', ...paceOf(analysed) }];
     return [carried(at(metric, 'name'), '`metrics`', { metrics }), ...commonRows(metric)];
@@ -1471,7 +1650,7 @@ const builtInRows = (metrics, analysed) => {
     const config = { metrics: [{ preset, ...(hasCeiling ? { ceiling: percentText(100 - least) } : {}) }] };
     const limit = (field) => hasCeiling && numberAt(field) === least
         ? changed(field, ON_EVIDENCE)
-        : lost(field, "This limit makes no `ceiling`. The canary's failures are compared with stable's.");
+        : lost(field, "This threshold cannot be converted to a `ceiling`. The canary's error rate is compared with stable's.");
     return metrics.flatMap((metric) => [
         carried(at(metric, 'name'), '`metrics`', config),
         ...(successes.includes(metric) ? commonRows(metric, limit) : durationRows(metric, preset, analysed)),
@@ -1512,14 +1691,14 @@ const prometheusRows = (provider) => [
         ['type', carried, '`prometheus`'],
         isOn(provider, 'insecureSkipVerify')
             ? ['insecureSkipVerify', byHand, UNVERIFIED]
-            : ['insecureSkipVerify', carried, 'off'],
+            : ['insecureSkipVerify', carried, 'Disabled.'],
     ]),
 ];
 const isPrometheus = (provider) => ['', 'prometheus'].includes(textAt(provider, 'type'));
 /** `holder` has the query: the template's `spec`, or the metric itself. */
 const translated = (metric, holder, analysed) => {
     if (textAt(holder, 'query') === '')
-        return (0,units/* problem */.CC)('it has no query, and is none that Flagger has built in');
+        return (0,units/* problem */.CC)('it has no query and is not a Flagger built-in');
     const limited = limitedOf(metric, at(holder, 'query'), analysed);
     if (!limited.ok)
         return limited;
@@ -1536,7 +1715,7 @@ const translated = (metric, holder, analysed) => {
         ? externalMetric(limited.value, analysed)
         : vendorMetric(limited.value, asking, analysed);
     return made.ok
-        ? (0,units.ok)([...made.value, ...fatesIn(provider, [['type address secretRef', carried, 'where it is asked']])])
+        ? (0,units.ok)([...made.value, ...fatesIn(provider, [['type address secretRef', carried, 'The metrics provider.']])])
         : made;
 };
 const customRows = (metric, analysed) => {
@@ -1563,13 +1742,13 @@ const metricRows = (analysed) => {
     const server = metricsServerOf(spec, world.sources);
     const hasBuiltIn = metrics.some((metric) => !isGiven(at(metric, 'templateRef')));
     const hasAddress = server !== '' || !custom.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
-    const threshold = '`failed-checks` of each `query`, counted for each by itself. Counted metrics and `checks` need none: they roll back as soon as they are sure.';
+    const threshold = 'Converted to `failed-checks`, counted separately for each `query`. Error rate and latency metrics and `checks` do not need it, and roll back as soon as there is enough evidence.';
     const rows = [
         ...builtInRows(builtIn, analysed),
         ...custom,
         ...(hasBuiltIn && hasAddress
             ? [addressRow(at(spec, 'metricsServer'), server)]
-            : fatesIn(spec, [['metricsServer', carried, 'no metric asks it']])),
+            : fatesIn(spec, [['metricsServer', carried, 'No metric uses it.']])),
         ...fatesIn(analysis, [['threshold', changed, threshold]]),
     ];
     return metrics.length === 0 ? rows : withFallbackPreset(at(analysis, 'metrics'), rows, server);
@@ -1579,7 +1758,7 @@ const QUERY = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
 const externalMetric = ({ name, field, query, limits, pace }, analysisInput) => {
     const [, external, search] = QUERY.exec(query) ?? [];
     if (external === undefined)
-        return (0,units/* problem */.CC)('its query is not `NAMESPACE/NAME?labelSelector=…`');
+        return (0,units/* problem */.CC)('its query is not in the form `NAMESPACE/NAME?labelSelector=…`');
     const { deployment, services } = analysisInput.names;
     const labels = (new URLSearchParams(search).get('labelSelector') ?? '').replace(/(?<==)[\w.-]+/g, (value) => {
         if (value === deployment)
@@ -1587,7 +1766,7 @@ const externalMetric = ({ name, field, query, limits, pace }, analysisInput) => 
         return services.includes(value) ? '{{service}}' : value;
     });
     const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...pace }];
-    const text = "`external`, asked of the cluster's API server, in the namespace of the release. Check that `labels` tell the versions apart.";
+    const text = "Converted to `external`, read from the API server in the release's namespace. Check that `labels` distinguishes canary from stable.";
     return accepted([changed(field, text, { metrics })], analysisInput);
 };
 
@@ -1601,19 +1780,19 @@ const externalMetric = ({ name, field, query, limits, pace }, analysisInput) => 
 
 
 
-const TEST = 'Make a Job or a workflow of this test, and name it in `checks`';
-const GATE = `The gate is not asked. In its place: ${APPROVAL}`;
+
+const TEST = 'Move this test to a Job or workflow, and add it to `checks`';
+const GATE = `The gate webhook is not called. ${APPROVAL}`;
 /** By `type`: flagger 1.44.0, pkg/controller/scheduler_hooks.go. */
 const HOOKS = {
     'confirm-rollout': [byHand, BEFORE_USERS],
     'pre-rollout': [byHand, `${TEST}, with \`at: start\`.`],
-    rollout: [byHand, `${TEST}: it runs at each weight.`],
-    'confirm-traffic-increase': [changed, `${GATE} The first weight needs none.`],
+    rollout: [byHand, `${TEST}. It runs at each weight.`],
+    'confirm-traffic-increase': [changed, `${GATE} The first weight needs no approval.`],
     'confirm-promotion': [changed, GATE],
-    'post-rollout': [byHand, 'Call it in a step after the release, with `if: always()` and the output `status`.'],
-    rollback: [byHand, 'It is not asked. Whoever decides there sends `/canary abort` or `command: abort`.'],
+    'post-rollout': [byHand, 'Call it from a step after the release, using `if: always()` and the `status` output.'],
+    rollback: [byHand, 'The webhook is not called. Have that system send `/canary abort` or `command: abort`.'],
 };
-const LOAD = /^(?:hey|ghz|wrk2?|k6|vegeta|ab|fortio|siege)\s/;
 /** A GET and nothing else, perhaps with a word that the answer must have. Parameters may hold a token. */
 const PLAIN_GET = /^curl(?: +-[sSf]+)* +http:\/\/([a-z0-9-]+)[a-z0-9.-]*(?::(\d+))?(\/[\w/.-]*)?(?: *\| *grep(?: -q)? +(\w+))?$/;
 const hookRow = (hook, canaryService) => {
@@ -1621,22 +1800,24 @@ const hookRow = (hook, canaryService) => {
     if (type === 'event')
         return [alertRow(hook, type)];
     const command = ['rollout', 'pre-rollout'].includes(type) ? textAt(hook, 'metadata', 'cmd') : '';
-    if (LOAD.test(command))
-        return [
-            byHand(hook, 'No load is made here. With few users, send it through the route from a job beside the release: a step needs `min-requests`.'),
-        ];
     const usual = textAt(specOf(hook.source), 'service', 'port');
     const [, host, port = usual, path = '/', body] = PLAIN_GET.exec(command) ?? [];
     if (host === canaryService && port === usual) {
         const checks = [{ path, ...(body === undefined ? {} : { body }) }];
         return [
-            changed(hook, "One of `checks`: the canary's pods are asked at the start and at each weight, which needs `get` on `pods/proxy`.", { checks }),
+            changed(hook, 'Converted to `checks`. The canary pods are probed at the start and at each weight, which needs `get` on `pods/proxy`.', { checks }),
         ];
     }
     const known = entryIn(HOOKS, type);
     return known === undefined ? [] : [known[0](hook, known[1])];
 };
-const hookRows = (analysis, canaryService) => itemsOf(at(analysis, 'webhooks')).flatMap((hook) => hookRow(hook, canaryService));
+const hookRows = (analysis, canaryService, provider) => {
+    const hooks = itemsOf(at(analysis, 'webhooks'));
+    return [
+        ...hooks.filter((hook) => !isLoadTest(hook)).flatMap((hook) => hookRow(hook, canaryService)),
+        ...loadRows(hooks.filter(isLoadTest), provider),
+    ];
+};
 const alertRows = (analysis, { sources }) => itemsOf(at(analysis, 'alerts')).flatMap((alert) => {
     const name = textAt(alert, 'providerRef', 'name');
     const provider = named(sources, alert.source, ALERT_PROVIDER, name, textAt(alert, 'providerRef', 'namespace') || undefined);
@@ -1646,48 +1827,51 @@ const alertRows = (analysis, { sources }) => itemsOf(at(analysis, 'alerts')).fla
     return [
         alertRow(at(spec, 'type'), textAt(spec, 'type')),
         ...fatesIn(spec, [
-            ['address secretRef channel', carried, 'not read: a secret of the repository says where it goes'],
-            ['username', lost, 'Messages have the name of their webhook.'],
-            ['proxy', byHand, 'Give the job `HTTPS_PROXY`.'],
+            ['address secretRef channel', carried, 'Not read. A repository secret holds the destination.'],
+            ['username', lost, "Messages use the webhook's own name."],
+            ['proxy', byHand, 'Set `HTTPS_PROXY` on the job.'],
         ]),
         ...fatesIn(alert, [
-            ['name providerRef', carried, 'its AlertProvider'],
-            ['severity', lost, 'Messages are not chosen by severity.'],
+            ['name providerRef', carried, 'See its AlertProvider.'],
+            ['severity', lost, 'Notifications cannot be filtered by severity.'],
         ]),
     ];
 });
 // The fields: flagger 1.44.0, pkg/apis/flagger/v1beta1/canary.go.
 const OF_SPEC = [
-    ['autoscalerRef.apiVersion autoscalerRef.kind autoscalerRef.name', carried, 'the autoscaler is found and held'],
+    [
+        'autoscalerRef.apiVersion autoscalerRef.kind autoscalerRef.name',
+        carried,
+        'The autoscaler is discovered and held during the rollout.',
+    ],
     [
         'autoscalerRef.primaryScalerQueries autoscalerRef.primaryScalerReplicas',
         byHand,
-        "There is no primary with an autoscaler of its own: before you leave, give your autoscaler these values, for the Deployment's pods.",
+        "There is no primary with its own autoscaler. Before the cutover, copy these values to your autoscaler, adapted to the Deployment's pods.",
     ],
-    ['upstreamRef', byHand, 'The Upstream of your Service must have these settings.'],
-    ['revertOnDeletion', carried, 'not needed: nothing stays in the cluster'],
+    ['upstreamRef', byHand, "Add these settings to your Service's Upstream."],
+    ['revertOnDeletion', carried, 'Not needed, because nothing stays in the cluster.'],
 ];
 const canary_OF_SERVICE = [
     [
         'port portName targetPort appProtocol trafficDistribution portDiscovery headless apex',
         byHand,
-        'Flagger made the Service of this. From now on it is one of your manifests.',
+        'Flagger generated the Service from this. Add the Service to your manifests.',
     ],
     [
         'timeout backendTimeout gateways gatewayRefs hosts delegation trafficPolicy match rewrite retries headers mirror corsPolicy meshName backends',
         byHand,
-        'Flagger made the route of this. From now on it is one of your manifests; a release writes only its weights.',
+        'Flagger generated the route from this. Add the route to your manifests. The action only changes its weights.',
     ],
     ['primary canary unmanagedMetadata', lost, "There is no primary, and the canary's Service is a copy of yours."],
 ];
 const OF_ANALYSIS = [
-    ['stepWeightPromotion', changed, 'Traffic returns to the updated stable in two judged steps, 20 % and 100 %.'],
-    ['primaryReadyThreshold canaryReadyThreshold', lost, 'No share of ready pods can be chosen.'],
-    ['sessionAffinity', lost, 'No cookie is set to keep a user on one version: each request is split anew.'],
+    ['stepWeightPromotion', changed, 'Traffic returns to the updated stable in two analysed steps, 20% and 100%.'],
+    ['primaryReadyThreshold canaryReadyThreshold', lost, 'The ready threshold is not configurable.'],
 ];
 /** `canaryAnalysis` is its name in v1alpha3. */
 const analysisOf = (spec) => at(spec, isGiven(at(spec, 'analysis')) || !isGiven(at(spec, 'canaryAnalysis')) ? 'analysis' : 'canaryAnalysis');
-const switchRows = (field, text) => isGiven(field) ? [isOn(field) ? changed(field, text) : carried(field, 'off')] : [];
+const flagRows = (field, text, inputs = {}) => isGiven(field) ? [isOn(field) ? { ...changed(field, text), inputs } : carried(field, 'Disabled.')] : [];
 const rowsOf = (spec, world) => {
     const target = at(spec, 'targetRef');
     const deployment = textAt(target, 'name');
@@ -1707,6 +1891,7 @@ const rowsOf = (spec, world) => {
         labels: {},
         canaryService: `${apexOf(spec)}-canary`,
         byPods: provider === 'kubernetes',
+        isSwitch: provider === 'kubernetes',
     };
     return [
         ...deploymentRows(target, world, isKnative ? 'ksvc/' : ''),
@@ -1715,14 +1900,14 @@ const rowsOf = (spec, world) => {
         ...(isGiven(deadline)
             ? becomesDuration(deadline, 'ready-timeout')
             : [becomes(deadline, { 'ready-timeout': '10m' })]),
-        ...switchRows(at(spec, 'suspend'), 'Flagger releases nothing now; the workflow will, until you disable it.'),
-        ...switchRows(at(spec, 'skipAnalysis'), 'Flagger skips steps and metrics now; here they apply. `command: promote` skips the steps.'),
+        ...flagRows(at(spec, 'suspend'), 'Flagger is suspended, but the workflow will release unless you disable it.'),
+        ...flagRows(at(spec, 'skipAnalysis'), 'Converted to `skip-analysis: true`. The new version gets all traffic once its pods are ready, without steps, approvals or checks. Remove it to run the converted analysis.', { 'skip-analysis': 'true' }),
         ...fatesIn(spec, OF_SPEC),
         ...fatesIn(at(spec, 'service'), canary_OF_SERVICE),
         ...fatesIn(analysis, OF_ANALYSIS),
         ...stepRows(analysis, provider),
         ...metricRows({ spec, analysis, provider, world, names }),
-        ...hookRows(analysis, `${apexOf(spec)}-canary`),
+        ...hookRows(analysis, `${apexOf(spec)}-canary`, provider),
         ...alertRows(analysis, world),
     ];
 };
@@ -1739,7 +1924,7 @@ const fromCanary = (source, world) => ({
 
 const AROUND = [objects/* DEPLOYMENT */.uH, objects/* SERVICE */.YV, objects/* HORIZONTAL_POD_AUTOSCALER */.xG, objects/* SCALED_OBJECT */.zQ, DESTINATION_RULE];
 const OF_FLAGGER = [METRIC_TEMPLATE, ALERT_PROVIDER];
-/** Each kind in a version that the cluster serves; one that it does not have is not asked for. */
+/** Lists each kind in a version that the cluster serves, and skips kinds that are not installed. */
 const listOf = (cluster, served, signal) => (kinds, namespace, labels = '') => Promise.all(kinds.map(async (kind) => {
     const versions = served.get(typeOf(kind)) ?? [];
     const apiVersion = versions.includes(kind.apiVersion) ? kind.apiVersion : versions[0];
@@ -1768,7 +1953,7 @@ const namespacesOf = (canary) => {
         .map((one) => textAt(one, 'namespace') || (canary.namespace ?? ''));
 };
 const sourcesIn = (all) => all.flatMap(({ sources }) => sources);
-const skippedIn = (all) => all.flatMap(({ resource, problem }) => problem === null ? [] : [{ place: resource, why: `could not be listed: ${problem.message}` }]);
+const skippedIn = (all) => all.flatMap(({ resource, problem }) => problem === null ? [] : [{ place: resource, why: `Could not be listed: ${problem.message}` }]);
 /** One namespace after the other: a cluster may have hundreds. */
 const readAround = async (releases, routes, list) => {
     const [canaries, rollouts] = [
@@ -1785,7 +1970,7 @@ const readAround = async (releases, routes, list) => {
             templates.push(...(await list([ANALYSIS_TEMPLATE], namespace)));
         around.push(...(await list([...AROUND, ...routes, ...(hasRollout ? [objects/* POD */.Sm] : [])], namespace)));
     }
-    // Its flags are the defaults of every Canary. Few accounts may see it, and rows ask for what is missing then.
+    // Its flags are the defaults of every Canary. If RBAC hides it, the report lists the missing values as manual steps.
     const controller = canaries.length > 0 ? await list([objects/* DEPLOYMENT */.uH], '', 'app.kubernetes.io/name=flagger') : [];
     const failed = Map.groupBy(around.filter(({ problem }) => problem !== null), ({ namespace }) => namespace);
     return {
@@ -1816,12 +2001,86 @@ const readCluster = async (cluster, namespace, routeKinds, signal) => {
 
 // EXTERNAL MODULE: ./lib/kube/objects/selecting.js
 var selecting = __webpack_require__(38602);
+;// CONCATENATED MODULE: ./lib/migrate/argo/canary-pods.js
+// How many canary pods run, and how long a failed canary is kept: argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
+
+
+
+
+const SCALED = 'The canary is scaled to match its weight.';
+/** null: it follows the weight, or is a share of a replica count that the Rollout does not have. */
+const podsOf = (scale) => {
+    const share = ((numberAt(scale, 'weight') ?? 0) * (numberAt(specOf(scale.source), 'replicas') ?? 0)) / 100;
+    return (numberAt(scale, 'replicas') ?? Math.ceil(share)) || null;
+};
+/** Argo can change the size in every step. A release has one fixed size or one minimum. */
+const sizeRows = (canary) => {
+    const steps = itemsOf(at(canary, 'steps'));
+    const scales = steps.map((step) => at(step, 'setCanaryScale')).filter(isGiven);
+    const least = at(canary, 'minPodsPerReplicaSet');
+    const counts = scales.flatMap((scale) => podsOf(scale) ?? []);
+    const before = steps.slice(0, steps.findIndex((step) => isGiven(at(step, 'setCanaryScale'))));
+    const holdsBefore = before.some((step) => ['pause', 'analysis', 'experiment'].some((key) => isGiven(at(step, key))));
+    const isFixed = new Set(counts).size === 1 && counts.length === scales.length && !holdsBefore;
+    const replicas = isFixed
+        ? (counts[0] ?? 0)
+        : Math.max(counts.length === 0 ? 0 : Math.min(...counts), numberAt(least) ?? 0);
+    const key = isFixed ? 'canary-replicas' : 'min-canary-replicas';
+    const config = replicas > 0 ? { [key]: replicas } : {};
+    const scaleRow = (scale) => {
+        if (podsOf(scale) === null)
+            return (isGiven(at(scale, 'matchTrafficWeight')) ? carried : lost)(scale, SCALED);
+        return isFixed && isGiven(at(scale, 'replicas'))
+            ? becomes(scale, config)
+            : changed(scale, `Converted to \`${key}: ${replicas}\`, which applies to every step.`, config);
+    };
+    return [...scales.map(scaleRow), ...(numberAt(least) === null ? [] : [carried(least, `\`${key}\``, config)])];
+};
+/** A shorter delay only lets proxies catch up, which `drain` does. */
+const SHORTEST_HOLD_MS = 5 * MINUTE;
+const LONGEST_HOLD_MS = 24 * 60 * MINUTE;
+/** 0 keeps the pods for ever. */
+const holdRows = (delay) => {
+    const asked = durationAt(delay);
+    if (asked === null)
+        return [];
+    if (asked > 0 && asked < SHORTEST_HOLD_MS)
+        return [
+            changed(delay, 'After a rollback, the canary is removed once it is drained, or after `drain` at the latest.'),
+        ];
+    const hold = (0,durations/* formatDuration */.a3)(Math.min(LONGEST_HOLD_MS, asked || LONGEST_HOLD_MS));
+    const text = `Converted to \`on-failure: hold\`. A failed canary is kept without traffic until the next release, or until a scheduled \`sweep\` after ${hold}. A manual abort deletes it at once.`;
+    return [changed(delay, text, { 'on-failure': 'hold', hold })];
+};
+const previewRows = (count) => {
+    const replicas = numberAt(count);
+    if (replicas === null)
+        return [];
+    return [
+        replicas > 0
+            ? becomes(count, { 'canary-replicas': replicas })
+            : lost(count, 'At least one pod runs before the switch.'),
+    ];
+};
+const canaryPodRows = (strategy) => {
+    const hold = holdRows(at(strategy, 'abortScaleDownDelaySeconds'));
+    if (keyOf(strategy) === 'blueGreen')
+        return [...previewRows(at(strategy, 'previewReplicaCount')), ...hold];
+    if (isGiven(at(strategy, 'trafficRouting')))
+        return [...sizeRows(strategy), ...hold];
+    const unused = 'Argo Rollouts also needs `trafficRouting` for this.';
+    return [
+        ...itemsOf(at(strategy, 'steps')).flatMap((step) => fatesIn(step, [['setCanaryScale', lost, `${SCALED} ${unused}`]])),
+        ...fatesIn(strategy, [['minPodsPerReplicaSet abortScaleDownDelaySeconds', carried, `Not needed. ${unused}`]]),
+    ];
+};
+
 ;// CONCATENATED MODULE: ./lib/migrate/argo/condition.js
 
 // What conditions mean: argo-rollouts 9f8d111, utils/evaluate/evaluate.go.
 const VALUE = String.raw `result(?:\[0\]|(?:\.\w+)+)?`;
 const NUMBER = String.raw `-?\d*\.?\d+(?:e-?\d+)?`;
-/** They ask whether there is data. */
+/** These conditions only check that there is data. */
 const condition_GUARD = new RegExp(String.raw `^(?:(?:!|not)?is(?:NaN|Inf|Nil)\(${VALUE}\)|len\(result\)[=!<>]+[01]|${VALUE}[=!]=nil)$`);
 const COMPARISON = new RegExp(`^(${VALUE})([<>]=?|[=!]=)(${NUMBER})$`);
 const TURNED = new RegExp(`^(${NUMBER})([<>])(=?)(${VALUE})$`);
@@ -1841,7 +2100,7 @@ const bare = (condition) => condition
     .replace(new RegExp(String.raw `(?:asFloat|asInt|float)\(["']?(${VALUE}|${NUMBER})["']?\)`, 'g'), '$1')
     .replace(/^(?:all|any)\(result,\{?#([^#{}]+)\}?\)$/, 'result$1')
     .replace(/(?<![\w!])\(([^()|&]*)\)/g, '$1');
-/** Small beside the limit, and large enough to survive in 15 digits. */
+/** Small relative to the threshold, but representable in 15 digits. */
 const hairOf = (than) => than === 0 ? 1e-9 : Math.max(Math.min(1e-9, Math.abs(than) * 1e-6), Math.abs(than) * 1e-13);
 /** Ours include their ends, and `< 1` or `< 0.5` must not let that very number pass. */
 const condition_limitsOf = (operator, than) => {
@@ -1872,7 +2131,7 @@ const readCondition = (written, isOfFailure) => {
     const [value, ...others] = new Set(compared.map((found) => found?.[1]));
     const isRange = parts.length === 1 || (!text.includes(isOfFailure ? '&&' : '||') && new Set(ends).size === ends.length);
     if (value === undefined || others.length > 0 || parts.includes(null) || !isRange)
-        return (0,units/* problem */.CC)('its condition is no range of one number, as `min` and `max` are');
+        return (0,units/* problem */.CC)('its condition is not a numeric range that `min` and `max` can express');
     const isGuarded = terms.length > compared.length || written.includes('default(');
     const path = value.replace(/^result(?:\[0\])?/, '');
     return (0,units.ok)({ limits: Object.assign({}, ...parts), path, isGuarded, ...seriesOf(written, isOfFailure) });
@@ -1894,10 +2153,10 @@ const readCondition = (written, isOfFailure) => {
 
 
 const metrics_OF_ANALYSIS = [
-    ['args', carried, 'put into the metrics'],
+    ['args', carried, 'Substituted into the metrics.'],
     ['dryRun', carried, '`dry-run`'],
-    ['startingStep', changed, 'Metrics are judged from the first step on.'],
-    ['measurementRetention analysisRunMetadata', lost, 'There is no AnalysisRun: measurements stand in the report.'],
+    ['startingStep', changed, 'Metrics are analysed from the first step.'],
+    ['measurementRetention analysisRunMetadata', lost, 'There is no AnalysisRun. Measurements appear in the report.'],
 ];
 /** `metadata.labels['app']`, `spec.template.spec.containers[0].name` */
 const fieldOf = (rollout, path) => {
@@ -1970,7 +2229,7 @@ const readAnalysis = (analysis, { sources }) => {
         rows: [
             ...rows,
             ...holders.flatMap((one) => fatesIn(one, metrics_OF_ANALYSIS)),
-            ...unmet.map((one) => byHand(one, `${isPlain(textAt(one, 'metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can roll a release back. Add \`dry-run: true\` to those that should only report.`)),
+            ...unmet.map((one) => byHand(one, `${isPlain(textAt(one, 'metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can trigger a rollback. Add \`dry-run: true\` to report-only metrics.`)),
         ],
     };
 };
@@ -1986,8 +2245,8 @@ const lengthOf = (analysis, world) => Math.max(0, ...readAnalysis(analysis, worl
 }));
 const OF_WEB = [
     ['method jsonPath', carried, '`query`'],
-    ['timeoutSeconds', lost, 'The time for an answer cannot be chosen.'],
-    ['insecure', lost, 'Certificates are checked: `web-ca` takes an authority of your own.'],
+    ['timeoutSeconds', lost, 'The request timeout is not configurable.'],
+    ['insecure', lost, 'TLS certificates are always verified. Put a private CA in `web-ca`.'],
 ];
 const OF_A_SERVICE = /^http:\/\/([a-z0-9-]+)(?:\.(?:[a-z0-9-]+|\{\{namespace\}\})(?:\.svc[a-z.]*)?)?(?::(\d+))?(\/[\w./-]*)?$/;
 /** `result == "ok"`, `result.healthy == true` */
@@ -2022,43 +2281,47 @@ const webMetric = (measuring, condition, pace, analysisInput) => {
     const { metric } = measuring;
     const web = at(metric, 'provider', 'web');
     if (!['', 'GET'].includes(textAt(web, 'method')))
-        return (0,units/* problem */.CC)('a metric with `url` sends only GET');
+        return (0,units/* problem */.CC)('`url` metrics only support GET');
     if (['headers', 'authentication'].some((key) => holdsSomething(at(web, key))))
-        return (0,units/* problem */.CC)('its login is not printed; write it as a metric with `url`, beside the inputs `web` and `web-headers`');
+        return (0,units/* problem */.CC)('its credentials are not printed. Add it as a `url` metric, with the inputs `web` and `web-headers`');
     const written = metrics_settingOf(measuring, 'provider', 'web', 'url');
     const [, service = '', , path = '/'] = OF_A_SERVICE.exec(written) ?? [];
-    const conditions = fatesIn(metric, [['successCondition failureCondition', carried, 'the limit']]);
+    const conditions = fatesIn(metric, [['successCondition failureCondition', carried, 'The threshold.']]);
     if (conditions.length === 0 && !measuring.isDry && analysisInput.names.services.includes(service)) {
-        const text = "One of `checks`: the canary's pods are asked at the start and at each weight, on the port of their users.";
+        const text = 'Converted to `checks`. The canary pods are probed on their traffic port, at the start and at each weight.';
         return (0,units.ok)([changed(metric, text, { checks: [{ path }] })]);
     }
     if (conditions.length === 0)
-        return (0,units/* problem */.CC)("it only asks whether an address answers; if that is the app's, add its path to `checks`");
+        return (0,units/* problem */.CC)("it only checks that a URL responds. If the URL is the app's, add its path to `checks`");
     const [url, judged] = [metrics_urlOf(written, analysisInput.names), thresholdsOf(measuring, condition)];
     if (url === null)
-        return (0,units/* problem */.CC)('its address may hold a key, or is none that a runner reaches; write it as a metric with `url`');
+        return (0,units/* problem */.CC)('its URL may contain a key or be unreachable from a runner. Add it as a `url` metric');
     if (!judged.ok)
         return judged;
     const metrics = [{ name: textAt(metric, 'name'), url, ...judged.value, ...pace, ...dryKeys(measuring) }];
-    const text = '`url`, asked from the runner or through the API server. Only JSON is an answer.';
+    const text = 'Converted to `url`, requested from the runner or through the API server. The response must be JSON.';
     return accepted([changed(at(web, 'url'), text, { metrics }), ...conditions, ...fatesIn(web, OF_WEB)], analysisInput);
 };
 // The fields: argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/analysis_types.go.
 const OF_METRIC = [
     ['name', carried, '`metrics`'],
-    ['interval', carried, '`every` of a `query`; counts are read all the time'],
-    ['count', changed, 'It is judged for as long as the release lasts, not a number of times.'],
+    ['interval', carried, '`every` for a `query`. Counters are read continuously.'],
+    ['count', changed, 'The metric is measured for the whole rollout, not a fixed number of times.'],
     [
         'initialDelay',
         changed,
-        "It is judged from the canary's first requests on. For pods that start cold set `ignore-first`.",
+        "The metric is analysed from the canary's first requests. Set `ignore-first` if pods need to warm up.",
     ],
     [
         'consecutiveErrorLimit',
         changed,
-        'A store that does not answer holds the step, and rolls back after `no-data-timeout` (5 min).',
+        'Provider errors hold the step, and trigger a rollback after `no-data-timeout` (default 5m).',
     ],
-    ['inconclusiveLimit consecutiveSuccessLimit', lost, 'A measurement is good or bad, and a step ends by its time.'],
+    [
+        'inconclusiveLimit consecutiveSuccessLimit',
+        lost,
+        'A measurement either passes or fails, and a step ends after its interval.',
+    ],
 ];
 /** With both, only what succeeded went on by itself. */
 const conditionField = (metric) => at(metric, textAt(metric, 'successCondition') === '' ? 'failureCondition' : 'successCondition');
@@ -2069,13 +2332,13 @@ const conditionOf = ({ metric, fill }) => {
         const text = fill(at(metric, key));
         return text.ok ? readCondition(text.value, key === 'failureCondition') : text;
     });
-    const [first = (0,units/* problem */.CC)('it has no condition, so it never failed by its value'), second = first] = all;
+    const [first = (0,units/* problem */.CC)('it has no condition, so its value never failed an analysis'), second = first] = all;
     if (!first.ok)
         return first;
     if (!second.ok)
         return second;
     if (first.value.path !== second.value.path)
-        return (0,units/* problem */.CC)('its conditions are about two numbers');
+        return (0,units/* problem */.CC)('its conditions refer to two different values');
     const both = [first.value.limits, second.value.limits];
     const [mins, maxes] = [both.flatMap(({ min }) => min ?? []), both.flatMap(({ max }) => max ?? [])];
     const limits = {
@@ -2086,11 +2349,11 @@ const conditionOf = ({ metric, fill }) => {
 };
 const conditionRows = (metric, { isGuarded }) => {
     const field = conditionField(metric);
-    const both = 'Only what meets both conditions is good. A value between them rolls back; it does not pause as inconclusive.';
+    const both = 'A value must meet both conditions. A value between them triggers a rollback instead of pausing as inconclusive.';
     return [
         isGuarded
-            ? changed(field, 'The limit stays. No data is neither good nor bad: the step waits, unless `on-no-data` says otherwise.')
-            : carried(field, 'the limit'),
+            ? changed(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.')
+            : carried(field, 'The threshold.'),
         ...(keyOf(field) === 'successCondition' ? fatesIn(metric, [['failureCondition', changed, both]]) : []),
     ];
 };
@@ -2103,22 +2366,22 @@ const metrics_prometheusRows = (provider, measuring) => {
         ...[at(provider, 'headers'), at(login, 'basicAuth')].filter(isSet).map(headersRow),
         ...[at(login, 'oauth2')]
             .filter(isSet)
-            .map((one) => byHand(one, 'Get the token in a step before, and give it in `prometheus-headers`.')),
+            .map((one) => byHand(one, 'Fetch the token in an earlier step, and pass it in `prometheus-headers`.')),
         ...[at(login, 'sigv4')].filter(isSet).map((one) => ({
-            ...byHand(one, '`prometheus-login: aws`. Log in to AWS in a step before, or add `role=ARN` of a role that trusts the repository.'),
+            ...byHand(one, 'Converted to `prometheus-login: aws`. Authenticate to AWS in an earlier step, or add `role=ARN` for a role that trusts the repository.'),
             inputs: { 'prometheus-login': 'aws' },
         })),
         ...fatesIn(provider, [
-            ['timeout', lost, 'The time for an answer cannot be chosen.'],
-            ['rangeQuery', changed, 'It is asked for its newest value, again and again, not for a range.'],
-            isOn(provider, 'insecure') ? ['insecure', byHand, UNVERIFIED] : ['insecure', carried, 'off'],
+            ['timeout', lost, 'The request timeout is not configurable.'],
+            ['rangeQuery', changed, 'The action polls instant queries instead of running a range query.'],
+            isOn(provider, 'insecure') ? ['insecure', byHand, UNVERIFIED] : ['insecure', carried, 'Disabled.'],
         ]),
     ];
 };
 const OF_STORE = [
     ['query queries formula apiVersion address profile secretRef', carried, '`store`'],
-    ['interval aggregator', changed, 'Each minute is one measurement.'],
-    ['timeout requestTimeout', lost, 'The time for an answer cannot be chosen.'],
+    ['interval aggregator', changed, 'There is one measurement per minute.'],
+    ['timeout requestTimeout', lost, 'The request timeout is not configurable.'],
 ];
 /** Datadog may have named queries, and a formula of them. */
 const queryOf = (provider) => {
@@ -2175,7 +2438,7 @@ const metrics_rowsOf = (measuring, analysisInput) => {
         ...(provider !== undefined && keyOf(provider) === 'prometheus' ? metrics_prometheusRows(provider, measuring) : []),
     ];
 };
-/** Of all analyses of a Rollout; `experiments` judged it too, and do not come over. */
+/** Converts all analyses of a Rollout. `experiments` also analysed it, but are not converted. */
 const metrics_metricRows = (analyses, experiments, analysisInput) => {
     const rows = analyses.flatMap((analysis) => {
         const read = readAnalysis(analysis, analysisInput.world);
@@ -2192,7 +2455,7 @@ const isBackground = (analysis) => keyOf(analysis) === 'analysis' && !analysis.p
 /** Whether Argo ran it only after the canary had had a smaller share without it. */
 const isLate = (analysis) => {
     if (keyOf(analysis) !== 'analysis')
-        return keyOf(analysis) === 'postPromotionAnalysis';
+        return false;
     const index = isBackground(analysis) ? (numberAt(analysis, 'startingStep') ?? 0) : Number(analysis.path.at(-2));
     const before = itemsOf(at(specOf(analysis.source), 'strategy', 'canary', 'steps')).slice(0, index + 1);
     const first = before.findIndex((step) => (0,shape/* canonical */.$N)(at(step, 'analysis').value ?? null) === (0,shape/* canonical */.$N)(analysis.value));
@@ -2200,12 +2463,14 @@ const isLate = (analysis) => {
     return new Set(weights.filter((weight) => weight !== null)).size > 1;
 };
 const lateRows = (analysis) => {
-    const when = keyOf(analysis) === 'analysis' ? 'from a later step on' : 'after the switch, with all traffic';
-    const text = `Argo applied these limits only ${when}. Here they apply from the first weight on. If a good canary cannot meet them that early, loosen them, set \`ignore-first\`, or add \`dry-run: true\` to the metric.`;
+    const text = 'Argo applied these thresholds only from a later step. They now apply from the first weight. If a healthy canary cannot meet them that early, relax them, set `ignore-first`, or add `dry-run: true` to the metric.';
     return isLate(analysis) ? [remark(byHand(analysis, text))] : [];
 };
 const metrics_HOUR = 60 * MINUTE;
-/** The keys for how many bad measurements roll back, and what that means beside Argo's `failureLimit`. */
+/**
+ * The keys for the number of failed measurements that trigger a rollback, and how they differ from Argo's
+ * `failureLimit`.
+ */
 const toleranceOf = (measuring) => {
     const numberOf = (key) => numberIn(metrics_settingOf(measuring, key));
     const limit = numberOf('failureLimit') ?? 0;
@@ -2215,17 +2480,17 @@ const toleranceOf = (measuring) => {
         const checks = count > 0 ? Math.max(1, count - (numberOf('consecutiveSuccessLimit') ?? 1) + 1) : inAnHour;
         return [
             { 'failed-checks': checks },
-            `In Argo a bad measurement never failed it. Here a \`query\` holds the step while it is bad, and rolls back at ${checks} bad measurements: raise \`failed-checks\` to wait longer. Counted metrics roll back as soon as the evidence is enough.`,
+            `In Argo, failed measurements never failed this metric. Now a failing \`query\` holds the step, and rolls back after ${checks} failed measurements. Raise \`failed-checks\` to wait longer. Error rate and latency metrics roll back as soon as there is enough evidence.`,
         ];
     }
     if (limit > 0 && isBackground(measuring.analysis))
         return [
             { 'failed-checks': limit + 1 },
-            '`failed-checks` of a `query`, counted over the whole release as in Argo. No step ends while a measurement is bad. Counted metrics need none.',
+            'Converted to `failed-checks` for a `query`, counted over the whole rollout as in Argo. A failing measurement holds the step. Error rate and latency metrics do not need it.',
         ];
     return [
         limit > 0 ? { 'failure-limit': limit } : {},
-        '`failure-limit` of a `query`, counted anew in each step. Counted metrics need none.',
+        'Converted to `failure-limit` for a `query`, which resets at each step. Error rate and latency metrics do not need it.',
     ];
 };
 const metrics_paceOf = (measuring) => {
@@ -2270,26 +2535,26 @@ const OF_PLUGINS = {
     routeTable: 'routetable',
     virtualService: 'gloovirtualservice',
 };
-const FOUND = 'Without `route` the one that leads to the Service is looked for; name it if there are several.';
-const ELSEWHERE = "The route has to be in the Deployment's namespace.";
+const FOUND = 'Without `route`, the action discovers the route from the Service. Set `route` if there are several.';
+const ELSEWHERE = "The route must be in the Deployment's namespace.";
 const OF_ROUTE = [
-    ['routes rules', changed, 'Every rule that leads to the Service is split, not only these.'],
+    ['routes rules', changed, 'Every rule that points to the Service is split, not only these.'],
     ['tlsRoutes tcpRoutes', lost, 'Only the `http` rules of a VirtualService are split.'],
-    ['useHeaderRoutes', carried, 'a preview is made for each route'],
+    ['useHeaderRoutes', carried, 'A preview is created for each route.'],
 ];
 const OF_ROUTER = [
     [
         'destinationRule',
         changed,
-        'The canary has a Service of its own, and a copy of the DestinationRule: its subset is not needed.',
+        'The canary subset is not needed. The canary gets its own Service and a copy of the DestinationRule.',
     ],
-    ['servicePort rootService', carried, 'read from the route'],
-    ['annotationPrefix', lost, 'Annotations have their usual prefix.'],
-    ['stickinessConfig', lost, 'Nothing is added to keep a user on one version.'],
+    ['servicePort rootService', carried, 'Read from the route.'],
+    ['annotationPrefix', lost, 'The annotation prefix is not configurable.'],
+    ['stickinessConfig', lost, '`sticky` does not support ALB. Each request is routed independently.'],
     [
         'additionalIngressAnnotations canaryIngressAnnotations',
         byHand,
-        "The canary's Ingress gets no annotations of your choice. For testers with a header or cookie write `preview`.",
+        'Custom annotations on the canary Ingress are not supported. Use `preview` to route testers by header or cookie.',
     ],
     ['httpRouteSelector grpcRouteSelector tcpRouteSelector tlsRouteSelector', byHand, FOUND],
 ];
@@ -2342,9 +2607,9 @@ const routingRows = (routing) => {
         }),
         ...partsOf(at(routing, 'plugins')).flatMap((plugin) => routerRows(plugin, OF_PLUGINS)),
         ...fatesIn(routing, [
-            ['appMesh', byHand, 'Name the VirtualRouter of this VirtualService: `route: virtualrouter/NAME`.'],
-            ['managedRoutes', carried, 'rules for a preview are made and removed'],
-            ['maxTrafficWeight', carried, 'the weights, in percent'],
+            ['appMesh', byHand, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
+            ['managedRoutes', carried, 'Preview rules are created and removed automatically.'],
+            ['maxTrafficWeight', carried, 'The weights, as percentages.'],
         ]),
     ];
 };
@@ -2370,47 +2635,47 @@ const stagesOf = (parts, total, world) => {
 };
 const pauseRows = (pause, isFirst, isKept) => {
     if (isApproval(pause)) {
-        const instead = isFirst ? BEFORE_USERS : `Its weight is left out, so the step before it waits: ${APPROVAL}`;
+        const instead = isFirst ? BEFORE_USERS : `This weight is dropped, so the previous step waits instead. ${APPROVAL}`;
         return [remark(isKept ? changed(pause, APPROVAL) : byHand(pause, instead))];
     }
     const duration = at(pause, 'duration');
     if (durationAt(duration) === null)
         return [];
-    return [isKept ? carried(duration, '`interval`') : lost(duration, 'There is no step at the weight that it held.')];
+    return [
+        isKept ? carried(duration, '`interval`') : lost(duration, 'The weight that this pause applied to has no step.'),
+    ];
 };
 const headerRow = (part) => {
     const [match, ...more] = itemsOf(at(part, 'match'));
     if (match === undefined)
-        return changed(part, 'A preview stays until the release ends.');
+        return changed(part, 'A preview lasts until the rollout ends.');
     const preview = more.length > 0 ? null : cohortIn(textAt(match, 'headerName'), at(match, 'headerValue'));
     return preview === null
-        ? byHand(part, `Left out. ${ONE_COHORT}`)
-        : changed(part, '`preview`, from before the first weight to the end. What its users meet is not judged.', {
+        ? byHand(part, `Not converted. ${ONE_COHORT}`)
+        : changed(part, 'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.', {
             preview,
         });
 };
 const otherRows = (part) => {
     if (!isGiven(part))
         return [
-            byHand(part, 'This step is empty, and did nothing. If the lines below it are its content, they are indented too little.'),
+            byHand(part, 'This step is empty and had no effect. If the following lines belong to it, indent them further.'),
         ];
     switch (keyOf(part)) {
         case 'analysis':
-            return [remark(changed(part, 'Its metrics are judged in every step, not only here.'))];
+            return [remark(changed(part, 'Its metrics are analysed in every step, not only this one.'))];
         case 'experiment':
             return [
-                lost(part, 'No experiment is run, and its analyses are left out. In every step the canary is compared with stable instead.'),
+                lost(part, 'Experiments and their analyses are not converted. Every step compares the canary with stable instead.'),
             ];
-        case 'setCanaryScale':
-            return [lost(part, 'The canary has the pods that its weight needs.')];
         case 'setHeaderRoute':
             return [headerRow(part)];
         case 'setMirrorRoute':
             return [
-                byHand(part, 'Left out: `mirror` copies requests of every method and path. Add it if each may happen twice.'),
+                byHand(part, 'Not converted. `mirror` copies requests of every method and path. Add it only if they are all safe to repeat.'),
             ];
         case 'plugin':
-            return [byHand(part, 'Plugins are not run. Make a workflow of it, and name it in `checks`.')];
+            return [byHand(part, 'Step plugins are not supported. Move the logic to a workflow, and add that to `checks`.')];
         default:
             return [];
     }
@@ -2425,7 +2690,7 @@ const rollout_stepRows = (canary, world) => {
     for (const stage of stages) {
         const { field, weight, holds } = stage;
         const wrong = weight === steps.at(-1)?.weight
-            ? 'It was held before: weights only rise here.'
+            ? 'Not converted. Weights can only increase, and an earlier step already reached this one.'
             : unfit(weight, steps, !isGiven(at(canary, 'trafficRouting')));
         const isPassed = holds.length === 0 && (isAnyHeld || weight >= 100 || field === null);
         const isKept = !isPassed && wrong === null && (weight > 0 || hasPreview);
@@ -2433,7 +2698,7 @@ const rollout_stepRows = (canary, world) => {
         const before = isKept || !stage.approval ? undefined : steps.pop();
         steps.push(...(isKept ? [stage] : []), ...(before === undefined ? [] : [{ ...before, approval: true }]));
         if (field !== null && isPassed && weight < 100)
-            rows.push(changed(field, 'Left out: nothing held this weight.'));
+            rows.push(changed(field, 'Not converted, because no pause or analysis holds this weight.'));
         if (field !== null && !isPassed && wrong !== null)
             rows.push(lost(field, wrong));
         rows.push(...holds
@@ -2441,58 +2706,48 @@ const rollout_stepRows = (canary, world) => {
             .flatMap((pause) => pauseRows(pause, steps.length === 0, isKept)));
     }
     const weights = parts.filter((part) => keyOf(part) === 'setWeight' && numberAt(part) !== null);
-    return [...rows, ...weights.map((part) => carried(part, 'the weights')), ...courseRows(at(canary, 'steps'), steps)];
+    return [...rows, ...weights.map((part) => carried(part, 'The weights.')), ...courseRows(at(canary, 'steps'), steps)];
 };
-const IN_DEPLOYMENT = 'It belongs into a Deployment, which takes the place of the Rollout in your manifests.';
+const IN_DEPLOYMENT = 'Move this to the Deployment that replaces the Rollout in your manifests.';
 // The fields: argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
 const rollout_OF_SPEC = [
     ['replicas selector template minReadySeconds revisionHistoryLimit', byHand, IN_DEPLOYMENT],
-    ['workloadRef.scaleDown', carried, 'not needed: the Deployment runs the pods'],
-    ['progressDeadlineAbort', changed, 'Pods that are not ready in time always roll the release back.'],
-    ['rollbackWindow', changed, '`command: rollback` brings the version before back, step by step.'],
-    ['paused', changed, '`command: pause` stops a release that is under way.'],
+    ['workloadRef.scaleDown', carried, 'Not needed, because the Deployment runs the pods.'],
+    ['progressDeadlineAbort', changed, 'Pods that are not ready in time always trigger a rollback.'],
+    ['paused', changed, 'Use `command: pause` to pause a running rollout.'],
     ['restartAt', lost, 'Use `kubectl rollout restart`.'],
-    ['analysis', lost, 'There is no AnalysisRun: measurements stand in the report.'],
+    ['analysis', lost, 'There is no AnalysisRun. Measurements appear in the report.'],
     [
         'strategy.type strategy.rollingUpdate',
         byHand,
-        "This is a Deployment's strategy, which Argo Rollouts does not read. Put it into the Deployment.",
+        'This is a Deployment strategy, which Argo Rollouts ignores. Move it to the Deployment.',
     ],
 ];
 const OF_STRATEGY = [
     ['maxSurge maxUnavailable', byHand, IN_DEPLOYMENT],
-    ['antiAffinity', lost, 'Nothing keeps the two versions on different nodes.'],
+    ['antiAffinity', lost, 'No anti-affinity is added between canary and stable.'],
     [
         'canaryMetadata stableMetadata previewMetadata activeMetadata',
         lost,
-        'Pods get no labels or annotations for their role. Queries tell them by `{{pods}}`.',
+        'Role-specific pod labels and annotations are not supported. Select by `{{pods}}` in queries.',
     ],
-    [
-        'abortScaleDownDelaySeconds',
-        changed,
-        'After a rollback the canary goes when it gets no more requests, at the latest after `drain`.',
-    ],
-    ['scaleDownDelayRevisionLimit', carried, 'not needed: no older version keeps pods'],
-    [
-        'minPodsPerReplicaSet replicaProgressThreshold previewReplicaCount',
-        lost,
-        'The canary has the pods that its weight needs.',
-    ],
-    ['pingPong', byHand, 'Stable has one Service. Let the route lead to it, and name it in `service`.'],
+    ['scaleDownDelayRevisionLimit', carried, 'Not needed, because older versions keep no pods.'],
+    ['replicaProgressThreshold', lost, 'The ready threshold is not configurable.'],
+    ['pingPong', byHand, 'Stable has a single Service. Point the route at it, and set `service`.'],
     [
         'canaryService',
         byHand,
-        "Take this Service, and the route's entry for it, out of your manifests: a release makes its own.",
+        'Remove this Service and its route backend from your manifests. The action creates a canary Service for each rollout.',
     ],
     [
         'previewService',
         byHand,
-        'It no longer leads to the new version. Testers reach that by `preview`, with a header or cookie.',
+        'This Service is no longer switched. Send testers to `SERVICE-canary`, which exists during a rollout.',
     ],
 ];
 const canaryRows = (canary, world) => {
     const [service, dynamic] = [at(canary, 'stableService'), at(canary, 'dynamicStableScale')];
-    const inPlace = '`promote-at: last-step`: stable is not scaled down, but no second full set of pods runs.';
+    const inPlace = 'Converted to `promote-at: last-step`. Stable is not scaled down, but no second full set of pods is needed.';
     return [
         ...routingRows(at(canary, 'trafficRouting')),
         ...(isGiven(service) ? [becomes(service, { service: textAt(service) })] : []),
@@ -2500,43 +2755,34 @@ const canaryRows = (canary, world) => {
         ...becomesDuration(at(canary, 'scaleDownDelaySeconds'), 'drain'),
         ...(isOn(dynamic)
             ? [changed(dynamic, inPlace, { 'promote-at': 'last-step' })]
-            : fatesIn(canary, [['dynamicStableScale', carried, 'off']])),
+            : fatesIn(canary, [['dynamicStableScale', carried, 'Disabled.']])),
     ];
 };
-const NEEDS_ROUTE = 'Its selector is not switched: a route that can split requests has to lead to it, and is looked for.';
-const FIRST_SHARE = 5;
+const AFTER_SWITCH = 'Its metrics are now analysed after the switch, when users have the new version. To catch failures before that, add `load` or `checks`.';
 const SCALE_DOWN_DELAY_MS = 30_000;
-const blueGreenRows = (blueGreen, world) => {
+const rollout_blueGreenRows = (blueGreen, world) => {
     const [automatic, active] = [at(blueGreen, 'autoPromotionEnabled'), at(blueGreen, 'activeService')];
     const longer = (key, usual, analysis) => Math.max(1000, durationAt(blueGreen, key) ?? usual, lengthOf(at(blueGreen, analysis), world));
     const before = longer('autoPromotionSeconds', MINUTE, 'prePromotionAnalysis');
     const after = longer('scaleDownDelaySeconds', SCALE_DOWN_DELAY_MS, 'postPromotionAnalysis');
-    const common = [
-        byHand(active, NEEDS_ROUTE, { service: textAt(active) }),
-        remark(changed(blueGreen, `${FIRST_SHARE} % of the users have the new version before the switch, to compare it with the old one.`)),
-        ...fatesIn(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds autoPromotionEnabled', carried, 'the steps']]),
-    ];
-    if (!isGiven(automatic) || isOn(automatic))
-        return [
-            ...common,
-            remark(becomes(blueGreen, {
-                strategy: 'blue-green',
-                interval: (0,durations/* formatDuration */.a3)(before),
-                'keep-stable': (0,durations/* formatDuration */.a3)(after),
-            })),
-            ...timeoutRows(blueGreen, before + after),
-        ];
+    const isGated = isGiven(automatic) && !isOn(automatic);
     return [
-        ...common,
-        changed(automatic, `At first only who sends the header of \`preview\` has the new version. Then ${APPROVAL}`, {
-            preview: 'header x-canary=always',
-        }),
-        ...courseRows(blueGreen, [
-            { weight: 0, intervalMs: MINUTE, approval: true },
-            { weight: FIRST_SHARE, intervalMs: before, approval: false },
-            { weight: 100, intervalMs: after, approval: false },
-        ]),
+        ...(isGiven(active) ? [becomes(active, { service: textAt(active) })] : []),
+        ...switchRows(blueGreen, before, after, isGated),
+        ...(isGated
+            ? [changed(automatic, APPROVAL)]
+            : fatesIn(blueGreen, [['autoPromotionEnabled', carried, 'The steps.']])),
+        ...fatesIn(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds', carried, 'The steps.']]),
+        ...[at(blueGreen, 'prePromotionAnalysis')].filter(isGiven).map((one) => remark(byHand(one, AFTER_SWITCH))),
     ];
+};
+const rollbackRows = (window) => {
+    if (!isGiven(window))
+        return [];
+    if (!numberAt(window, 'revisions'))
+        return [carried(window, 'Disabled.')];
+    const text = 'Converted to a rollback workflow with `skip-analysis: true`, which restores the previous version. A reverted commit goes through all steps.';
+    return [{ ...changed(window, text), isFastRollback: true }];
 };
 const strategyOf = (spec) => at(spec, 'strategy', isGiven(at(spec, 'strategy', 'blueGreen')) ? 'blueGreen' : 'canary');
 const deploymentNameOf = (spec) => textAt(spec, 'workloadRef', 'name') || spec.source.name;
@@ -2550,9 +2796,11 @@ const namesOf = (strategy, world) => {
         services: [name, ...services.filter(Boolean)],
         apps: appsOf(strategy.source, deploymentNameOf(specOf(strategy.source)), world),
         canaryService: textAt(strategy, 'canaryService') || textAt(strategy, 'previewService'),
+        stableService: textAt(strategy, 'stableService'),
         isShared: true,
         labels: labels('canaryMetadata', 'previewMetadata'),
-        byPods: keyOf(strategy) === 'canary' && !isGiven(at(strategy, 'trafficRouting')),
+        byPods: !isGiven(at(strategy, 'trafficRouting')),
+        isSwitch: keyOf(strategy) === 'blueGreen',
     };
 };
 const analysisRows = (strategy, world) => {
@@ -2575,7 +2823,7 @@ const rollout_rowsOf = (spec, world) => {
         at(spec, 'progressDeadlineSeconds'),
     ];
     if (!isGiven(reference) && !(isGiven(at(spec, 'template')) && isGiven(at(spec, 'selector'))))
-        return [partial(spec, '`template` with a `selector`, nor a `workloadRef`')];
+        return [partial(spec, '`template` with a `selector`, and no `workloadRef`')];
     const other = otherWorkload(reference);
     if (other !== null)
         return [other];
@@ -2590,7 +2838,9 @@ const rollout_rowsOf = (spec, world) => {
             : [becomes(deadline, { 'ready-timeout': '10m' })]),
         ...fatesIn(spec, rollout_OF_SPEC),
         ...fatesIn(strategy, OF_STRATEGY),
-        ...(keyOf(strategy) === 'canary' ? canaryRows(strategy, world) : blueGreenRows(strategy, world)),
+        ...(keyOf(strategy) === 'canary' ? canaryRows(strategy, world) : rollout_blueGreenRows(strategy, world)),
+        ...canaryPodRows(strategy),
+        ...rollbackRows(at(spec, 'rollbackWindow')),
         ...analysisRows(strategy, world),
         ...notificationRows(source),
     ];
@@ -2610,30 +2860,30 @@ const fromRollout = (source, world) => ({
 
 // The inputs: Azure/k8s-deploy 4fa6d56, action.yml.
 const OF_INPUTS = [
-    ['action strategy', carried, 'the steps'],
-    ['token', carried, "`github-token` is the job's"],
-    ['imagepullsecrets', byHand, 'Write them into the manifest, as `imagePullSecrets`.'],
+    ['action strategy', carried, 'The steps.'],
+    ['token', carried, "`github-token` defaults to the job's token."],
+    ['imagepullsecrets', byHand, 'Add them to the manifest as `imagePullSecrets`.'],
     [
         'baseline-and-canary-replicas',
         changed,
-        'There is no baseline: the canary is compared with stable, and has the pods that its weight needs.',
+        'There is no baseline. The canary is compared with stable, and scaled to match its weight.',
     ],
-    ['traffic-split-annotations', byHand, 'The TrafficSplit is one of your manifests: write them there.'],
+    ['traffic-split-annotations', byHand, 'Add them to the TrafficSplit in your manifests.'],
     [
         'route-method',
         byHand,
-        'No selector is switched: a route that can split requests has to lead to the Service, and is looked for.',
+        "The Service's selector is not switched. It needs a route that can split traffic, which the action discovers.",
     ],
-    ['version-switch-buffer', byHand, 'The time before the switch is `interval`; add it, with its unit.'],
-    ['force server-side', byHand, 'Give it to the `kubectl apply` of your other objects.'],
-    ['annotate-resources annotate-namespace pull-images', lost, 'Objects get no lasting annotations about the run.'],
+    ['version-switch-buffer', byHand, 'Set `interval`, with a unit, for the time before the switch.'],
+    ['force server-side', byHand, 'Pass this to the `kubectl apply` step for your other objects.'],
+    ['annotate-resources annotate-namespace pull-images', lost, 'The action leaves no run annotations on objects.'],
     [
         'private-cluster resource-group name resource-type',
         byHand,
-        'Nothing is sent through Azure: the runner has to reach the API server.',
+        'Commands are not tunnelled through Azure. The runner must be able to reach the API server.',
     ],
-    ['skip-tls-verify', byHand, 'The kubeconfig says how the API server is verified.'],
-    ['kubectl-version', carried, 'not needed: no kubectl is run'],
+    ['skip-tls-verify', byHand, 'TLS verification is configured in the kubeconfig.'],
+    ['kubectl-version', carried, 'Not needed, because the action does not run kubectl.'],
 ];
 /** With the values of `env` put in: the new workflow does not have them. */
 const inputOf = ({ job, step }, name) => textAt(step, 'with', name).replace(/\$\{\{\s*env\.([\w-]+)\s*\}\}/g, (whole, key) => [step, job, wholeOf(step.source)].map((scope) => textAt(scope, 'env', key)).find(Boolean) ?? whole);
@@ -2652,7 +2902,7 @@ const deploymentsOf = (use, { sources }) => {
 };
 const inputRow = (field, name, value) => ({
     ...(/\$\{\{(?!\s*(?:secrets|vars|github)\.)/.test(value)
-        ? byHand(field, `\`${name}\` needs a value that your workflow makes: bring along what makes it.`)
+        ? byHand(field, `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`)
         : carried(field, `\`${name}\``)),
     inputs: { [name]: value },
 });
@@ -2673,18 +2923,18 @@ const imageRows = (use, deployment) => {
     const unknown = images.find((image) => deployment === null || repositoryOf(image).includes('${{'));
     if (unknown === undefined)
         return [
-            changed(field, 'No container of the Deployment has one of these repositories: the manifest is released as it is.'),
+            changed(field, 'No container in the Deployment uses these repositories, so the manifest is released unchanged.'),
         ];
     return [
         inputRow(field, 'image', unknown),
-        byHand(field, 'What was read does not tell which container gets which image: check `image`.'),
+        byHand(field, 'The sources do not show which container gets which image. Check `image`.'),
     ];
 };
-const OTHER_OBJECTS = 'Only the pod template of the Deployment is released. Apply all other objects in a step before, with `kubectl apply`.';
+const OTHER_OBJECTS = "Only the Deployment's pod template is released. Apply other objects in an earlier step with `kubectl apply`.";
 const workloadRows = (use, deployment) => {
     const field = at(use.step, 'with', 'manifests');
     const namespace = inputOf(use, 'namespace') || (deployment?.namespace ?? '').replace(/.*\{.*/s, '');
-    const unknown = 'No Deployment was read there. Make the variable `DEPLOYMENT` with its name; to release more than the image, give its file as `manifest`.';
+    const unknown = 'No Deployment was found there. Create the variable `DEPLOYMENT` with its name. To release more than the image, pass its file as `manifest`.';
     return [
         deployment === null
             ? { ...byHand(field, `${unknown} ${OTHER_OBJECTS}`), inputs: { deployment: expression('vars.DEPLOYMENT') } }
@@ -2727,16 +2977,16 @@ const k8s_deploy_stepRows = (first, uses) => {
         const percentage = numberIn(inputOf(use, 'percentage'));
         const weight = percentage || 5;
         const read = percentage
-            ? fatesIn(use.step, [['with.percentage', carried, 'the weights']])
+            ? fatesIn(use.step, [['with.percentage', carried, 'The weights.']])
             : [
-                changed(at(use.step, 'with', 'percentage'), 'No share is given as a number: 5 % of the users have the new version first.'),
+                changed(at(use.step, 'with', 'percentage'), 'The percentage is not a literal number, so the first step uses 5%.'),
             ];
         return [
             {
                 weight,
                 intervalMs: MINUTE,
                 approval: gates.length > 0,
-                rows: [...read, ...gates.map((gate) => changed(gate, `Somebody decides how it goes on: ${APPROVAL}`))],
+                rows: [...read, ...gates.map((gate) => changed(gate, `Promotion is manual. ${APPROVAL}`))],
             },
         ];
     });
@@ -2747,12 +2997,14 @@ const k8s_deploy_stepRows = (first, uses) => {
 const splitRows = (use) => {
     const field = at(use.step, 'with', 'traffic-split-method');
     if (inputOf(use, 'strategy').toLowerCase() !== 'canary')
-        return fatesIn(at(use.step, 'with'), [['traffic-split-method percentage', carried, 'not used with this strategy']]);
+        return fatesIn(at(use.step, 'with'), [
+            ['traffic-split-method percentage', carried, 'Not used with this strategy.'],
+        ]);
     if (inputOf(use, 'traffic-split-method').toLowerCase() !== 'smi')
         return [byPodsRow(field)];
     // src/strategyHelpers/canary/smiCanaryHelper.ts
     return [
-        byHand(field, 'k8s-deploy made the TrafficSplit `SERVICE-workflow-rollout`, and objects that end in `-stable`. Leave only the backend `-stable` in it, and name them in `route`, `service` and `deployment`.'),
+        byHand(field, 'k8s-deploy created the TrafficSplit `SERVICE-workflow-rollout` and objects ending in `-stable`. Keep only the `-stable` backend, and set `route`, `service` and `deployment` to these objects.'),
     ];
 };
 const k8s_deploy_rowsOf = (first, uses, deployment) => {
@@ -2760,7 +3012,7 @@ const k8s_deploy_rowsOf = (first, uses, deployment) => {
         const inputs = at(use.step, 'with');
         if (actionOf(use) !== 'deploy')
             return [
-                changed(use.step, 'This step goes: a release promotes or rolls back by itself. Name the tests that decided in `checks`.'),
+                changed(use.step, 'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.'),
             ];
         const timeout = at(inputs, 'timeout');
         return [
@@ -2772,12 +3024,12 @@ const k8s_deploy_rowsOf = (first, uses, deployment) => {
                 : [becomes(timeout, { 'ready-timeout': `${textAt(timeout)}m` })]),
             ...fatesIn(inputs, OF_INPUTS),
             ...fatesIn(use.step, [
-                ['uses name id', carried, 'the step'],
-                ['if env continue-on-error timeout-minutes', byHand, 'Give it to the new step.'],
+                ['uses name id', carried, 'The new step.'],
+                ['if env continue-on-error timeout-minutes', byHand, 'Copy this to the new step.'],
             ]),
         ];
     });
-    const around = 'Triggers, environment, build and login of this workflow are not copied. Best put the new step here, in the place of this one; after a login step it needs no `kubeconfig`.';
+    const around = "This workflow's triggers, environment, build and login steps are not copied. Consider replacing this step in place with the new one. After a login step, it does not need `kubeconfig`.";
     const all = [...rows, ...k8s_deploy_stepRows(first, uses), remark(byHand(first.step, around))];
     return [...all, ...uses.flatMap(({ step }) => unaccounted(step, all))];
 };
@@ -2823,9 +3075,9 @@ const fromWorkflow = (source, world) => {
 
 // The fields: openkruise/rollouts 0.6.2, api/v1beta1/rollout_types.go; `objectRef` and `weight` are those of v1alpha1.
 const kruise_OF_STRATEGY = [
-    ['enableExtraWorkloadForCanary', carried, 'the canary always has a Deployment of its own'],
-    ['failureThreshold', lost, 'No share of ready pods can be chosen.'],
-    ['patchPodTemplateMetadata', lost, 'Pods get no labels or annotations for their role.'],
+    ['enableExtraWorkloadForCanary', carried, 'The canary always has its own Deployment.'],
+    ['failureThreshold', lost, 'The ready threshold is not configurable.'],
+    ['patchPodTemplateMetadata', lost, 'Role-specific pod labels and annotations are not supported.'],
 ];
 const kruise_routingRows = (routing) => {
     const route = (field, kind) => textAt(field) === '' ? [] : [becomes(field, { route: [`${kind}/${textAt(field)}`] })];
@@ -2836,12 +3088,12 @@ const kruise_routingRows = (routing) => {
         ...fatesIn(ingress, [['classType', carried, '`route`']]),
         ...route(gateway, 'httproute'),
         ...itemsOf(at(routing, 'customNetworkRefs')).flatMap((one) => textAt(one, 'kind') === 'DestinationRule'
-            ? [carried(one, 'copied for the canary')]
+            ? [carried(one, 'Copied for the canary.')]
             : [
                 ...route(at(one, 'name'), textAt(one, 'kind').toLowerCase()),
                 ...fatesIn(one, [['apiVersion kind', carried, '`route`']]),
             ]),
-        ...fatesIn(routing, [['gracePeriodSeconds', changed, 'Each weight is verified as far as the router tells.']]),
+        ...fatesIn(routing, [['gracePeriodSeconds', changed, 'Each weight is verified as far as the router allows.']]),
     ];
 };
 const matchRow = (condition, isFirst) => {
@@ -2851,7 +3103,7 @@ const matchRow = (condition, isFirst) => {
         ? cohortOf('header', textAt(header, 'name'), textAt(header, 'value'))
         : null;
     return match === null
-        ? byHand(condition, `Left out. ${ONE_COHORT} They are the first step.`)
+        ? byHand(condition, `Not converted. ${ONE_COHORT} Matched users get the canary in the first step.`)
         : becomes(condition, { match });
 };
 const kruise_stepRows = (list, byPods) => {
@@ -2861,7 +3113,7 @@ const kruise_stepRows = (list, byPods) => {
         const share = textAt(step, 'traffic') || textAt(step, 'weight') || (/^\d+%$/.exec(textAt(step, 'replicas'))?.[0] ?? '');
         const weight = matches.some(({ fate }) => fate === 'carried') ? 0 : numberIn(share.replace(/%$/, '')) || null;
         if (weight === null || weight === steps.at(-1)?.weight)
-            return [lost(step, 'Left out: it names no new share of the traffic.')];
+            return [lost(step, 'Not converted, because it sets no new weight.')];
         const wrong = unfit(weight, steps, byPods);
         if (wrong !== null)
             return [lost(step, wrong)];
@@ -2871,9 +3123,9 @@ const kruise_stepRows = (list, byPods) => {
             ...matches,
             duration === null ? changed(at(step, 'pause'), APPROVAL) : carried(at(step, 'pause', 'duration'), '`interval`'),
             ...fatesIn(step, [
-                ['traffic weight', carried, 'the weights'],
-                ['replicas', changed, 'The canary has the pods that its weight needs.'],
-                ['requestHeaderModifier', lost, "The canary's requests get no headers of their own."],
+                ['traffic weight', carried, 'The weights.'],
+                ['replicas', changed, 'The canary is scaled to match its weight.'],
+                ['requestHeaderModifier', lost, 'Request headers cannot be modified for the canary.'],
             ]),
         ];
     });
@@ -2954,7 +3206,7 @@ const stillNamed = (all, service) => {
     });
     return found === undefined
         ? null
-        : `The Service \`${service}\` stays, and leads to the Deployment, because \`${titleOf(found.route)}\` still names it. Take it out there, then delete it.`;
+        : `The Service \`${service}\` is kept and points to the Deployment, because \`${titleOf(found.route)}\` still refers to it. Remove that reference, then delete the Service.`;
 };
 
 ;// CONCATENATED MODULE: ./lib/migrate/leave/argo.js
@@ -3044,24 +3296,24 @@ const movesOf = (scene) => {
     const routes = written(rerouted).map(({ route }) => unchanged(route, 'metadata.generation'));
     return [
         { why: GUARD, commands: [unchanged(rollout, 'status.phase', 'status.currentPodHash'), ...routes] },
-        { why: 'Start the Deployment, with the same pods as the Rollout and as many.', commands: startCommands(scene) },
-        { why: 'Take Services and route from the Rollout. Both sets of pods serve.', commands: letGo(scene) },
+        { why: "Start the Deployment with the Rollout's pod template and replica count.", commands: startCommands(scene) },
+        { why: 'Detach the Services and route from the Rollout. Both sets of pods serve traffic.', commands: letGo(scene) },
         {
-            why: "Keep the Services to the Deployment's pods, and give proxies the time to follow.",
+            why: "Point the Services at the Deployment's pods only, and wait for proxies to update.",
             commands: drained(scene),
         },
         {
-            why: 'Delete the Rollout with its pods, and what only it needed.',
+            why: 'Delete the Rollout, its pods and the objects that only it used.',
             commands: [kubectl('delete', rollout, '--cascade=foreground'), ...spare.map((one) => kubectl('delete', one))],
         },
         {
-            why: 'Give the Services their plain selectors. Do not leave this out: they would not find the next version.',
+            why: "Restore the Services' original selectors. Do not skip this, or they will not select the next version.",
             commands: own
                 .filter((one) => !spare.includes(one))
                 .map((one) => patch(one, { spec: { selector: { 'pod-template-hash': null } } })),
         },
         {
-            why: 'Let the autoscaler scale the Deployment.',
+            why: 'Point the autoscaler at the Deployment.',
             commands: [
                 ...scalersOf(rollout, sources).map((one) => patch(one, { spec: { scaleTargetRef } })),
                 ...scalersOf(deployment, sources).flatMap((one) => free(one)),
@@ -3077,21 +3329,21 @@ const leaveArgo = (rollout, world) => {
         return (0,units/* problem */.CC)(why);
     const { services, own, rerouted, deployment, spare } = scene;
     const canary = textAt(strategyIn(rollout), 'canaryService');
-    const stays = `The Service \`${canary}\` stays: its entry was found in no route of this namespace. Delete it when nothing names it.`;
+    const stays = `The Service \`${canary}\` is kept, because its backend entry was not found in any route in this namespace. Delete it once nothing refers to it.`;
     const routes = written(rerouted).map(({ route }) => route);
     return (0,units.ok)({
         before: [
             ...ownerNotes([rollout, ...services, ...routes]),
             ...services
                 .filter((one) => !own.includes(one))
-                .map((one) => `\`${titleOf(one)}\` selects other pods too, and is left as it is: there the Rollout's pods end as in a rolling update.`),
+                .map((one) => `\`${titleOf(one)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`),
         ],
         moves: movesOf(scene),
         after: [
             ...(canary === '' || spare.length > 0 ? [] : [stillNamed(rerouted, canary) ?? stays]),
-            `In your manifests, put the Deployment \`${deployment.name}\`, with its \`replicas\`, in the place of the Rollout.`,
-            ...spare.map((one) => `Take \`${titleOf(one)}\` out of them.`),
-            ...[...routes, ...scalersOf(rollout, scene.sources)].map((one) => `Write \`${titleOf(one)}\` there as the cluster has it now.`),
+            `In your manifests, replace the Rollout with the Deployment \`${deployment.name}\`, including its \`replicas\`.`,
+            ...spare.map((one) => `Remove \`${titleOf(one)}\` from your manifests.`),
+            ...[...routes, ...scalersOf(rollout, scene.sources)].map((one) => `Update \`${titleOf(one)}\` in your manifests to match the cluster.`),
         ],
     });
 };
@@ -3124,23 +3376,23 @@ const isPinned = (service) => isGiven(at(specOf(service), 'selector', HASH));
 const obstacle = ({ rollout, deployment, sources, services, own }) => {
     const [status, strategy] = [at(wholeOf(rollout), 'status'), strategyIn(rollout)];
     if (textAt(status, 'phase') === '')
-        return 'Its status has no `phase`: no controller has it, or one that is too old to tell when it has let go.';
+        return 'The Rollout has no `status.phase`. Its controller is missing, or too old to report when it has released the Services.';
     if (textAt(status, 'phase') !== 'Healthy' || textAt(status, 'stableRS') !== textAt(status, 'currentPodHash'))
-        return `It is \`${textAt(status, 'phase')}\`, so its template may not be what serves. Let the release end, or set an aborted one back, and ask again.`;
+        return `The Rollout is \`${textAt(status, 'phase')}\`, so its template may differ from the serving pods. Let the rollout finish, or revert it if it was aborted, then rerun \`migrate\`.`;
     if (numberAt(specOf(rollout), 'replicas') === 0)
-        return 'It has no pods, so no order is needed: put a Deployment in its place.';
+        return 'The Rollout has no pods, so you can replace it with a Deployment directly.';
     const plugins = partsOf(at(strategy, 'trafficRouting', 'plugins')).filter((one) => !/gatewayapi|contour|openshift/i.test(keyOf(one)));
     const unknown = [at(strategy, 'pingPong'), at(strategy, 'trafficRouting', 'appMesh'), ...plugins].find(isGiven);
     if (unknown !== undefined)
-        return `No order is known for \`${keyOf(unknown)}\`.`;
+        return `Cutover is not supported for \`${keyOf(unknown)}\`.`;
     const exists = named(sources, rollout, objects/* DEPLOYMENT */.uH, deployment.name) !== null;
     if (exists !== refers(rollout))
-        return `The Deployment \`${deployment.name}\` ${exists ? 'exists already, beside the Rollout. Remove it if it is left over' : 'does not exist. Apply it'}, and ask again.`;
+        return `The Deployment \`${deployment.name}\` ${exists ? 'already exists next to the Rollout. Delete it if it is a leftover' : 'does not exist. Apply it'}, then rerun \`migrate\`.`;
     const loose = services.find((one) => isPinned(one) && (!own.includes(one) || partsOf(at(specOf(one), 'selector')).length === 1));
     if (loose !== undefined)
-        return `Only Argo's hash keeps \`${titleOf(loose)}\` to these pods. Give it a selector for them alone, and ask again.`;
+        return `Only Argo's hash limits \`${titleOf(loose)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
     return refers(rollout) && Object.keys(roleOf(rollout)).length > 0
-        ? "Argo gives the pods labels that the Deployment's would lack. Move them from the strategy into its template, and ask again when that is released."
+        ? "Argo adds pod labels that the Deployment's pods would lack. Move them from the strategy to the pod template, release that change, then rerun `migrate`."
         : null;
 };
 const sceneOf = (rollout, world) => {
@@ -3189,15 +3441,15 @@ const sceneOf = (rollout, world) => {
 const FINALIZER = 'finalizer.flagger.app';
 /** They find the primary's pods by objects of their own, not by a Service. */
 const WITHOUT_ORDER = ['appmesh', 'gloo', 'kuma', 'knative'];
-const NO_ROUTE = "No route of Flagger's was found. If it runs without a router, write `provider: kubernetes` into the Canary, and ask again.";
-const podsOf = (deployment) => (0,shape/* canonical */.$N)(at(specOf(deployment), 'template', 'spec').value).replaceAll('-primary"', '"');
+const NO_ROUTE = 'No route managed by Flagger was found. If Flagger runs without a router, set `provider: kubernetes` on the Canary, then rerun `migrate`.';
+const flagger_podsOf = (deployment) => (0,shape/* canonical */.$N)(at(specOf(deployment), 'template', 'spec').value).replaceAll('-primary"', '"');
 const flagger_obstacle = (canary, target, primary) => {
     const status = at(wholeOf(canary), 'status');
     if (!['Initialized', 'Succeeded', 'Failed'].includes(textAt(status, 'phase')) || numberAt(status, 'canaryWeight'))
-        return `A release is under way (\`${textAt(status, 'phase')}\`). Ask again when it has ended.`;
-    return podsOf(target) === podsOf(primary)
+        return `A rollout is in progress (\`${textAt(status, 'phase')}\`). Rerun \`migrate\` when it has finished.`;
+    return flagger_podsOf(target) === flagger_podsOf(primary)
         ? null
-        : `\`${titleOf(target)}\` has other pods than those that serve, as after a failed release: leaving would give them all traffic. Set it back to what \`${primary.name}\` runs, and ask again.`;
+        : `\`${titleOf(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
 };
 /** `configmap/NAME` and `secret/NAME`, of which the primary has copies. */
 const trackedBy = (canary) => partsOf(at(wholeOf(canary), 'status', 'trackedConfigs')).map(keyOf);
@@ -3261,24 +3513,24 @@ const flagger_movesOf = (scene) => {
     return [
         { why: GUARD, commands: [unchanged(canary, 'status.phase'), ...same] },
         {
-            why: 'Stop if a ConfigMap or Secret differs from the copy that serves: that change was never promoted.',
+            why: "Stop if a ConfigMap or Secret differs from the primary's copy, because that change was never promoted.",
             commands: trackedBy(canary).map((key) => sameData(canary, key)),
         },
-        { why: 'Delete the Canary, and keep all that it owns. The primary goes on serving.', commands: flagger_letGo(canary) },
+        { why: 'Delete the Canary and orphan its objects. The primary keeps serving.', commands: flagger_letGo(canary) },
         {
-            why: 'Start your Deployment with as many pods as the primary has.',
+            why: "Scale your Deployment to the primary's replica count.",
             commands: [`replicas=${current(primary, 'spec.replicas')}`, ...scalers.map(hold), ...started(target)],
         },
         {
-            why: 'Lead Services and route to it, and give proxies the time to follow.',
+            why: 'Point the Services and route at it, and wait for proxies to update.',
             commands: [...policyCopy(scene), ...repointed(scene), ...rerouteCommands(rerouted), DRAIN],
         },
         {
-            why: 'Remove what Flagger made. It has no traffic any more.',
+            why: "Delete Flagger's objects, which no longer get traffic.",
             commands: [...spare, ...copies, primary, ...spareConfigs(scene)].map((one) => kubectl('delete', one)),
         },
         {
-            why: "Let your autoscaler work, in the range of the primary's.",
+            why: "Re-enable your autoscaler with the primary's replica range.",
             commands: scalers.flatMap((one) => free(one, copies.find(({ type }) => type === one.type))),
         },
     ];
@@ -3304,13 +3556,13 @@ const orderOf = (three, world, provider) => {
     return (0,units.ok)({
         before: [
             ...ownerNotes([canary, target]),
-            `Look for what names \`${rerouting.from}\` or its label, and is no route of this namespace: callers, policies, budgets, monitors. It has to cover \`${target.name}\` too.`,
+            `Find everything other than this namespace's routes that refers to \`${rerouting.from}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
         ],
         moves: flagger_movesOf({ canary, target, primary, sources, rerouted, spare }),
         after: [
             ...services.flatMap((name) => stillNamed(rerouted, name) ?? []),
-            'Take the Canary out of your manifests. The Deployment there needs its `replicas`, or an autoscaler.',
-            ...kept.map((one) => `Add \`${titleOf(one)}\` to your manifests, as \`kubectl get -o yaml\` prints it.`),
+            'Remove the Canary from your manifests. Give the Deployment `replicas` or an autoscaler.',
+            ...kept.map((one) => `Add \`${titleOf(one)}\` to your manifests, using the output of \`kubectl get -o yaml\`.`),
         ],
     });
 };
@@ -3319,10 +3571,10 @@ const leaveFlagger = (canary, world, provider) => {
     const { sources } = world;
     const spec = specOf(canary);
     if (WITHOUT_ORDER.includes(provider))
-        return (0,units/* problem */.CC)(`No order is known for the provider \`${provider}\`, which does not find pods by Services alone.`);
+        return (0,units/* problem */.CC)(`Cutover is not supported for the provider \`${provider}\`, which does not select pods through Services alone.`);
     const [target = null, primary = null] = ['', '-primary'].map((suffix) => named(sources, canary, objects/* DEPLOYMENT */.uH, `${textAt(spec, 'targetRef', 'name')}${suffix}`));
     if (target === null || primary === null)
-        return (0,units/* problem */.CC)('Its Deployment or its primary does not exist: Flagger has not taken it over.');
+        return (0,units/* problem */.CC)('The target Deployment or its primary does not exist, so Flagger has not initialised this Canary.');
     const why = flagger_obstacle(canary, target, primary);
     return why === null ? orderOf({ canary, target, primary }, world, provider) : (0,units/* problem */.CC)(why);
 };
@@ -3331,35 +3583,45 @@ const leaveFlagger = (canary, world, provider) => {
 
 
 const CHECKOUT = 'actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1';
-const workflowOf = (inputs, { name, action }) => {
+const permissionsOf = (inputs) => {
     const needsToken = Object.keys(inputs).some((key) => key.endsWith('-login'));
-    return `name: release ${name}
-on:
-  push:
-    branches: [main]
-permissions: { contents: read, pull-requests: write, statuses: write${needsToken ? ', id-token: write' : ''} }
-concurrency: { group: release-${name}, cancel-in-progress: false }
-jobs:
-  release:
-    # needs: build # your job that pushes the image
-    runs-on: ubuntu-latest
+    return `permissions: { contents: read, pull-requests: write, statuses: write${needsToken ? ', id-token: write' : ''} }`;
+};
+const stepsOf = (action, command, inputs) => `    runs-on: ubuntu-latest
     steps:
       - uses: ${CHECKOUT}
         with:
           persist-credentials: false
       - uses: ${action}
         with:
-          command: plan # first run only: checks everything, writes nothing
+          command: ${command}
 ${yamlOf(inputs).replace(/^(?=.)/gm, ' '.repeat(10))}`;
-};
-/** The config file and the workflow. */
-const filesOf = (config, inputs, naming) => {
+const workflowOf = (inputs, { name, action }) => `name: release ${name}
+on:
+  push:
+    branches: [main]
+${permissionsOf(inputs)}
+concurrency: { group: release-${name}, cancel-in-progress: false }
+jobs:
+  release:
+    # needs: build # your job that pushes the image
+${stepsOf(action, 'plan # remove after reviewing the plan', inputs)}`;
+/** Without a concurrency group, so that it never waits in a queue. */
+const rollbackOf = ({ image: _, ...inputs }, { name, action }) => `name: roll back ${name}
+on: workflow_dispatch
+${permissionsOf(inputs)}
+jobs:
+  rollback:
+${stepsOf(action, 'rollback', { 'skip-analysis': 'true', ...inputs })}`;
+/** The config file and the workflows. */
+const filesOf = (config, inputs, naming, hasRollback) => {
     const { name, isAlone } = naming;
     const path = isAlone ? CONFIG_PATH : `.github/canary/${name}.yml`;
     const given = { ...(isAlone ? {} : { config: path }), ...inputs, kubeconfig: expression('secrets.KUBECONFIG') };
     return [
         { path, text: yamlOf(config) },
         { path: `.github/workflows/release-${name}.yml`, text: workflowOf(given, naming) },
+        ...(hasRollback ? [{ path: `.github/workflows/rollback-${name}.yml`, text: rollbackOf(given, naming) }] : []),
     ];
 };
 
@@ -3401,7 +3663,7 @@ const leavingOf = (source, world, { unlisted }) => {
         return null;
     const missing = unlisted?.get(source.namespace ?? '') ?? [];
     if (missing.length > 0)
-        return (0,units/* problem */.CC)(`The order depends on what could not be listed: ${missing.map((one) => `\`${one}\``).join(', ')}. Give the account \`list\` on these, and ask again.`);
+        return (0,units/* problem */.CC)(`The cutover depends on resources that could not be listed: ${missing.map((one) => `\`${one}\``).join(', ')}. Grant \`list\` on them, then rerun \`migrate\`.`);
     const here = { ...world, sources: world.sources.filter(({ namespace }) => namespace === source.namespace) };
     return isA(source, CANARY)
         ? leaveFlagger(source, here, providerOf(specOf(source), world.sources))
@@ -3409,11 +3671,11 @@ const leavingOf = (source, world, { unlisted }) => {
 };
 const whyUnused = (source) => {
     if (isA(source, ...NAMED_KINDS))
-        return 'is used by no release that came over';
+        return 'is not used by any converted release';
     if (isA(source, EXPERIMENT))
-        return 'has no counterpart: in every step of a release the canary is compared with stable';
+        return 'is not supported. Every step compares the canary with stable instead';
     return /^(?:Canary|Rollout)\b/.test(source.type)
-        ? `is a \`${source.type}\`, which only has the name of a kind that is read`
+        ? `is a \`${source.type}\`, which is not from a supported API group`
         : null;
 };
 const unused = (sources, releases) => {
@@ -3447,7 +3709,7 @@ const translate = (found, request) => {
             ...rest,
             name,
             rows: complete(rows),
-            files: filesOf(keys.config, keys.inputs, naming),
+            files: filesOf(keys.config, keys.inputs, naming, rows.some((row) => row.isFastRollback)),
             leaving: leavingOf(one.field.source, world, found),
         };
     });
@@ -3457,33 +3719,21 @@ const translate = (found, request) => {
     };
 };
 
-// EXTERNAL MODULE: ./lib/report/comment.js + 11 modules
-var comment = __webpack_require__(96748);
-// EXTERNAL MODULE: ./lib/report/plain-text.js
-var plain_text = __webpack_require__(11984);
-// EXTERNAL MODULE: ./lib/report/result.js
-var result = __webpack_require__(7393);
 // EXTERNAL MODULE: ./lib/rollout/model/rejection.js
 var rejection = __webpack_require__(52960);
-// EXTERNAL MODULE: ./lib/routers/index.js + 53 modules
-var routers = __webpack_require__(61053);
-// EXTERNAL MODULE: ./lib/action/compose.js + 156 modules
-var compose = __webpack_require__(25135);
-// EXTERNAL MODULE: ./lib/action/configure.js + 1 modules
-var configure = __webpack_require__(68203);
-// EXTERNAL MODULE: ./lib/action/early-warnings.js
-var early_warnings = __webpack_require__(58783);
-// EXTERNAL MODULE: ./lib/action/runner/annotations.js + 1 modules
-var annotations = __webpack_require__(58365);
-// EXTERNAL MODULE: ./lib/action/runner/log.js
-var runner_log = __webpack_require__(72635);
-// EXTERNAL MODULE: ./lib/action/runner/outputs.js
-var runner_outputs = __webpack_require__(30259);
-// EXTERNAL MODULE: ./lib/action/runner/workspace-file.js
-var workspace_file = __webpack_require__(98263);
+// EXTERNAL MODULE: ./lib/routers/index.js + 60 modules
+var routers = __webpack_require__(9798);
+// EXTERNAL MODULE: ./lib/frontend/compose.js + 165 modules
+var compose = __webpack_require__(39612);
+// EXTERNAL MODULE: ./lib/frontend/configure.js
+var configure = __webpack_require__(99172);
+// EXTERNAL MODULE: ./lib/frontend/early-warnings.js
+var early_warnings = __webpack_require__(72617);
+// EXTERNAL MODULE: ./lib/frontend/files/workspace-file.js
+var workspace_file = __webpack_require__(26112);
 // EXTERNAL MODULE: external "node:fs"
 var external_node_fs_ = __webpack_require__(73024);
-;// CONCATENATED MODULE: ./lib/action/runner/workspace-folder.js
+;// CONCATENATED MODULE: ./lib/frontend/files/workspace-folder.js
 
 
 const NOT_OURS = ['.git', 'node_modules', 'vendor'];
@@ -3503,15 +3753,7 @@ const yamlFilesIn = (workspace, folder) => {
     return inside.startsWith('..') || (0,external_node_path_.isAbsolute)(inside) ? null : below(workspace, folder).toSorted();
 };
 
-;// CONCATENATED MODULE: ./lib/action/migrate.js
-
-
-
-
-
-
-
-
+;// CONCATENATED MODULE: ./lib/frontend/migrate.js
 
 
 
@@ -3537,8 +3779,8 @@ const mistake = (message) => (0,position/* findingAt */.dz)('migrate-source-not-
 const filesAt = (workspace, given) => {
     const written = given === workspace ? '.' : (0,configure/* withinWorkspace */.rG)(given, workspace) || '.';
     if (written === CLUSTER)
-        return (0,units/* problem */.CC)('`cluster` stands alone; a folder of that name is `./cluster`');
-    const wrong = (0,text_path/* pathProblem */.z9)(written, 'what is read');
+        return (0,units/* problem */.CC)('`cluster` cannot be combined with paths. For a folder of that name, use `./cluster`');
+    const wrong = (0,text_path/* pathProblem */.z9)(written, 'the files to migrate');
     if (wrong !== null)
         return (0,units/* problem */.CC)(wrong);
     const path = external_node_path_.posix.normalize(written.replaceAll('\\', '/'));
@@ -3552,7 +3794,7 @@ const filesAt = (workspace, given) => {
         return (0,units.ok)([path]);
     return (0,units/* problem */.CC)(read?.kind === 'refused'
         ? read.why
-        : `there is no YAML file at ${(0,words/* quote */.hD)(path)} in the workspace; is there a checkout step before this one?`);
+        : `No YAML file found at ${(0,words/* quote */.hD)(path)} in the workspace. Check that the repository is checked out before this step`);
 };
 const fromFiles = ({ context }, paths) => {
     const workspace = context.workspace ?? process.cwd();
@@ -3577,17 +3819,18 @@ const fromCluster = async (run, settings, namespace) => {
     if (found.kind === 'ok')
         return (0,units.ok)(found.value);
     return (0,units/* problem */.CC)(found.kind === 'forbidden'
-        ? (0,rejection/* rejection */.cz)('forbidden', `${found.message}; \`migrate\` needs the right to \`list\` them`)
+        ? (0,rejection/* rejection */.cz)('forbidden', `${found.message}. \`migrate\` needs the \`list\` permission on these resources`)
         : (0,rejection/* rejection */.cz)('cluster-unreachable', found.message));
 };
 /** As the workflow that runs it names this action. */
 const migrate_actionOf = ({ environment }) => {
     const own = `${environment['GITHUB_ACTION_REPOSITORY'] ?? ''}@${environment['GITHUB_ACTION_REF'] ?? ''}`;
-    return /^[\w.-]+\/[\w.-]+@[\w./-]+$/.test(own) ? own : 'acme/canary-rollout@v1';
+    return /^[\w.-]+\/[\w.-]+@[\w./-]+$/.test(own) ? own : 'OWNER/canary-rollout@v1';
 };
 const migrate_translated = async (run) => {
     const { values, unknown } = run.inputs;
-    // A config file is of a release that has come over already: its `deployment` would hide the others.
+    // Ignore the config file: it belongs to an already migrated release, and its `deployment` would filter out the
+    // others.
     const read = (0,config_read/* readSpec */.O)({ inputs: values, unknownInputs: unknown, file: null }, configure/* CATALOGUE */.yh);
     for (const warning of read.warnings)
         run.log.warning((0,position/* renderFinding */.Kj)(warning));
@@ -3609,27 +3852,54 @@ const migrate_translated = async (run) => {
     if (translation.migrations.length > 0)
         return (0,units.ok)(translation);
     const which = `${deployment === null ? '' : ` for ${(0,words/* quote */.hD)(deployment)}`}${asked.namespace === null ? '' : ` in ${(0,words/* quote */.hD)(asked.namespace)}`}`;
-    const next = isLive ? "`namespace: '*'` looks in all namespaces" : 'name other files, or `cluster`';
-    const nothing = mistake(`no Canary, Rollout or step of k8s-deploy was found${which}; ${next}`);
+    const next = isLive ? "Use `namespace: '*'` to search all namespaces" : 'Set `from` to other files, or to `cluster`';
+    const nothing = mistake(`No Canary, Rollout or k8s-deploy step found${which}. ${next}`);
     return (0,units/* problem */.CC)((0,rejection/* misconfigured */.o7)([nothing, ...translation.skipped.map(({ place, why }) => mistake(`\`${place}\`: ${why}`))]));
 };
-/** `command: migrate`, to its exit code. It is no release: neither pull request nor commit hears of it. */
+const migrationOutcome = (made) => made.ok
+    ? {
+        kind: 'accepted',
+        reason: { code: 'translated', text: headlineOf(made.value), metric: null },
+        rollouts: [],
+        failed: false,
+    }
+    : made.problem;
+
+// EXTERNAL MODULE: ./lib/github/reporters.js + 1 modules
+var reporters = __webpack_require__(70028);
+// EXTERNAL MODULE: ./lib/report/comment.js + 7 modules
+var comment = __webpack_require__(83111);
+// EXTERNAL MODULE: ./lib/report/plain-text.js
+var plain_text = __webpack_require__(11984);
+// EXTERNAL MODULE: ./lib/report/result.js
+var result = __webpack_require__(7393);
+// EXTERNAL MODULE: ./lib/action/runner/annotations.js + 1 modules
+var annotations = __webpack_require__(58365);
+// EXTERNAL MODULE: ./lib/action/runner/log.js
+var runner_log = __webpack_require__(72635);
+// EXTERNAL MODULE: ./lib/action/runner/outputs.js
+var runner_outputs = __webpack_require__(30259);
+;// CONCATENATED MODULE: ./lib/action/migrate.js
+
+
+
+
+
+
+
+
+
+
+/** Runs `command: migrate` and returns the exit code. It posts no comment and no commit status. */
 const migrate = async (run) => {
     const { log, context } = run;
     const made = await migrate_translated(run);
     const now = clock/* systemClock */.m.now();
-    const outcome = made.ok
-        ? {
-            kind: 'accepted',
-            reason: { code: 'translated', text: headlineOf(made.value), metric: null },
-            rollouts: [],
-            failed: false,
-        }
-        : made.problem;
+    const outcome = migrationOutcome(made);
     const summary = (0,reporters/* createSummaryFile */.vx)({ context, warn: log.warning });
-    await summary.write(made.ok ? summaryOf(made.value) : (0,comment/* renderSummary */.B)(outcome, { now, journal: [], pods: [], podLines: false }));
+    await summary.write(made.ok ? summaryOf(made.value) : (0,comment/* renderSummary */.Br)(outcome, { now, journal: [], pods: [], podLines: false }));
     if (made.ok)
-        log.block('the way over', (0,plain_text/* plainText */.w)(logOf(made.value)));
+        log.block('Migration report', (0,plain_text/* plainText */.w)(logOf(made.value)));
     else
         (0,annotations/* annotate */.f)(outcome, { now, fails: true }, runner_log/* printLine */.wi);
     const outputs = (0,result/* outputsOf */.Yz)(outcome, { commentUrl: null, reportPath: summary.path() });
