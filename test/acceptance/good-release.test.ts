@@ -59,7 +59,7 @@ describe('a good release', () => {
       schemaVersion: 1,
       status: 'promoted',
       reasonCode: 'completed',
-      reason: 'the new version serves all traffic',
+      reason: 'The new version serves all traffic',
       rollout: {
         id: expect.stringMatching(/^[0-9a-f]{24}$/),
         namespace: 'shop',
@@ -169,6 +169,6 @@ describe('a good release', () => {
   test('says in the log what it does, a group for each step', () => {
     const groups = release.shown.filter((line) => line.startsWith('▼ '));
 
-    expect(groups.map((line) => line.slice(2))).toEqual(['prepare', 'step 1 of 2: 20%', 'step 2 of 2: 50%', 'promote']);
+    expect(groups.map((line) => line.slice(2))).toEqual(['Prepare', 'Step 1/2: 20%', 'Step 2/2: 50%', 'Promote']);
   });
 });

@@ -224,7 +224,8 @@ describe('a Service of Knative', () => {
       expectStatus(plan, 'planned', 'planned', 0);
       for (const text of [
         '`Service shop/checkout` | patch | `spec.traffic`',
-        'resources: ["revisions"], verbs: [get, list, watch] }',
+        'resources: ["revisions"], verbs: [get, list] }',
+        'resources: ["revisions"], verbs: [watch] } # optional',
         'apiGroups: ["serving.knative.dev"], resources: ["services"], resourceNames: ["checkout"], verbs: [get, patch]',
       ])
         expect(plan.summary).toContain(text);
