@@ -93,7 +93,7 @@ describe.concurrent('beside an autoscaler', () => {
       // Only once it was released.
       await shop.until('the autoscaler', () => replicasOf(shop) === 2);
       expect([...sizes].sort()).toEqual([2, 3]);
-      expect(release.everything).not.toContain('scaled the Deployment');
+      expect(release.everything).not.toContain('was scaled down');
       expectNobodyLost(shop);
       await expectClean(shop);
     }),

@@ -157,7 +157,7 @@ describe('the harm in the report', () => {
 describe('what counts cannot decide is shown', () => {
   test.each([
     ['200-fast-and-empty', /much faster/],
-    ['retry-storm-sticks', /One client/],
+    ['retry-storm-sticks', /single client/],
     ['renamed-metrics', /renamed/],
   ])('%s', async (name, remark) => {
     expect(topOf(await play(scenarioOf(name), 2))).toMatch(remark);
