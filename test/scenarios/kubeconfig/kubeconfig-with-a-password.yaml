@@ -19,5 +19,5 @@ with:
     current-context: prod
 ends: rejected cluster-unreachable
 rules: [api-unreachable]
-shows: [password, token]
+shows: [basic authentication, token]
 hides: [sandbox-reader-52be07a1]

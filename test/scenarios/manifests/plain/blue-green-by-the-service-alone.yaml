@@ -4,6 +4,8 @@ with:
   manifest: nginx.yaml
   image: nginx:1.27
   strategy: blue-green
+  weights: ""
+  keep-stable: 3s
 files:
   nginx.yaml: |
     apiVersion: v1

@@ -16,4 +16,4 @@ relabel:
   - regex: code|status
     action: labeldrop
 ends: promoted completed
-hides: [ServiceMonitor]
+only-rules: [interval-short, readiness-probe-missing]

@@ -1,11 +1,11 @@
-scenario: a GRPCRoute of another namespace, which a grant lets in, is refused with where it has to be
+scenario: a GRPCRoute of another namespace, which a grant lets in, is rejected with the `route` value that names it
 source: https://github.com/nginx/nginx-gateway-fabric/issues/2333
 with:
   image: ghcr.io/acme/web:2
   deployment: web
 ends: rejected route-not-found
 rules: [route-none-found]
-shows: [namespace, "route: replicas"]
+shows: [grpcroute/edge/web]
 ---
 apiVersion: v1
 kind: Namespace
