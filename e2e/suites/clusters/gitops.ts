@@ -131,17 +131,17 @@ const GITOPS: readonly Omit<CheckCase, 'check'>[] = [
   {
     name: 'gitops-argo-cd',
     what: 'a Deployment that Argo CD made and tracks',
-    run: refusal(byArgoCd, 'the Argo CD Application shop-prod owns its image'),
+    run: refusal(byArgoCd, 'image is managed by the Argo CD Application shop-prod'),
   },
   {
     name: 'gitops-flux',
     what: 'a Deployment that a Flux Kustomization made',
-    run: refusal(byFlux, 'the Flux Kustomization flux-system/apps owns its image'),
+    run: refusal(byFlux, 'image is managed by the Flux Kustomization flux-system/apps'),
   },
   {
     name: 'gitops-field-manager',
     what: 'a Deployment whose image argocd-controller wrote, without any mark',
-    run: refusal(byAnyController, 'Argo CD owns its image'),
+    run: refusal(byAnyController, 'image is managed by Argo CD'),
   },
   {
     name: 'gitops-drift',

@@ -19,7 +19,7 @@ const everythingAtOnce = (context: CheckContext): Promise<Outcome> => {
     objects: [marked(stable, argoCd(namespace, 'apps/Deployment')), ...behind(namespace)],
     reasonCode: 'unsafe-strategy',
     text: [
-      'the Argo CD Application shop-prod owns its image',
+      'image is managed by the Argo CD Application shop-prod',
       'uses the Recreate strategy',
       '2 pods of 5 pods left',
       ...names,
