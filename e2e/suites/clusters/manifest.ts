@@ -139,7 +139,7 @@ const first =
     const isGood = status === 'promoted';
     claimStatus(context, done, status, isGood ? 'completed' : 'canary-not-ready', isGood ? 0 : 1);
     const reason = done.outputs['reason'] ?? '';
-    const said = isGood ? 'there was no canary analysis' : 'was removed again';
+    const said = isGood ? 'there was no canary analysis' : 'was deleted';
     claims.claim(`it says ${JSON.stringify(said)}`, reason.includes(said), reason);
     const listed = await kube.list(collectionOf('Deployment', namespace));
     const found = listed.map(({ metadata }) => metadata.name);
