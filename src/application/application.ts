@@ -9,7 +9,7 @@ import { redactor } from '../util/redact.ts';
 import { ok, problem } from '../util/units.ts';
 import { createHelm, type Helm } from './helm/client.ts';
 import { readHelmCommand } from './helm/command.ts';
-import { parseObjects } from './objects/documents.ts';
+import { readObjects } from './objects/convert.ts';
 import {
   digestOf,
   type Loaded,
@@ -23,6 +23,7 @@ import {
 export interface Application {
   readonly cluster: Cluster;
   readonly clock: Clock;
+  readonly tools: Tools;
   /** undefined: the job has none of the inputs, as in a sweep. */
   readonly spec: ApplicationSpec | undefined;
   /** The namespace that `helm` or the manifests give the Deployment; null: they give none. */
@@ -88,10 +89,10 @@ export const openApplication = ({ cluster, clock, spec, tools }: ApplicationOpti
     const client = helm(namespace);
     if (!revisions.has(number) && client?.ok) {
       const release = await client.value.revision(number);
-      const parsed = release.ok ? parseObjects('', release.value.manifest) : release;
+      const parsed = release.ok ? await readObjects(tools, '', release.value.manifest) : release;
       if (parsed.ok) revisions.set(number, parsed.value);
     }
     return revisions.get(number) ?? null;
   };
-  return { cluster, clock, spec, namespaceOf, helm, source, revision, hide };
+  return { cluster, clock, tools, spec, namespaceOf, helm, source, revision, hide };
 };

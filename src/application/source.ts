@@ -8,7 +8,7 @@ import { canonical, type Fields, fieldsOf, listOf, textOf } from '../util/shape.
 import { ok, problem, type Result } from '../util/units.ts';
 import type { Helm, HelmRelease } from './helm/client.ts';
 import { annotationOf } from './objects/apply.ts';
-import { parseObjects } from './objects/documents.ts';
+import { readObjects } from './objects/convert.ts';
 import { imagesOf, isJob, matchingImages, withImages } from './objects/workloads.ts';
 
 /** A migration with its content. */
@@ -37,8 +37,13 @@ const all = <Value>(results: readonly Loaded<readonly Value[]>[]): Loaded<readon
   return findings.length > 0 ? problem(findings) : ok(results.flatMap((one) => (one.ok ? one.value : [])));
 };
 
-export const objectsIn = (input: string, file: string, text: string): Loaded<readonly KubeObject[]> => {
-  const parsed = parseObjects(file, text);
+export const objectsIn = async (
+  tools: Tools,
+  input: string,
+  file: string,
+  text: string,
+): Promise<Loaded<readonly KubeObject[]>> => {
+  const parsed = await readObjects(tools, file, text);
   return parsed.ok
     ? parsed
     : problem([finding(input === 'helm' ? 'helm-failed' : 'apply-unreadable', input, parsed.problem)]);
@@ -57,7 +62,7 @@ const build = async (
     const message = `${path} is a kustomization, and neither \`kustomize\` nor \`kubectl\` is on the PATH`;
     return problem([finding('program-not-installed', input, message, 'Install one of them in an earlier step')]);
   }
-  if (built.code === 0) return objectsIn(input, `kustomize build ${path}`, built.stdout);
+  if (built.code === 0) return objectsIn(tools, input, `kustomize build ${path}`, built.stdout);
   // It quotes the literals of a secretGenerator, and whole objects.
   const error = built.stderr
     .trim()
@@ -77,7 +82,7 @@ const readPaths = async (
     const found = tools.manifests(path);
     if (found.kind === 'refused') return problem([finding('apply-unreadable', input, `${path} ${found.why}`)]);
     if (found.kind === 'kustomization') return build(tools, input, path, found.folder);
-    return all(found.files.map((file) => objectsIn(input, file.path, file.text)));
+    return all(await Promise.all(found.files.map((file) => objectsIn(tools, input, file.path, file.text))));
   };
   return all(await Promise.all(paths.map(read)));
 };
@@ -146,11 +151,12 @@ export const loadManifests = async (tools: Tools, spec: ApplicationSpec): Promis
 };
 
 /** By weight, then by name: https://helm.sh/docs/topics/charts_hooks/ */
-const hooksOf = (
+const hooksOf = async (
+  tools: Tools,
   hooks: readonly Fields[],
   event: string,
   when: Migration['when'],
-): Loaded<readonly SourceMigration[]> => {
+): Promise<Loaded<readonly SourceMigration[]>> => {
   const sorted = hooks
     .filter(({ events }) => listOf(events).includes(event))
     .sort(
@@ -159,14 +165,16 @@ const hooksOf = (
         Number(String(a['name']) > String(b['name'])) - Number(String(a['name']) < String(b['name'])),
     );
   return all(
-    sorted.map(({ path, manifest, delete_policies }) => {
-      const parsed = objectsIn('helm', textOf(path) ?? 'hook', textOf(manifest) ?? '');
-      const policies = listOf(delete_policies);
-      const deleteOn = (['succeeded', 'failed'] as const).filter((result) => policies.includes(`hook-${result}`));
-      const replaces = policies.length === 0 || policies.includes('before-hook-creation');
-      const hook = (object: KubeObject): SourceMigration => ({ object, origin: 'hook', when, replaces, deleteOn });
-      return parsed.ok ? ok(parsed.value.map(hook)) : parsed;
-    }),
+    await Promise.all(
+      sorted.map(async ({ path, manifest, delete_policies }) => {
+        const parsed = await objectsIn(tools, 'helm', textOf(path) ?? 'hook', textOf(manifest) ?? '');
+        const policies = listOf(delete_policies);
+        const deleteOn = (['succeeded', 'failed'] as const).filter((result) => policies.includes(`hook-${result}`));
+        const replaces = policies.length === 0 || policies.includes('before-hook-creation');
+        const hook = (object: KubeObject): SourceMigration => ({ object, origin: 'hook', when, replaces, deleteOn });
+        return parsed.ok ? ok(parsed.value.map(hook)) : parsed;
+      }),
+    ),
   );
 };
 
@@ -192,9 +200,9 @@ export const loadChart = async (
   if (!rendered.ok) return problem([rendered.problem]);
   const { manifest, hooks, sources } = rendered.value;
   const verb = isInstall ? 'install' : 'upgrade';
-  const pre = hooksOf(has('--no-hooks') ? [] : hooks, `pre-${verb}`, 'before');
-  const both = all([pre, hooksOf(pre.ok && pre.value.length > 0 ? hooks : [], `post-${verb}`, 'after')]);
-  const objects = objectsIn('helm', 'the rendered chart', manifest);
+  const pre = await hooksOf(tools, has('--no-hooks') ? [] : hooks, `pre-${verb}`, 'before');
+  const both = all([pre, await hooksOf(tools, pre.ok && pre.value.length > 0 ? hooks : [], `post-${verb}`, 'after')]);
+  const objects = await objectsIn(tools, 'helm', 'the rendered chart', manifest);
   if (!both.ok) return both;
   if (!objects.ok) return objects;
   const split = await withMigrations(tools, spec, objects.value, { hooks: both.value });

@@ -11,11 +11,33 @@ export type ManifestFiles =
   | { readonly kind: 'kustomization'; readonly folder: string }
   | { readonly kind: 'refused'; readonly why: string };
 
+export type Program = 'helm' | 'kubectl' | 'kustomize';
+
+export interface RunOptions {
+  readonly stdin?: string;
+  /** Variables in addition to those of the job. */
+  readonly environment?: Environment;
+}
+
+/** A temporary folder that only this user can read. */
+export interface PrivateFolder {
+  readonly path: string;
+  /** Returns the file's path. The name may include folders. */
+  writeFile(name: string, content: string | Uint8Array): string;
+  /** Returns a path that only the programs of `run` can read. On Linux it has no name on disk, so a kill leaves nothing. */
+  writeSecret(content: string | Uint8Array): string;
+  /** Reads the first file whose name has this ending. Returns null if there is none. */
+  readFileEndingWith(ending: string): Uint8Array | null;
+  run: Tools['run'];
+}
+
 /** The programs and files of the machine that the release runs on. */
 export interface Tools {
   readonly environment: Environment;
   /** Without a shell, in the workspace. `helm` gets the cluster and the credentials of the action. */
-  run(program: 'helm' | 'kubectl' | 'kustomize', args: readonly string[]): Promise<ProgramResult>;
+  run(program: Program, args: readonly string[], options?: RunOptions): Promise<ProgramResult>;
+  /** The folder is removed when `use` has ended. */
+  withFolder<Value>(use: (folder: PrivateFolder) => Promise<Value>): Promise<Value>;
   /** A file, a folder or a glob pattern. */
   manifests(path: string): ManifestFiles;
 }

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -12,21 +12,43 @@ const toolsWith = (files: Readonly<Record<string, string>>): Tools & { readonly 
     mkdirSync(dirname(join(root, name)), { recursive: true });
     writeFileSync(join(root, name), text, { mode: 0o755 });
   }
+  mkdirSync(join(root, 'temp'));
   const environment = { PATH: join(root, 'bin'), HELM_KUBETOKEN: 'other', KUBECONFIG: 'other' };
   return {
     root,
-    ...createTools({ workspace: join(root, 'repo'), temporary: null, environment, kubeconfig: () => 'ours\n' }),
+    ...createTools({
+      workspace: join(root, 'repo'),
+      temporary: join(root, 'temp'),
+      environment,
+      kubeconfig: () => 'ours\n',
+    }),
   };
 };
 
 test("Helm gets its arguments without a shell, and only the action's kubeconfig, which is removed afterwards", async () => {
-  const script =
-    '#!/bin/sh\nread -r config <"$KUBECONFIG"; printf "%s\\n" "$KUBECONFIG" "$config" "$HELM_KUBETOKEN" "$1"';
+  const script = [
+    '#!/bin/sh',
+    'read -r first <"$KUBECONFIG"; read -r second <"$KUBECONFIG"',
+    'printf "%s\\n" "$first" "$second" "$HELM_KUBETOKEN" "$1"',
+  ].join('\n');
   const tools = toolsWith({ 'bin/helm': script, 'repo/a': '' });
   const result = await tools.run('helm', ['$HOME; *']);
-  const [path = '', ...rest] = result.kind === 'exited' ? result.stdout.split('\n') : [];
-  expect([existsSync(path), ...rest]).toEqual([false, 'ours', '', '$HOME; *', '']);
+  expect(result).toMatchObject({ stdout: 'ours\nours\n\n$HOME; *\n' });
+  expect(readdirSync(join(tools.root, 'temp'))).toEqual([]);
   expect(await tools.run('kustomize', [])).toEqual({ kind: 'not-installed' });
+});
+
+test.runIf(process.platform === 'linux')('a secret file has no name on disk, so a kill cannot leave it', async () => {
+  const tools = toolsWith({
+    'bin/helm': '#!/bin/sh\nread -r text <"$1"; read -r input; echo "$text $input"',
+    'repo/a': '',
+  });
+  await tools.withFolder(async (folder) => {
+    const result = await folder.run('helm', [folder.writeSecret('values\n')], { stdin: 'piped\n' });
+
+    expect(result).toMatchObject({ stdout: 'values piped\n' });
+    expect(readdirSync(folder.path)).toEqual([]);
+  });
 });
 
 test('a path is a file, a folder without its subfolders, a glob or a kustomization, inside the workspace', () => {

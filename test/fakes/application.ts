@@ -11,6 +11,7 @@ export const noApplication = (cluster: Cluster, clock: Clock): Application =>
     tools: {
       environment: {},
       run: async () => ({ kind: 'not-installed' }),
+      withFolder: () => Promise.reject(new Error('this job has no programs')),
       manifests: () => ({ kind: 'refused', why: 'does not exist' }),
     },
   });

@@ -71,11 +71,11 @@ const ofChart = async ({ application, spec, namespace, rolloutId }: Planning, he
   const deployed = history.value.findLast(({ status }) => status === 'deployed');
   const current = deployed === undefined ? ok(null) : await helm.revision(deployed.number);
   if (!current.ok) return problem([current.problem]);
-  const installed = objectsIn('helm', 'the installed release', current.value?.manifest ?? '');
+  const installed = await objectsIn(application.tools, 'helm', 'the installed release', current.value?.manifest ?? '');
   if (!installed.ok) return installed;
   const source =
     spec.command === 'rollback'
-      ? await earlierRevision(helm, history.value, rolloutId)
+      ? await earlierRevision(application, helm, history.value, rolloutId)
       : await application.source(namespace, latest === undefined);
   if (!source.ok) return source;
   const { rendered, rollbackTo } = { rollbackTo: undefined, ...source.value };
@@ -102,6 +102,7 @@ const ofChart = async ({ application, spec, namespace, rolloutId }: Planning, he
 
 /** The last good revision before the current one. A revision that the current one restored has the same content. */
 const earlierRevision = async (
+  application: Application,
   helm: Helm,
   history: readonly Revision[],
   rolloutId: string,
@@ -117,7 +118,7 @@ const earlierRevision = async (
   }
   const release = await helm.revision(earlier.number);
   if (!release.ok) return problem([release.problem]);
-  const objects = objectsIn('helm', `revision ${earlier.number}`, release.value.manifest);
+  const objects = await objectsIn(application.tools, 'helm', `revision ${earlier.number}`, release.value.manifest);
   if (!objects.ok) return objects;
   return ok({
     objects: objects.value,

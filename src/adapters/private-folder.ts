@@ -1,0 +1,63 @@
+// A temporary folder for the files that Helm and kubectl read. Some of them hold credentials.
+import {
+  closeSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import type { PrivateFolder } from '../ports/application.ts';
+
+export interface FolderFiles extends Omit<PrivateFolder, 'run'> {
+  /** The open secret files. A program must inherit them, in this order, after its standard streams. */
+  readonly descriptors: readonly number[];
+  remove(): void;
+}
+
+const STANDARD_STREAMS = 3;
+const OWNER_ONLY = 0o600;
+
+/** Only Linux opens `/dev/fd/N` anew each time. Elsewhere a second read would start at the end of the file. */
+const CAN_READ_UNLINKED_FILES = process.platform === 'linux';
+
+export const openPrivateFolder = (parent: string | null): FolderFiles => {
+  const path = mkdtempSync(join(parent ?? tmpdir(), 'canary-rollout-'));
+  const descriptors: number[] = [];
+  let secretCount = 0;
+  const writeFile: FolderFiles['writeFile'] = (name, content) => {
+    const file = join(path, name);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, content, { mode: OWNER_ONLY });
+    return file;
+  };
+  const writeSecret: FolderFiles['writeSecret'] = (content) => {
+    secretCount += 1;
+    const name = `secret-${secretCount}`;
+    if (!CAN_READ_UNLINKED_FILES) return writeFile(name, content);
+    const descriptor = openSync(join(path, name), 'w+', OWNER_ONLY);
+    descriptors.push(descriptor);
+    unlinkSync(join(path, name));
+    writeFileSync(descriptor, content);
+    return `/dev/fd/${STANDARD_STREAMS + descriptors.length - 1}`;
+  };
+  return {
+    path,
+    descriptors,
+    writeFile,
+    writeSecret,
+    readFileEndingWith: (ending) => {
+      const name = readdirSync(path).find((candidate) => candidate.endsWith(ending));
+      return name === undefined ? null : readFileSync(join(path, name));
+    },
+    remove: () => {
+      for (const descriptor of descriptors) closeSync(descriptor);
+      rmSync(path, { recursive: true, force: true });
+    },
+  };
+};
