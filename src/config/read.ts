@@ -1,6 +1,7 @@
 import { withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { asWarning, atInput, type ConfigFinding, findingAt } from '../findings/position.ts';
+import type { FindConversions } from '../kube/manifests/read.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { concernsPage, concernsTarget, controlSpec, isEverywhere } from './control-spec.ts';
 import { type ConfigFile, readFile } from './file.ts';
@@ -39,6 +40,7 @@ export interface ConfigText {
   readonly workspaceFile?: (path: string) => WorkspaceText;
   /** Whether a path leads to the temporary folder of the job, where other steps leave what they make; absent: none does. */
   readonly isOfJob?: (path: string) => boolean;
+  readonly findConversions?: FindConversions | undefined;
   /** The release is run by an external controller. */
   readonly follows?: boolean;
   /** It is read for the job of another environment or service, which may have more inputs. */
@@ -165,6 +167,7 @@ const readTexts = (text: ConfigText, issues: ConfigFinding[], warn: Reading['war
     warn,
     workspaceFile: text.workspaceFile ?? (() => ({ kind: 'missing' })),
     isOfJob: text.isOfJob ?? (() => false),
+    findConversions: text.findConversions ?? (() => undefined),
     follows: text.follows === true,
     broken: (path) => broken.has(path),
   };

@@ -8,7 +8,7 @@ const LAYERS: readonly (readonly string[])[] = [
   ['util'],
   // These four refer to each other's types, and count as one folder.
   MODEL,
-  ['ports', 'analysis', 'kube/kubeconfig'],
+  ['ports', 'analysis', 'kube/kubeconfig', 'kube/manifests'],
   ['rollout/machine'],
   ['workloads', 'routers', 'rollout/watchdog', 'report'],
   ['rules', 'config'],
@@ -56,7 +56,7 @@ const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   hpagent: ['adapters'],
   // Reads only; writes are repeated by the reconciler, from a fresh read.
   'p-retry': ['adapters', 'kube/client'],
-  yaml: ['config', 'application', 'migrate', 'kube/kubeconfig', 'cli'],
+  yaml: ['config', 'migrate', 'kube/kubeconfig', 'kube/manifests', 'cli'],
   zod: ['rollout/model', 'rollout/state', 'config', 'report', 'providers', 'external'],
   '@prometheus-io/lezer-promql': ['promql'],
   'fastest-levenshtein': ['util', 'providers', 'preflight'],
@@ -75,7 +75,7 @@ const TYPE_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
 
 const PURE = [
   ...['util', ...MODEL, 'analysis', 'rollout/machine', 'workloads', 'routers', 'rollout/watchdog', 'report'],
-  ...['rules', 'config', 'migrate', 'external/controllers', 'external/machine'],
+  ...['kube/manifests', 'rules', 'config', 'migrate', 'external/controllers', 'external/machine'],
 ];
 
 const IMPURE: readonly (readonly [what: string, pattern: RegExp])[] = [

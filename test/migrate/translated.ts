@@ -14,7 +14,7 @@ export const REQUEST: MigrationRequest = {
 
 export const fromText = (text: string): Translation => translate(readSources({ path: 'k8s/app.yaml', text }), REQUEST);
 export const fromObjects = (...objects: readonly object[]): Translation =>
-  fromText(objects.map((one) => stringify(one)).join('---\n'));
+  fromText(objects.map((one) => stringify(one, { compat: 'yaml-1.1' })).join('---\n'));
 
 export const configOf = ({ migrations }: Translation) => parse(migrations[0]?.files[0]?.text ?? '');
 export const inputsOf = ({ migrations }: Translation) =>

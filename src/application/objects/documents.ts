@@ -1,21 +1,15 @@
 // Parses the manifests of a release. Errors give a line and never quote the text, which may hold secrets.
-import { LineCounter, parseAllDocuments, type Tags } from 'yaml';
+import { listObjects } from '../../kube/manifests/lists.ts';
+import { type Conversions, readManifest } from '../../kube/manifests/read.ts';
+import type { DocumentText } from '../../kube/manifests/split.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { fieldsOf, textOf } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
-/** YAML 1.1 without timestamps and base 60, as kubectl and Helm read it. */
-const asKubectl = (tags: Tags): Tags =>
-  tags.filter(
-    (tag) => typeof tag === 'string' || !(('format' in tag && tag.format === 'TIME') || /timestamp$/.test(tag.tag)),
-  );
+/** Helm writes this comment above each document: `renderResources` in https://github.com/helm/helm/blob/v3.19.0/pkg/action/action.go */
+const TEMPLATE_COMMENT = /^(?:---\n)?# Source: ([\w./@+-]{1,300})\n/;
 
-const itemsOf = (content: unknown): readonly unknown[] => {
-  const { kind, items } = fieldsOf(content);
-  return String(kind).endsWith('List') && items !== undefined ? listOf(items).flatMap(itemsOf) : [content];
-};
-
-const missingField = (content: unknown): string | null => {
+const findMissingField = (content: unknown): string | null => {
   const { apiVersion, kind, metadata } = fieldsOf(content);
   const { name, generateName } = fieldsOf(metadata);
   if (!textOf(apiVersion)) return 'apiVersion';
@@ -23,31 +17,35 @@ const missingField = (content: unknown): string | null => {
   return textOf(name) || textOf(generateName) ? null : 'metadata.name';
 };
 
-/** The problem begins with `file:line`. */
-export const parseObjects = (file: string, text: string): Result<readonly KubeObject[], string> => {
-  const lineCounter = new LineCounter();
-  const at = (offset: number): string => `${file}:${lineCounter.linePos(offset).line}`;
-  const options = {
-    lineCounter,
-    prettyErrors: false,
-    version: '1.1',
-    customTags: asKubectl,
-    uniqueKeys: false,
-  } as const;
+/** Nobody sees the rendered chart as a file, so its line alone does not lead to the mistake. */
+const formatPlace = (file: string, line: number, source: DocumentText): string => {
+  const [comment, template] = TEMPLATE_COMMENT.exec(source.text) ?? [];
+  if (comment === undefined) return `${file}:${line}`;
+  const lineInDocument = line - source.line - comment.trimEnd().split('\n').length + 1;
+  return `${file}:${line} (line ${Math.max(1, lineInDocument)} of an object rendered from ${template})`;
+};
+
+/** The problem begins with `file:line`. `readObjects` also lets kubectl or Helm convert the documents that this refuses. */
+export const parseObjects = (
+  file: string,
+  text: string,
+  conversions?: Conversions,
+): Result<readonly KubeObject[], string> => {
   const objects: KubeObject[] = [];
-  for (const document of parseAllDocuments(text, { ...options, logLevel: 'silent' })) {
-    const [error] = document.errors;
-    if (error !== undefined)
-      return problem(`${at(error.pos[0])} is not valid YAML (${error.code.toLowerCase().replaceAll('_', ' ')})`);
-    const where = at(document.contents?.range[0] ?? 0);
-    try {
-      const content: unknown = JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 }) ?? null));
-      const items = content === null ? [] : itemsOf(content);
-      const missing = items.map(missingField).find((field) => field !== null);
-      if (missing !== undefined) return problem(`${where} is not a Kubernetes object: it has no ${missing}`);
-      objects.push(...(items as readonly KubeObject[]));
-    } catch {
-      return problem(`${where} has a YAML alias that cannot be resolved`);
+  for (const document of readManifest(text, { conversions })) {
+    if (!document.ok) {
+      const { kind, line, source, message } = document.problem;
+      const state = kind === 'unsupported' ? 'cannot be read' : 'is not valid YAML';
+      return problem(`${formatPlace(file, line, source)} ${state}: ${message}`);
+    }
+    const { value, locate, source } = document.value;
+    for (const { content, path } of listObjects(value)) {
+      const missing = findMissingField(content);
+      if (missing !== null)
+        return problem(
+          `${formatPlace(file, locate(path).line, source)} is not a Kubernetes object: it has no ${missing}`,
+        );
+      objects.push(content as KubeObject);
     }
   }
   return ok(objects);

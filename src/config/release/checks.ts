@@ -218,7 +218,7 @@ const disguised = (path: string, text: string, { warn }: Reading): string =>
 
 const jobIn = (path: string, text: string, reading: Reading): Json => {
   const { report } = reading;
-  const { objects, issues } = readDocuments(path, disguised(path, text, reading), reading.warn);
+  const { objects, issues } = readDocuments(path, disguised(path, text, reading), reading);
   for (const { at, message, rule } of issues) report(at, message, rule);
   if (objects === null || issues.length > 0) return null;
   const job = objects.find(({ kind, content }) => kind === 'Job' && content['apiVersion'] === 'batch/v1');

@@ -1,27 +1,24 @@
-import {
-  type Document,
-  isAlias,
-  isMap,
-  isNode,
-  isScalar,
-  isSeq,
-  LineCounter,
-  parseAllDocuments,
-  type Tags,
-  visit,
-} from 'yaml';
+// Reads the objects of `manifest` and of Job files, with the position of each part, and with advice for common mistakes.
 import { type ConfigFinding, findingAt } from '../../findings/position.ts';
-import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { type Place, syntaxMessage, type Warn, withSpaces } from '../text/tree.ts';
+import { listObjects, type Path } from '../../kube/manifests/lists.ts';
+import {
+  type Conversions,
+  type Location,
+  type ManifestDocument,
+  type Refusal,
+  readManifest,
+} from '../../kube/manifests/read.ts';
+import { type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
+import type { Reading } from '../text/fields.ts';
+import { explainHtmlPage, type Place } from '../text/tree.ts';
 import { below, quote } from '../text/words.ts';
 
 /** What `kustomize build` prints of a large application is far below it. */
-const LONGEST_TEXT = 1024 * 1024;
-/** Aliases can make a small text unfold into a huge document. */
-const MOST_ALIASES = 100;
-const DEEPEST_LIST = 3;
-/** What follows walks it by recursion; no object of Kubernetes is half as deep. */
-const DEEPEST = 100;
+const MAX_TEXT_BYTES = 1024 * 1024;
+/** The Deployment is saved with the rollout, so aliases get less room here than in `apply`. */
+const MAX_EXPANDED_BYTES = 4 * MAX_TEXT_BYTES;
+const RENDER_HINT = '. The file contains `{{ }}`. Render the template first, for example with `helm template`';
 
 /** One object of a manifest file, with the places of its parts. */
 export interface Found {
@@ -39,152 +36,90 @@ export interface ManifestText {
   readonly issues: readonly ConfigFinding[];
 }
 
-/**
- * YAML as kubectl reads it: version 1.1, in which `0644` is octal and `yes` is true, but without its times and numbers to
- * the base of 60. https://github.com/kubernetes-sigs/yaml/tree/master/goyaml.v2
- */
-const asKubectl = (tags: Tags): Tags =>
-  tags.filter(
-    (tag) => typeof tag === 'string' || !(('format' in tag && tag.format === 'TIME') || /timestamp$/.test(tag.tag)),
-  );
+type Helpers = Pick<Reading, 'warn' | 'findConversions'>;
+type Documents = Result<readonly ManifestDocument[], Refusal>;
 
-/** All objects of a manifest: of several documents, and of Lists in them. Empty documents do not count. Never throws. */
-export const readDocuments = (file: string, text: string, warn?: Warn): ManifestText => {
-  const start: Place = { file, line: 1, column: 1, path: '' };
-  const refuse = (message: string, place = start): ManifestText => ({
+/** Returns the objects of all documents, and of the Lists in them. Never throws. */
+export const readDocuments = (file: string, text: string, helpers: Helpers): ManifestText => {
+  const refuse = (message: string, { line, column }: Location = { line: 1, column: 1 }): ManifestText => ({
     objects: null,
-    issues: [findingAt('invalid-yaml', place, message)],
+    issues: [findingAt('invalid-yaml', { file, line, column, path: '' }, message)],
   });
-  if (text.length > LONGEST_TEXT) return refuse('The file is larger than 1 MiB');
+  if (text.length > MAX_TEXT_BYTES) return refuse('The file is larger than 1 MiB');
   if (/^STATUS: /m.test(text) && /^MANIFEST:/m.test(text))
     return refuse("This is Helm's status output. Use the output of `helm template` or `helm get manifest`");
-  const lines = new LineCounter();
-  const placeAt = (offset: number, path = ''): Place => {
-    const { line, col } = lines.linePos(offset);
-    return { file, line: Math.max(1, line), column: Math.max(1, col), path };
-  };
-  try {
-    const parsed = parseAllDocuments(repaired(file, text, warn), {
-      lineCounter: lines,
-      prettyErrors: false,
-      version: '1.1',
-      customTags: asKubectl,
-      uniqueKeys: false,
-    });
-    const documents = Array.isArray(parsed) ? parsed : [];
-    // One typo causes parser errors in all that follows, so only the first is reported.
-    const [first] = documents.flatMap(({ errors }) => errors);
-    if (first !== undefined) return refuse(`${syntaxMessage(first, text)}${templateHint(text)}`, placeAt(first.pos[0]));
-    const [typo] = documents.flatMap((document) => looseAlias(document) ?? contradiction(document) ?? []);
-    if (typo !== undefined) return refuse(`Invalid YAML: ${typo.message}`, placeAt(typo.offset));
-    return gather(documents, placeAt);
-  } catch (error) {
-    return refuse(`Cannot parse the YAML: ${error instanceof Error ? error.message.split('\n')[0] : 'unknown'}`);
+  const documents = parseWithFallbacks(file, text, helpers);
+  if (!documents.ok) return refuse(describeRefusal(documents.problem, text), documents.problem);
+  const [duplicate] = documents.value.flatMap(findLostValues);
+  if (duplicate !== undefined) {
+    const fix =
+      duplicate.within === 'list entry'
+        ? 'add `- ` if a new list entry starts here'
+        : 'separate the objects with `---`';
+    return refuse(`Invalid YAML: duplicate key with different values. Remove one, or ${fix}`, duplicate);
   }
+  return collectObjects(file, documents.value);
 };
 
-const repaired = (file: string, text: string, warn?: Warn): string => {
-  const spaced = withSpaces(text);
-  if (spaced !== text)
-    warn?.(
-      'manifest-non-breaking-spaces',
-      `${quote(file)} has non-breaking spaces (U+00A0); all are read as spaces, in values too. Replace them in the file`,
-    );
-  return spaced;
+const parse = (text: string, conversions?: Conversions): Documents => {
+  const documents: ManifestDocument[] = [];
+  for (const document of readManifest(text, { maxBytes: MAX_EXPANDED_BYTES, conversions })) {
+    if (!document.ok) return document;
+    documents.push(document.value);
+  }
+  return ok(documents);
 };
 
-interface Typo {
-  readonly offset: number;
-  readonly message: string;
-}
+/** Text from a web page may be indented with non-breaking spaces. They are replaced last, because a value may need them. */
+const parseWithFallbacks = (file: string, text: string, { warn, findConversions }: Helpers): Documents => {
+  const written = parse(text);
+  if (written.ok) return written;
+  const conversions = findConversions(text);
+  const converted = conversions === undefined ? written : parse(text, conversions);
+  if (converted.ok || converted.problem.kind === 'unsupported' || !text.includes('\u00a0')) return converted;
+  warn(
+    'manifest-non-breaking-spaces',
+    `${quote(file)} has non-breaking spaces (U+00A0); all are read as spaces, in values too. Replace them in the file`,
+  );
+  return parse(text.replaceAll('\u00a0', ' '));
+};
 
-/** The parser finds it only while it unfolds the document, and then knows no line. */
-const looseAlias = (document: Document): Typo | null => {
-  const anchors = new Set<string | undefined>();
-  const offsets: number[] = [];
-  visit(document, {
-    Node: (_, node) => {
-      if (!isAlias(node)) anchors.add(node.anchor);
-      else if (!anchors.has(node.source)) offsets.push(node.range?.[0] ?? 0);
-    },
-  });
-  const [offset] = offsets;
-  const message =
-    'a value that starts with `*` is an alias, but this object has no such anchor. Use the value itself, in quotes if it starts with `*`';
-  return offset === undefined ? null : { offset, message };
+const describeRefusal = ({ kind, message }: Refusal, text: string): string => {
+  if (kind === 'unsupported') return `Cannot read the YAML: ${message}`;
+  const isTemplate = text.includes('{{') && text.includes('}}') && !message.includes('{{');
+  return explainHtmlPage(text) ?? `Invalid YAML: ${message}${isTemplate ? RENDER_HINT : ''}`;
 };
 
 /**
- * Where a key of what may be released has a second value. Charts that include two lists of labels repeat keys, and Helm installs
- * them; but two lists `env` are a mistake that would lose the first.
+ * Charts that include two sets of labels repeat keys, and Helm installs them. A second `env` in a workload is a mistake that
+ * loses the first, and a second `kind` means that files were joined without `---`.
  */
-const contradiction = (document: Document): Typo | null => {
-  if (!/^(?:Deployment|Rollout|Job|\w*List)$/.test(String(document.get('kind'))) && !isTwoInOne(document)) return null;
-  const typos: Typo[] = [];
-  visit(document, {
-    Map: (_, { items }, path) => {
-      const way = isSeq(path.at(-1)) ? 'add `- ` if a new list entry starts here' : 'separate the objects with `---`';
-      const message = `duplicate key with different values. Remove one, or ${way}`;
-      const known = new Map<unknown, unknown>();
-      for (const { key, value } of items) {
-        if (!isScalar(key)) continue;
-        if (known.has(key.value) && String(known.get(key.value)) !== String(value))
-          typos.push({ offset: key.range?.[0] ?? 0, message });
-        known.set(key.value, value);
-      }
-    },
-  });
-  return typos[0] ?? null;
+const findLostValues = ({ value, duplicateKeys }: ManifestDocument): ManifestDocument['duplicateKeys'] => {
+  const isWorkload = /^(?:Deployment|Rollout|Job|\w*List)$/.test(textOf(fieldsOf(value)['kind']) ?? '');
+  const isTwoObjects = duplicateKeys.some(({ key, within }) => key === 'kind' && within === 'root');
+  return isWorkload || isTwoObjects
+    ? duplicateKeys.filter(({ isConflict }) => isConflict).sort((a, b) => a.offset - b.offset)
+    : [];
 };
-
-/** Files that were joined without `---`. */
-const isTwoInOne = ({ contents }: Document): boolean =>
-  isMap(contents) && contents.items.filter(({ key }) => String(key) === 'kind').length > 1;
 
 /** `helm template oci://…` prints these before the chart: https://github.com/alchemy-run/alchemy/pull/1042 */
-const isOfThePull = (content: unknown): boolean => Object.keys(fieldsOf(content)).join() === 'Pulled,Digest';
+const isPullNotice = (content: unknown): boolean => Object.keys(fieldsOf(content)).join() === 'Pulled,Digest';
 
-const templateHint = (text: string): string =>
-  text.includes('{{') && text.includes('}}')
-    ? '. The file contains `{{ }}`. Render the template first, for example with `helm template`'
-    : '';
-
-type PlaceAt = (offset: number, path?: string) => Place;
-
-const gather = (documents: readonly Document[], placeAt: PlaceAt): ManifestText => {
+const collectObjects = (file: string, documents: readonly ManifestDocument[]): ManifestText => {
+  const objects: Found[] = [];
   const issues: ConfigFinding[] = [];
-  const objects = documents.flatMap((document) => {
-    const content: unknown = document.toJS({ maxAliasCount: MOST_ALIASES });
-    if (content === null || content === undefined || isOfThePull(content)) return [];
-    const at = (path: readonly (string | number)[]): Place => placeAt(offsetOf(document, path), pathText(path));
-    if (isDeep(content)) {
-      issues.push(findingAt('invalid-yaml', at([]), 'The YAML is nested too deeply'));
-      return [];
+  for (const { value, locate } of documents) {
+    for (const { content, path } of isPullNotice(value) ? [] : listObjects(value)) {
+      const at = (inside: Path): Place => {
+        const whole = [...path, ...inside];
+        return { file, ...locate(whole), path: whole.reduce<string>(below, '') };
+      };
+      const object = identifyObject(content, at, path.length === 0);
+      if (object.ok) objects.push(object.value);
+      else issues.push(object.problem);
     }
-    return unfold(content, [], at, (place, message) => issues.push(findingAt('invalid-yaml', place, message)), 0);
-  });
+  }
   return { objects, issues };
-};
-
-const isDeep = (content: unknown): boolean => {
-  let level: readonly unknown[] = [content];
-  for (let depth = 0; level.length > 0; depth += 1) {
-    if (depth > DEEPEST) return true;
-    level = [...new Set(level.flatMap((one) => (isFields(one) ? Object.values(one) : listOf(one))))].filter(
-      (one) => typeof one === 'object' && one !== null,
-    );
-  }
-  return false;
-};
-
-const pathText = (path: readonly (string | number)[]): string => path.reduce<string>(below, '');
-
-const offsetOf = (document: Document, path: readonly (string | number)[]): number => {
-  for (let length = path.length; length > 0; length -= 1) {
-    const node: unknown = document.getIn(path.slice(0, length), true);
-    if (isNode(node) && node.range != null) return node.range[0];
-  }
-  return document.contents?.range?.[0] ?? 0;
 };
 
 /** Files that are often passed instead of a manifest, identified by a distinctive key. */
@@ -216,36 +151,24 @@ const otherFile = (fields: Fields): string => {
   return advice === undefined ? '' : `. ${advice}`;
 };
 
-const unfold = (
-  content: unknown,
-  path: readonly (string | number)[],
-  at: Found['at'],
-  report: (place: Place, message: string) => void,
-  depth: number,
-): readonly Found[] => {
+const identifyObject = (content: unknown, at: Found['at'], isWholeDocument: boolean): Result<Found, ConfigFinding> => {
+  const refuse = (path: Path, message: string) => problem(findingAt('invalid-yaml', at(path), message));
   const fields = fieldsOf(content);
   const kind = textOf(fields['kind']);
-  if (!isFields(content) || kind === null || textOf(fields['apiVersion']) === null) {
+  if (kind === null || textOf(fields['apiVersion']) === null) {
     const lacks =
       kind === null ? '. Remove any other content from the file' : `. This ${quote(kind)} has no \`apiVersion\``;
-    const hint = (path.length === 0 ? otherFile(fields) : '') || lacks;
-    report(at(path), `Expected a Kubernetes object with \`apiVersion\`, \`kind\` and \`metadata\`${hint}`);
-    return [];
+    const hint = (isWholeDocument ? otherFile(fields) : '') || lacks;
+    return refuse([], `Expected a Kubernetes object with \`apiVersion\`, \`kind\` and \`metadata\`${hint}`);
   }
-  if (kind.endsWith('List') && Array.isArray(fields['items']) && depth < DEEPEST_LIST)
-    return listOf(fields['items']).flatMap((item, index) =>
-      unfold(item, [...path, 'items', index], at, report, depth + 1),
-    );
   const metadata = fieldsOf(fields['metadata']);
   const name = textOf(metadata['name']) ?? textOf(metadata['generateName']);
   if (name === null) {
     const hint = kind === 'Kustomization' ? otherFile({ resources: [] }) : '';
-    report(at([...path, 'metadata']), `The ${quote(kind)} has no \`metadata.name\`${hint}`);
-    return [];
+    return refuse(['metadata'], `The ${quote(kind)} has no \`metadata.name\`${hint}`);
   }
-  // YAML reads `{{ .Values.namespace }}` as a map. Taken for none, it would send the release to the usual namespace.
+  // Ignoring a namespace that is a map would send the release to the default namespace.
   if (kind === 'Deployment' && isFields(metadata['namespace']))
-    report(at([...path, 'metadata', 'namespace']), `The namespace is not a string${templateHint('{{ }}')}`);
-  const namespace = textOf(metadata['namespace']);
-  return [{ content: fields, kind, name, namespace, at: (inside) => at([...path, ...inside]) }];
+    return refuse(['metadata', 'namespace'], 'The namespace is not a string');
+  return ok({ content: fields, kind, name, namespace: textOf(metadata['namespace']), at });
 };

@@ -9,7 +9,7 @@ import type { Place } from '../text/tree.ts';
 import { quote, suggestion } from '../text/words.ts';
 import type { Found } from './manifest-documents.ts';
 
-/** The value as JSON: what YAML has beyond it (bytes, dates) becomes text, and nothing becomes null. */
+/** Copies a value as JSON. An absent value becomes null. */
 export const jsonOf = (value: unknown): Json => {
   if (value === null || value === undefined) return null;
   if (typeof value === 'string' || typeof value === 'boolean') return value;

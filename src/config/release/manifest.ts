@@ -213,7 +213,7 @@ const readObjects = (reading: Reading): { readonly path: string; readonly object
     );
     return null;
   }
-  const { objects, issues } = readDocuments(path, read.text, reading.warn);
+  const { objects, issues } = readDocuments(path, read.text, reading);
   for (const { at, message, rule } of issues) reading.report(at, message, rule);
   return objects === null || issues.length > 0 ? null : { path, objects };
 };

@@ -1,4 +1,5 @@
 import { atInput } from '../../findings/position.ts';
+import type { FindConversions } from '../../kube/manifests/read.ts';
 import { type OtherWorkload, onlyDeployments, otherWorkload } from '../../kube/objects/other-workloads.ts';
 import type { Ms } from '../../util/units.ts';
 import { randomIn } from './credentials.ts';
@@ -21,6 +22,7 @@ export interface Reading extends Reports {
   readonly unread: (name: string) => boolean;
   readonly workspaceFile: (path: string) => WorkspaceText;
   readonly isOfJob: (path: string) => boolean;
+  readonly findConversions: FindConversions;
   /** The release is run by an external controller. */
   readonly follows?: boolean;
 }

@@ -14,6 +14,7 @@ import {
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Position } from '../../findings/finding.ts';
 import { atInput, type ConfigFinding, findingAt } from '../../findings/position.ts';
+import { explainCommonMistake } from '../../kube/manifests/syntax-errors.ts';
 import { unquoted } from './quotes.ts';
 import { below, quote } from './words.ts';
 
@@ -191,7 +192,7 @@ interface Reading {
  * Text copied from a web page may contain non-breaking spaces, which YAML does not treat as spaces. They are replaced
  * only if parsing fails, because a string may contain them on purpose.
  */
-export const withSpaces = (text: string): string =>
+const withSpaces = (text: string): string =>
   text.includes('\u00a0') && text.length <= LONGEST_TEXT && parseAllDocuments(text).some(hasErrors)
     ? text.replaceAll('\u00a0', ' ')
     : text;
@@ -253,25 +254,19 @@ export const parseWithin = (scalar: ScalarTree): Tree | null => {
   });
 };
 
+/** A link to a file on GitHub leads to a page about the file. */
+export const explainHtmlPage = (text: string): string | null =>
+  /^\s*<(?:!doctype\s+)?html/i.test(text) ? 'This is an HTML page, not YAML. Download the raw file' : null;
+
 /** An error of the parser in our words. */
-export const syntaxMessage = (
+const syntaxMessage = (
   error: { readonly code: string; readonly message: string; readonly pos?: readonly number[] },
   text: string,
 ): string => {
-  if (/^\s*<(?:!doctype\s+)?html/i.test(text)) return 'This is an HTML page, not YAML. Download the raw file';
-  if (/^<{7} /m.test(text) && /^>{7} /m.test(text))
-    return 'Invalid YAML: the file has merge conflict markers (`<<<<<<<` to `>>>>>>>`). Resolve the conflict and commit again';
-  if (error.code === 'MULTIPLE_DOCS') return 'Invalid YAML: expected one document. Remove the second `---`';
-  if (error.code === 'TAB_AS_INDENT') return 'Invalid YAML: tabs cannot be used for indentation. Use spaces';
-  if (error.code === 'BLOCK_AS_IMPLICIT_KEY') {
-    const [at = 0] = error.pos ?? [];
-    const [line = ''] = text.slice(text.lastIndexOf('\n', at) + 1).split('\n', 1);
-    if (/:\s.*:(?:\s|$)/.test(line)) return 'Invalid YAML: the line has a second `: `. Put the value in quotes';
-    return /^\s*-\w/.test(line)
-      ? 'Invalid YAML: a list item needs a space after the dash'
-      : 'Invalid YAML: this key has a value, but the next key is indented under it. Align both keys';
-  }
-  return `Invalid YAML: ${error.message.split('\n')[0] ?? ''}`;
+  const mistake = explainCommonMistake(error.code, text, error.pos?.[0] ?? 0);
+  const other =
+    error.code === 'MULTIPLE_DOCS' ? 'expected one document. Remove the second `---`' : error.message.split('\n')[0];
+  return explainHtmlPage(text) ?? `Invalid YAML: ${mistake ?? other}`;
 };
 
 const placeOf = (reading: Reading, offset: number, path: string): Place => {

@@ -1,7 +1,11 @@
 import type { ConfigFile } from '../../config/file.ts';
 import { entryOf, parseYaml, plain, type Tree } from '../../config/text/tree.ts';
+import { listObjects } from '../../kube/manifests/lists.ts';
+import { readSingleDocument } from '../../kube/manifests/read.ts';
+import { type DocumentText, splitDocuments } from '../../kube/manifests/split.ts';
 import { groupOf, type ResourceKind } from '../../kube/objects/objects.ts';
-import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { fieldsOf, textOf } from '../../util/shape.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 import { at, itemsOf, type Path, type Source, textAt, wholeOf } from './field.ts';
 
 const flagger = (kind: string, plural: string): ResourceKind => ({ apiVersion: 'flagger.app/v1beta1', kind, plural });
@@ -56,6 +60,7 @@ const SUPPORTING_KINDS = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
 const DEFINITION = /^kind: *CustomResourceDefinition/m;
 /** Queries and annotations have braces too. */
 const OF_HELM = /\{\{[^{}\n]*\.(?:Values|Release|Chart)\b|\{\{-? *include /;
+const WORKFLOW_KEY = /^["']?(?:jobs|runs)["']?\s*:/m;
 const RENDER = 'This is a template. Render it first, for example with `helm template`, and pass the output in `from`';
 
 const isWorthReading = (text: string): boolean => OF_A_CONTROLLER.test(text) || SUPPORTING_KINDS.test(text);
@@ -86,27 +91,52 @@ const lineIn = (tree: Tree, [head, ...rest]: Path, line: number): number => {
   return next === undefined ? line : lineIn(next, rest, (entry ?? next).place.line ?? line);
 };
 
-const readDocument = (file: string, text: string, before: number): Read => {
+interface Parsed {
+  readonly content: unknown;
+  readonly findLine: (path: Path) => number;
+}
+
+interface Mistake {
+  readonly line: number;
+  readonly why: string;
+}
+
+/** GitHub reads workflows as YAML 1.2, in which `on` is text. */
+const parseWorkflow = (file: string, text: string): Result<Parsed, Mistake> => {
+  const { tree, issues } = parseYaml(file, text, '');
+  const [issue] = issues;
+  if (issue !== undefined) return problem({ line: issue.at.line ?? 1, why: issue.message });
+  if (tree === null) return ok({ content: null, findLine: () => 1 });
+  return ok({ content: plain(tree), findLine: (path) => lineIn(tree, path, tree.place.line ?? 1) });
+};
+
+/** A controller acts on the values that kubectl sent. */
+const parseManifest = (source: DocumentText): Result<Parsed, Mistake> => {
+  const document = readSingleDocument({ ...source, line: 1 });
+  if (!document.ok) return problem({ line: document.problem.line, why: `Invalid YAML: ${document.problem.message}` });
+  return ok({ content: document.value.value, findLine: (path) => document.value.locate(path, 'key').line });
+};
+
+const readDocument = (file: string, source: DocumentText): Read => {
+  const { text } = source;
+  const before = source.line - 1;
   const intended = text.replace(/^[ \t]*#.*$/gm, '');
-  const skip = (line: number | null, why: string): Read => ({
+  const skip = (line: number, why: string): Read => ({
     sources: [],
-    skipped: OF_A_CONTROLLER.test(intended) ? [{ place: `${file}:${before + (line ?? 1)}`, why }] : [],
+    skipped: OF_A_CONTROLLER.test(intended) ? [{ place: `${file}:${before + line}`, why }] : [],
   });
   if (!isWorthReading(intended) || DEFINITION.test(intended)) return { sources: [], skipped: [] };
   if (OF_HELM.test(intended)) return skip(intended.slice(0, intended.search(OF_HELM)).split('\n').length, RENDER);
-  const { tree, issues } = parseYaml(file, text, '');
-  const [issue] = issues;
-  if (issue !== undefined)
-    return skip(
-      issue.at.line,
-      /\{[{%]/.test(text.split('\n')[(issue.at.line ?? 1) - 1] ?? '') ? RENDER : issue.message,
-    );
-  if (tree === null) return { sources: [], skipped: [] };
-  const within = (content: unknown, prefix: Path): Source =>
-    sourceOf(content, file, (path) => before + lineIn(tree, [...prefix, ...path], tree.place.line ?? 1));
-  const content = plain(tree);
-  const items = listOf(fieldsOf(content)['items']).map((item, index) => within(item, ['items', index]));
-  return { sources: items.length > 0 ? items : [within(content, [])], skipped: [] };
+  const parsed = WORKFLOW_KEY.test(intended) ? parseWorkflow(file, text) : parseManifest(source);
+  if (!parsed.ok) {
+    const { line, why } = parsed.problem;
+    return skip(line, /\{[{%]/.test(text.split('\n')[line - 1] ?? '') ? RENDER : why);
+  }
+  const { content, findLine } = parsed.value;
+  const sources = listObjects(content).map((object) =>
+    sourceOf(object.content, file, (path) => before + findLine([...object.path, ...path])),
+  );
+  return { sources, skipped: [] };
 };
 
 export const together = (all: readonly Read[]): Read => ({
@@ -115,16 +145,8 @@ export const together = (all: readonly Read[]): Read => ({
 });
 
 /** Parse each document separately, so that an error in an unrelated one does not hide the others. */
-export const readSources = ({ path, text }: ConfigFile): Read => {
-  let before = 0;
-  return together(
-    text.split(/^---(?=\s|$)/m).map((document) => {
-      const read = readDocument(path, document, before);
-      before += document.split('\n').length - 1;
-      return read;
-    }),
-  );
-};
+export const readSources = ({ path, text }: ConfigFile): Read =>
+  together(splitDocuments(text).map((document) => readDocument(path, document)));
 
 export const isA = (source: Source, ...kinds: readonly ResourceKind[]): boolean =>
   kinds.some((kind) => source.type === typeOf(kind));

@@ -1,0 +1,122 @@
+// Gives scalars and keys the types that kubectl gives them, which are those of neither YAML 1.1 nor 1.2.
+// Values: https://github.com/yaml/go-yaml/blob/v2.4.3/resolve.go
+// Keys: `convertToJSONableObject` in https://github.com/kubernetes-sigs/yaml/blob/v1.6.0/yaml.go
+
+/** An integer is a bigint, and a float is a number. */
+export type ScalarValue = string | boolean | bigint | number | null;
+
+export const STANDARD_TAG = 'tag:yaml.org,2002:';
+
+const MAX_INT64 = 2n ** 63n - 1n;
+const MAX_UINT64 = 2n ** 64n - 1n;
+const MAX_INTEGER_DIGITS = 64;
+
+const KEYWORDS: ReadonlyMap<string, ScalarValue> = new Map(
+  (
+    [
+      [true, 'y Y yes Yes YES true True TRUE on On ON'],
+      [false, 'n N no No NO false False FALSE off Off OFF'],
+      [null, ' ~ null Null NULL'],
+      [Number.NaN, '.nan .NaN .NAN'],
+      [Number.POSITIVE_INFINITY, '.inf .Inf .INF +.inf +.Inf +.INF'],
+      [Number.NEGATIVE_INFINITY, '-.inf -.Inf -.INF'],
+    ] as const
+  ).flatMap(([value, words]) => words.split(' ').map((word): [string, ScalarValue] => [word, value])),
+);
+
+/** Go's integer literals, in which a leading zero means octal: https://pkg.go.dev/strconv#ParseInt */
+const INTEGER = /^([+-]?)(0x[\da-f]+|0o[0-7]+|0b[01]+|0[0-7]*|[1-9]\d*)$/i;
+const FLOAT = /^[+-]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[+-]?\d+)?$/i;
+const BASE64 = /^[A-Za-z\d+/]*={0,2}$/;
+
+const parseInteger = (text: string): bigint | null => {
+  // go-yaml also accepts the sign after the `0b`.
+  const [, sign, digits] = INTEGER.exec(text.replace(/^0b([+-])/, '$10b')) ?? [];
+  if (digits === undefined || digits.replace(/^0[box]?0*/i, '').length > MAX_INTEGER_DIGITS) return null;
+  const magnitude = BigInt(digits.replace(/^0(?=\d)/, '0o'));
+  if (sign === '-') return magnitude <= MAX_INT64 + 1n ? -magnitude : null;
+  return magnitude <= (sign === '' ? MAX_UINT64 : MAX_INT64) ? magnitude : null;
+};
+
+/** A float that overflows is text, which keeps commit hashes such as `12e4567` intact. */
+const parseFiniteFloat = (text: string): number | null =>
+  FLOAT.test(text) && Number.isFinite(Number(text)) ? Number(text) : null;
+
+/** Resolves a scalar that has no quotes and no tag. Timestamps and base 60 numbers stay text. */
+export const resolvePlainScalar = (text: string): ScalarValue => {
+  const keyword = KEYWORDS.get(text);
+  if (keyword !== undefined) return keyword;
+  // After a leading dot, an underscore must stand between two digits.
+  if (text.startsWith('.')) return parseFiniteFloat(text.replace(/(?<=\d)_(?=\d)/g, '')) ?? text;
+  if (!/^[\d+-]/.test(text)) return text;
+  const digits = text.replaceAll('_', '');
+  return parseInteger(digits) ?? parseFiniteFloat(digits) ?? text;
+};
+
+/** Go's JSON encoder replaces each byte that is not part of a UTF-8 character. */
+const decodeUtf8 = (bytes: Uint8Array): string => {
+  const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+  let text = '';
+  for (let index = 0; index < bytes.length; ) {
+    const first = bytes[index] ?? 0;
+    const length = 1 + [0xc0, 0xe0, 0xf0].filter((leadByte) => first >= leadByte).length;
+    const character = first < 0x80 ? String.fromCharCode(first) : decoder.decode(bytes.subarray(index, index + length));
+    const isValid =
+      !character.includes('\uFFFD') || (first === 0xef && bytes[index + 1] === 0xbf && bytes[index + 2] === 0xbd);
+    text += isValid ? character : '\uFFFD';
+    index += isValid ? length : 1;
+  }
+  return text;
+};
+
+const decodeBinary = (text: string): string | undefined => {
+  const base64 = text.replace(/[\r\n]/g, '');
+  if (base64.length % 4 !== 0 || !BASE64.test(base64)) return undefined;
+  return decodeUtf8(Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0)));
+};
+
+/** Returns undefined if the text does not fit the tag. An unknown tag leaves the text as it is. */
+export const resolveTaggedScalar = (tag: string, text: string): ScalarValue | undefined => {
+  const value = resolvePlainScalar(text);
+  switch (tag.startsWith(STANDARD_TAG) ? tag.slice(STANDARD_TAG.length) : null) {
+    case 'binary':
+      return decodeBinary(text);
+    case 'null':
+      return value === null ? value : undefined;
+    case 'bool':
+      return typeof value === 'boolean' ? value : undefined;
+    case 'int':
+      return typeof value === 'bigint' ? value : undefined;
+    case 'float':
+      if (typeof value === 'bigint' && value <= MAX_INT64) return Number(value);
+      return typeof value === 'number' ? value : undefined;
+    case 'timestamp':
+      return /^\d{4}-\d\d?-\d\d?(?:$|[Tt ])/.test(text) ? text : undefined;
+    default:
+      return text;
+  }
+};
+
+/** Formats as Go's `%g` does for a float32: https://pkg.go.dev/strconv#FormatFloat */
+const formatFloatKey = (value: number): string => {
+  const single = Math.fround(value);
+  if (Number.isNaN(single)) return '.nan';
+  if (!Number.isFinite(single)) return single > 0 ? '.inf' : '-.inf';
+  if (Object.is(single, -0)) return '-0';
+  let precision = 1;
+  while (Math.fround(Number(single.toPrecision(precision))) !== single) precision += 1;
+  const shortest = Number(single.toPrecision(precision));
+  const [mantissa, exponent = ''] = shortest.toExponential().split('e');
+  if (Number(exponent) >= -4 && Number(exponent) < 6) return String(shortest);
+  return `${mantissa}e${exponent.charAt(0)}${exponent.slice(1).padStart(2, '0')}`;
+};
+
+/** Returns null for a key that kubectl cannot convert to JSON. */
+export const formatKey = (key: ScalarValue): string | null => {
+  if (key === null || (typeof key === 'bigint' && key > MAX_INT64)) return null;
+  return typeof key === 'number' ? formatFloatKey(key) : String(key);
+};
+
+/** True if kubectl sends the integer exactly, and a JavaScript number would be sent with other digits. */
+export const wouldLoseDigits = (integer: bigint): boolean =>
+  integer <= MAX_INT64 && String(Number(integer)) !== String(integer);

@@ -1,0 +1,67 @@
+// Describes the errors of the `yaml` package in plain words. Its own messages can quote the text, which may hold secrets.
+import type { ErrorCode, YAMLError } from 'yaml';
+
+export const UNCLOSED_BRACKET = 'a `[` or `{` is not closed';
+export const UNKNOWN_ALIAS =
+  'a value that starts with `*` is an alias, but this object has no such anchor. Use the value itself, in quotes if it starts with `*`';
+export const MISALIGNED = 'the indentation does not match the lines before it';
+const UNEXPECTED = 'unexpected text. Check the indentation, and put values with special characters in quotes';
+export const BAD_TAG = 'a value starts with `!`, but is not a YAML tag. Put it in quotes';
+export const BAD_ANCHOR = 'a value starts with `&`, but is not a valid anchor. Put it in quotes';
+const CONFLICT_MARKERS =
+  'the file has merge conflict markers (`<<<<<<<` to `>>>>>>>`). Resolve the conflict and commit again';
+const NO_COLON = 'a line has no `key:`, or is not aligned with the lines around it';
+
+const DESCRIPTIONS: Partial<Record<ErrorCode, string>> = {
+  ALIAS_PROPS: 'an alias cannot have an anchor or a tag',
+  BAD_ALIAS: BAD_ANCHOR,
+  BAD_DIRECTIVE: 'a line starts with `%`, but is not a valid directive',
+  BAD_DQ_ESCAPE: 'a value in double quotes has an unknown `\\` escape. Use single quotes, or write `\\\\`',
+  BAD_INDENT: MISALIGNED,
+  BAD_SCALAR_START: 'a value starts with a reserved character. Put it in quotes',
+  BLOCK_IN_FLOW: 'a value in `[ ]` or `{ }` has a `- ` or a second `: `. Put it in quotes, or add the missing comma',
+  KEY_OVER_1024_CHARS: 'a key is longer than 1,024 characters',
+  MULTILINE_IMPLICIT_KEY: NO_COLON,
+  MULTIPLE_ANCHORS: BAD_ANCHOR,
+  MULTIPLE_TAGS: BAD_TAG,
+  TAG_RESOLVE_FAILED: BAD_TAG,
+};
+
+/** One code stands for many mistakes, which only the package's message tells apart. */
+const DESCRIPTIONS_BY_MESSAGE: readonly (readonly [pattern: RegExp, description: string])[] = [
+  [/^Missing closing/, 'a quote is not closed'],
+  [/^Flow (?:map|sequence) .*end with/, UNCLOSED_BRACKET],
+  [/^Missing , /, 'a comma is missing in `[ ]` or `{ }`'],
+  [/^Implicit map keys need/, NO_COLON],
+  [/^Sequence item without/, MISALIGNED],
+];
+
+const hasConflictMarkers = (text: string): boolean => /^<{7} /m.test(text) && /^>{7} /m.test(text);
+
+const readLine = (text: string, offset: number): string =>
+  text.slice(text.lastIndexOf('\n', offset) + 1).split('\n', 1)[0] ?? '';
+
+/** Recognises mistakes that are common in hand-written YAML. Returns null for any other error. */
+export const explainCommonMistake = (code: string, text: string, offset: number): string | null => {
+  if (hasConflictMarkers(text)) return CONFLICT_MARKERS;
+  if (code === 'TAB_AS_INDENT') return 'tabs cannot be used for indentation. Use spaces';
+  if (code !== 'BLOCK_AS_IMPLICIT_KEY') return null;
+  const line = readLine(text, offset);
+  if (/:\s.*:(?:\s|$)/.test(line)) return 'the line has a second `: `. Put the value in quotes';
+  if (/^\s*-\w/.test(line)) return 'a list item needs a space after the dash';
+  return 'this key has a value, but the next key is indented under it. Align both keys';
+};
+
+/** Merge conflicts and unrendered templates cause all kinds of errors, and the advice for each of them would mislead. */
+export const explainUnfinishedFile = (text: string, offset: number): string | null => {
+  if (hasConflictMarkers(text)) return CONFLICT_MARKERS;
+  const line = readLine(text, offset);
+  if (!line.includes('{{') || !line.includes('}}')) return null;
+  return 'the line has `{{ }}`. Render the template first, for example with `helm template`, or put the value in quotes';
+};
+
+export const describeSyntaxError = ({ code, message, pos }: YAMLError, text: string): string =>
+  explainCommonMistake(code, text, pos[0]) ??
+  DESCRIPTIONS_BY_MESSAGE.find(([pattern]) => pattern.test(message))?.[1] ??
+  DESCRIPTIONS[code] ??
+  UNEXPECTED;
