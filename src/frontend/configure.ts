@@ -82,7 +82,16 @@ export const configureAs = (run: Invocation, as: 'own' | 'followed'): ConfigRead
   const inputs =
     manifest === undefined ? values : { ...values, manifest: withinWorkspace(unquoted(manifest), workspace) };
   return readSpec(
-    { inputs, unknownInputs: unknown, ...files, fileIssue: issue, workspaceFile, isOfJob, follows: as === 'followed' },
+    {
+      inputs,
+      unknownInputs: unknown,
+      ...files,
+      fileIssue: issue,
+      workspaceFile,
+      isOfJob,
+      findConversions: run.findConversions,
+      follows: as === 'followed',
+    },
     CATALOGUE,
   );
 };

@@ -14,7 +14,8 @@ import { misconfigured, rejection, unconnected } from '../rollout/model/rejectio
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import { adaptersOf, connectTo, hostOf, type Ids, type Reporting, reportingOf, token } from './compose.ts';
-import { askedIn, configure } from './configure.ts';
+import { askedIn } from './configure.ts';
+import { configureWithConversions } from './convert-manifests.ts';
 import type { Invocation } from './invocation.ts';
 
 export const newIds = (): Ids => ({ holder: token(), rolloutId: token() });
@@ -27,8 +28,8 @@ export interface Executed {
 }
 
 /** Every command but `migrate`. */
-export const execute = async (run: Invocation, ids: Ids = newIds()): Promise<Executed> => {
-  const read = configure(run);
+export const execute = async (invocation: Invocation, ids: Ids = newIds()): Promise<Executed> => {
+  const { run, read } = await configureWithConversions(invocation);
   const asked = askedIn(read);
   const reporting = reportingOf(run, read.settings, asked, read.allow);
   // That one is true only once it is known that no controller analyses the canary.

@@ -2,6 +2,7 @@
 import type { RunContext } from '../github/context.ts';
 import type { Unsent } from '../github/outbox.ts';
 import type { connect } from '../kube/client/cluster.ts';
+import type { FindConversions } from '../kube/manifests/read.ts';
 import type { Environment, Log, SavedRun } from '../ports/host.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 
@@ -32,6 +33,8 @@ export interface Invocation {
   };
   /** Absolute paths that the user typed. They may be outside the workspace. */
   readonly namedPaths?: readonly string[];
+  /** Looks up what kubectl or Helm made of a manifest that the config layer cannot read. */
+  readonly findConversions?: FindConversions;
   /** Replaces the default connection, to add kubectl's flags. */
   readonly connect?: typeof connect;
   /** No job summary, comment or commit status is written, and none is missed. */

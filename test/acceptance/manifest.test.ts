@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { provideProgram } from '../../sandbox/virtual/programs.ts';
 import { expectFinding } from './findings.ts';
 import { POD_PROGRESS } from './log-lines.ts';
 import type { Release, Shop, ShopOptions } from './shop.ts';
@@ -136,6 +137,26 @@ describe.concurrent('a release by a manifest', () => {
       } finally {
         rmSync(folder, { recursive: true, force: true });
       }
+    }),
+  );
+
+  test(
+    'lets kubectl convert a document that only kubectl can read',
+    withConfig({}, async (shop) => {
+      const text = `${JSON.stringify(deploymentOf()).slice(0, -1)}, unusual: [http:]}`;
+      const calls: (readonly string[])[] = [];
+      const remove = provideProgram('with-kubectl', 'kubectl', async (args) => {
+        calls.push(args);
+        return { stdout: JSON.stringify(deploymentOf()) };
+      });
+      const converted = await releaseFile(shop, text, { command: 'plan' }, { env: { PATH: 'with-kubectl' } }).finally(
+        remove,
+      );
+      const refused = await releaseFile(shop, text, { command: 'plan' }, { env: { PATH: 'without-kubectl' } });
+
+      expect(converted.outputs, converted.stdout).toMatchObject({ status: 'planned' });
+      expect(calls).toEqual([expect.arrayContaining(['--local'])]);
+      expectFinding(refused, 'invalid-yaml', 'error', 'put the value in quotes');
     }),
   );
 

@@ -28,7 +28,9 @@ export const runStep = async (step: Step, placeholders: Inputs, release: Shop['r
       writeFileSync(join(workspace, path), text);
     }
     const inputs = { ...DEFAULTS, ...filled(step.with, values) };
-    return await release(inputs, { workspace, env: filled(step.env, values), timeoutMs: JOB_MS });
+    // Without this, a manifest with a mistake would start the machine's kubectl, for which virtual time does not wait.
+    const env = { PATH: workspace, ...filled(step.env, values) };
+    return await release(inputs, { workspace, env, timeoutMs: JOB_MS });
   } finally {
     rmSync(workspace, { recursive: true, force: true });
   }
