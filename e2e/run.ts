@@ -106,6 +106,8 @@ const prepare = (suites: readonly Suite[]): void => {
   keepBundle();
   const groups = new Set(['tier1', ...suites.flatMap(({ components = [] }) => components)]);
   execFileSync(join(import.meta.dirname, 'stack/build.sh'), [...groups], { stdio: ['ignore', 'ignore', 'inherit'] });
+  if (suites.some(({ needsHelm }) => needsHelm))
+    execFileSync(join(import.meta.dirname, 'real-node/build.sh'), ['helm'], { stdio: ['ignore', 'ignore', 'inherit'] });
 };
 
 try {

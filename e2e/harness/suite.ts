@@ -10,6 +10,8 @@ export interface Suite {
   readonly releases?: number;
   /** What `build.sh` has to build for it beside tier 1. */
   readonly components?: readonly string[];
+  /** Runs Helm 3 and 4, which `real-node/build.sh` installs. */
+  readonly needsHelm?: true;
   /** Needs a larger machine than the nightly run has: it is no part of the full form. */
   readonly isOnlyByName?: true;
   run(context: Context): Promise<void>;

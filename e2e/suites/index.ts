@@ -17,6 +17,7 @@ import { grpc } from './grpc.ts';
 import { hundred } from './hundred.ts';
 import { jobs } from './jobs.ts';
 import { judgement } from './judgement.ts';
+import { manifests } from './manifests/index.ts';
 import { measures } from './measures.ts';
 import { migrate } from './migrate/index.ts';
 import { mirror } from './mirror.ts';
@@ -92,6 +93,7 @@ export const SUITES: readonly Suite[] = [
   engines,
   stores,
   examples,
+  manifests,
 ];
 
 /**
@@ -117,4 +119,5 @@ export const SHORT: readonly Suite[] = [
   proxies,
   prometheus,
   examples,
+  manifests,
 ];

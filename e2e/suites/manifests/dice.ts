@@ -1,0 +1,21 @@
+import { randomOf } from '../../stack/random.ts';
+
+/** Random choices that depend only on the seed. */
+export interface Dice {
+  chance(probability: number): boolean;
+  /** Both ends are included. */
+  between(min: number, max: number): number;
+  pick<Item>(items: readonly Item[]): Item;
+  repeat<Item>(min: number, max: number, make: (index: number) => Item): Item[];
+}
+
+export const createDice = (...seed: readonly (string | number)[]): Dice => {
+  const random = randomOf(...seed);
+  const between = (min: number, max: number): number => min + Math.floor(random() * (max - min + 1));
+  return {
+    chance: (probability) => random() < probability,
+    between,
+    pick: <Item>(items: readonly Item[]) => items[between(0, items.length - 1)] as Item,
+    repeat: (min, max, make) => Array.from({ length: between(min, max) }, (_, index) => make(index)),
+  };
+};
