@@ -28,6 +28,7 @@ const HEAD = 'apiVersion: example.com/v1\nkind: Thing\nmetadata: {name: a}\n';
 /** kubectl accepts these, and the reader alone does not. */
 const NEEDS_CONVERSION = [
   `${HEAD}---\n${HEAD}spec: {args: [--url, http:, ., 12e4567, 0644, "{{ x }}", <no value>, é]}\n`,
+  `apiVersion: v1\nkind: Thing\nmetadata: {name: a, managedFields: [{manager: b}]}\nspec: [a:]\n`,
   `apiVersion: v1\nkind: List\nitems:\n${'- {apiVersion: v1, kind: Thing, metadata: {name: a}, spec: "one\\\n\n  two"}\n'.repeat(2)}`,
 ];
 

@@ -33,7 +33,15 @@ const keepDigits = (_key: string, value: unknown, context?: { readonly source?: 
 
 const runKubectl = (folder: string): Promise<{ readonly stdout: string; readonly stderr: string }> =>
   new Promise((resolve, reject) => {
-    const args = ['patch', '--local', '--type=merge', '--patch={}', '--output=json', '--filename=.'];
+    const args = [
+      'patch',
+      '--local',
+      '--type=merge',
+      '--patch={}',
+      '--output=json',
+      '--show-managed-fields',
+      '--filename=.',
+    ];
     const options = { cwd: folder, env: { HOME: folder }, maxBuffer: 2 ** 28 };
     execFile(join(BIN, 'kubectl'), args, options, (error, stdout, stderr) =>
       error !== null && error.code !== 1 ? reject(error) : resolve({ stdout, stderr }),

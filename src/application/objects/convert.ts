@@ -30,7 +30,15 @@ const INNER_MARKER = /^---\S|\n(?:---|\.\.\.(?!\s*$))/;
 type Converter = (folder: PrivateFolder, document: string) => Promise<string | null>;
 
 const convertWithKubectl: Converter = async (folder, document) => {
-  const args = ['patch', '--local', '--type=merge', '--patch={}', '--output=json', '--filename=-'];
+  const args = [
+    'patch',
+    '--local',
+    '--type=merge',
+    '--patch={}',
+    '--output=json',
+    '--show-managed-fields',
+    '--filename=-',
+  ];
   const environment = { KUBECONFIG: folder.writeFile('kubeconfig', NO_CLUSTER), KUBERC: 'off' };
   // The comment keeps kubectl from reading a document that starts with `{` as JSON.
   const result = await folder.run('kubectl', args, { stdin: `#\n${document}`, environment });
