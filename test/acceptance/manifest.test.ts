@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { stringify } from 'yaml';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { provideProgram } from '../../sandbox/virtual/programs.ts';
 import { expectFinding } from './findings.ts';
@@ -143,7 +144,7 @@ describe.concurrent('a release by a manifest', () => {
   test(
     'lets kubectl convert a document that only kubectl can read',
     withConfig({}, async (shop) => {
-      const text = `${JSON.stringify(deploymentOf()).slice(0, -1)}, unusual: [http:]}`;
+      const text = `${stringify(deploymentOf())}unusual: [http:]\n`;
       const calls: (readonly string[])[] = [];
       const remove = provideProgram('with-kubectl', 'kubectl', async (args) => {
         calls.push(args);

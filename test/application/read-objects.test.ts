@@ -114,6 +114,8 @@ describe('readObjects', () => {
       `${UNUSUAL}a: &a ${'x'.repeat(50_000)}\nb: [${Array(9_000).fill('*a')}]`,
     ],
     ['a second document that the tool would ignore', `${UNUSUAL}...\n${HEAD}`],
+    ['an indented object, of which the tool would ignore the end', `${HEAD.replace(/^(?=.)/gm, ' ')}data: {}`],
+    ['objects in braces, of which the tool would read only the first', '---\n{a: 1}\n{a: 2}'],
     ['an integer that would be rounded', `${HEAD}id: 9007199254740993`],
   ])('does not hand over %s', async (_name, text) => {
     const { tools, calls } = createRunner({ kubectl: JSON.stringify(CONVERTED) });

@@ -23,8 +23,15 @@ const NO_CLUSTER = JSON.stringify({
   clusters: [{ name: 'none', cluster: { server: 'https://none.invalid', 'certificate-authority-data': 'bm9uZQ==' } }],
 });
 
-/** The tools would ignore what follows a document marker within a document. */
-const INNER_MARKER = /^---\S|\n(?:---|\.\.\.(?!\s*$))/;
+/**
+ * Both tools stop where the top-level value ends, and silently ignore the rest. A map that starts in the first column ends only
+ * at a document marker or a directive. An indented one, or one in braces, can end anywhere.
+ */
+const isReadToTheEnd = (document: string): boolean => {
+  const body = document.replace(/^---(?=\s)/, '');
+  const firstLine = /^(?![ \t]*(?:#|$)).*/m.exec(body)?.[0] ?? '';
+  return /^[\w"']/.test(firstLine) && !/^(?:---|%|\.\.\.)/m.test(body.trimEnd().replace(/\n\.\.\.$/, ''));
+};
 
 /** Returns JSON, or null if the tool is not installed or refuses the document. */
 type Converter = (folder: PrivateFolder, document: string) => Promise<string | null>;
@@ -76,7 +83,7 @@ const convertWithHelm: Converter = async (folder, document) => {
 const isConvertible = ({ kind, source }: Refusal): boolean =>
   kind === 'invalid' &&
   source.format === 'yaml' &&
-  !INNER_MARKER.test(source.text) &&
+  isReadToTheEnd(source.text) &&
   source.text.length * boundAliasGrowth(source.text) <= MAX_MANIFEST_BYTES / MAX_CONVERSIONS + source.text.length;
 
 /** Stops at the first document that stays unreadable, because that one fails the file. */
