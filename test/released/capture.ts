@@ -2,6 +2,7 @@
 //   ACCEPTANCE_BUNDLE=<a checkout of the release>/dist/index.js node test/released/capture.ts <release> [case]
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { installApplication, type Via } from '../../sandbox/application.ts';
 import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
 import { AWAITING_STABLE, HOLDING } from '../acceptance/log-lines.ts';
 import { GOOD, type Inputs, openShop, type Shop, type ShopOptions } from '../acceptance/shop.ts';
@@ -23,6 +24,15 @@ const leaves =
   async (shop: Shop): Promise<void> => {
     const { outputs } = await shop.release(inputs);
     if (outputs['status'] !== 'paused') throw new Error(`it ended as ${JSON.stringify(outputs)}`);
+  };
+
+const releasesWhole =
+  (via: Via, inputs: Inputs, status: string) =>
+  async (shop: Shop): Promise<void> => {
+    const app = installApplication(shop.cluster, via, shopObjects());
+    await shop.ready('shop', 'checkout');
+    const { outputs } = await shop.release({ ...app.inputs(GOOD), ...inputs }, app.run).finally(app.close);
+    if (outputs['status'] !== status) throw new Error(`it ended as ${JSON.stringify(outputs)}`);
   };
 
 const INGRESS = {
@@ -65,13 +75,16 @@ const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop:
     { objects: [...shopObjects({ route: null }), INGRESS] },
     leaves({ route: 'nginx/checkout', weights: '0.5, 20', until: '0.5', prometheus: '' }),
   ],
+  ['apply-paused-at-20', { objects: [] }, releasesWhole('apply', { weights: '20, 60', until: '20' }, 'paused')],
+  ['apply-promoted', { objects: [] }, releasesWhole('apply', {}, 'promoted')],
+  ['followers-promoted', { objects: [] }, releasesWhole('followers', {}, 'promoted')],
 ];
 
 mkdirSync(folder, { recursive: true });
 for (const [name, options, act] of CASES.filter(([name]) => only === undefined || name === only)) {
   const shop = await openShop(options);
   try {
-    await shop.ready('shop', 'checkout');
+    if (options.objects?.length !== 0) await shop.ready('shop', 'checkout');
     await act(shop);
     writeFileSync(join(folder, `${name}.json`), `${JSON.stringify(takeSnapshot(shop, release), null, 2)}\n`);
     console.log(name);

@@ -17,13 +17,19 @@ const KINDS: readonly (readonly [apiVersion: string, kind: string])[] = [
   ['gateway.networking.k8s.io/v1', 'HTTPRoute'],
   ['networking.k8s.io/v1', 'Ingress'],
   ['v1', 'ConfigMap'],
+  ['v1', 'Secret'],
   ['coordination.k8s.io/v1', 'Lease'],
 ];
+
+/** `command: rollback` reads the previous pod template from a ReplicaSet without pods. */
+const isRetiredReplicaSet = (replicaSet: KubeObject): boolean =>
+  (replicaSet.spec as { replicas: number }).replicas === 0;
 
 export const takeSnapshot = ({ cluster }: Shop, release: string): Snapshot => ({
   release,
   takenAt: Date.now(),
   objects: KINDS.flatMap(([apiVersion, kind]) => cluster.list(apiVersion, kind, 'shop'))
+    .concat(cluster.list('apps/v1', 'ReplicaSet', 'shop').filter(isRetiredReplicaSet))
     .filter(({ metadata }) => metadata.name !== 'kube-root-ca.crt')
     .map(({ status: _status, ...object }) => {
       const { managedFields: _fields, ...metadata } = object.metadata;
