@@ -12,7 +12,7 @@ const ACCEPTANCE = 'test/{acceptance,explore,scenarios}/**/*.test.ts';
 const SCENARIOS = 'test/scenarios/part-*.test.ts';
 /** Long releases and sweeps over every phase or provider: `npm run test:slow`. */
 const SLOW = [
-  'test/acceptance/application-{cases,kill-points}.test.ts',
+  'test/acceptance/application-{cases,data,kill-points,secrets,turns}.test.ts',
   'test/acceptance/{load,one-round,selector,selector-crash-points,sticky}.test.ts',
   'test/acceptance/{realistic-app,github-rate-limit,waits,log-volume}.test.ts',
   'test/acceptance/{after-a-halt,promotion-safety,run-order,trouble-by-phase}.test.ts',

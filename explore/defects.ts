@@ -30,8 +30,15 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'Helm runs the hooks again',
     file: 'src/application/tasks/helm.ts',
-    find: 'helm.upgrade(hooks)',
-    put: 'helm.upgrade(true)',
+    find: 'helm.upgrade(runsHooks,',
+    put: 'helm.upgrade(true,',
+  },
+  {
+    name: 'a rollback deletes the new objects',
+    file: 'src/application/tasks/early-objects.ts',
+    find: '      if (remaining.length === 0) return DONE;',
+    put: `      for (const ref of remaining)
+        await update(work, ref, (live) => live && { verb: 'delete', ref, contentType: 'application/json', body: { preconditions: { uid: live.metadata.uid } } });`,
   },
   {
     name: 'the judge is off',

@@ -1,4 +1,4 @@
-import { installApplication, type WholeApp } from '../sandbox/application.ts';
+import { installApplication, NEW_DATA, type WholeApp } from '../sandbox/application.ts';
 import { type Sandbox, startSandbox } from '../sandbox/index.ts';
 import { serveApp } from '../sandbox/pod-app.ts';
 import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
@@ -86,9 +86,10 @@ const install = ({ cluster }: Sandbox, shape: Shape): WholeApp | null => {
   const { whole } = shape;
   const own = whole === undefined ? 0 : whole === 'helm with its route' ? objects.length : 2;
   cluster.apply(objects.slice(own));
-  return whole === undefined
-    ? null
-    : installApplication(cluster, whole === 'helm with its route' ? 'helm' : whole, objects.slice(0, own));
+  if (whole === undefined) return null;
+  const app = installApplication(cluster, whole === 'helm with its route' ? 'helm' : whole, objects.slice(0, own));
+  app.edit = (released) => [...NEW_DATA, ...released];
+  return app;
 };
 
 /** Stable with its route, serving users whom the metrics store knows. */

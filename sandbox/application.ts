@@ -1,5 +1,5 @@
 // The shop as a whole application: config, a worker and a migration, released by `apply`, `helm` or `followers`.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { tagOf } from './cluster/behaviour.ts';
@@ -15,9 +15,20 @@ export type Via = 'apply' | 'helm' | 'followers';
 /** The start of the Secret's value. No log, report or saved state may contain it. */
 export const MAIL_KEY = 'mail-key-7f3a9c01d2';
 /** Annotations that outlive a whole release on purpose. */
-export const KEPT_ANNOTATIONS = ['application', 'previous', 'helm-revision', 'created-by'].map(
+export const KEPT_ANNOTATIONS = ['application', 'previous', 'previous-encrypted', 'helm-revision', 'created-by'].map(
   (name) => `canary-rollout.github.io/${name}`,
 );
+
+/** Objects with data that a release can add: a volume claim, and the password of its database. */
+export const NEW_DATA = [
+  {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'uploads' },
+    spec: { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '1Gi' } } },
+  },
+  { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, data: { password: btoa('made-up-password') } },
+] as readonly KubeObject[];
 
 export interface WholeApp {
   /** The inputs that release this image. `config` defaults to its tag. */
@@ -92,6 +103,7 @@ export const runJobs = (cluster: Cluster, migrations: string[]): void => {
 /** Installs the application. `base` is the shop's Deployment, then the objects that are released with it. */
 export const installApplication = (cluster: Cluster, via: Via, base: readonly object[]): WholeApp => {
   const workspace = mkdtempSync(join(tmpdir(), 'canary-rollout-app-'));
+  mkdirSync(join(workspace, 'chart'));
   const own = base as readonly KubeObject[];
   const stable = imageOf(own[0] as KubeObject);
   const hooks: Pick<WholeApp, 'edit'> = { edit: (objects) => objects };

@@ -1,4 +1,8 @@
-// A mock of Helm for one release. e2e/real-node/shapes.ts has the same flows with the real Helm 3.19.0 and 4.2.0.
+// A mock of Helm 3 for one release. The e2e suite `no-harm` has the same flows with the real Helm 3.19.0 and 4.2.0.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { parseAllDocuments } from 'yaml';
 import type { Cluster } from './cluster/index.ts';
 import type { KubeObject } from './cluster/objects.ts';
 import { asNobody } from './virtual/owner.ts';
@@ -19,15 +23,28 @@ export interface MockHelm {
   failure: string | null;
 }
 
+/** The start of the name of each Secret in which Helm keeps a revision. */
+export const HELM_RECORD = 'sh.helm.release.v1.shop.v';
+
 const WAIT_MS = 3_000;
-const eventsOf = ({ metadata }: KubeObject): string | undefined => metadata.annotations?.['helm.sh/hook'];
+const NAMESPACE = 'shop';
+
+const getHookEvents = ({ metadata }: KubeObject): string | undefined => metadata.annotations?.['helm.sh/hook'];
+const isSameObject = (first: KubeObject, second: KubeObject): boolean =>
+  first.kind === second.kind && first.metadata.name === second.metadata.name;
+
+const getLive = (cluster: Cluster, { apiVersion, kind, metadata }: KubeObject): KubeObject | null =>
+  cluster.get(apiVersion, kind, NAMESPACE, metadata.name);
 
 /** Keeps what others have added to the metadata and to the pod template's annotations, as Helm's patches do. */
 const write = (cluster: Cluster, object: KubeObject): void => {
-  const live = cluster.get(object.apiVersion, object.kind, 'shop', object.metadata.name);
+  const live = getLive(cluster, object);
   const labels = { ...live?.metadata.labels, ...object.metadata.labels };
   const annotations = { ...live?.metadata.annotations, ...object.metadata.annotations };
-  const next = structuredClone({ ...object, metadata: { ...object.metadata, namespace: 'shop', labels, annotations } });
+  const next = structuredClone({
+    ...object,
+    metadata: { ...object.metadata, namespace: NAMESPACE, labels, annotations },
+  });
   if (object.kind === 'Deployment' && live !== null) {
     type Spec = { replicas?: number; template: { metadata: { annotations?: object } } };
     const [spec, old] = [next.spec as unknown as Spec, live.spec as unknown as Required<Spec>];
@@ -39,16 +56,54 @@ const write = (cluster: Cluster, object: KubeObject): void => {
   asNobody(() => cluster.apply([next]));
 };
 
-const printed = ({ config, objects }: Pick<HelmRevision, 'config' | 'objects'>): { readonly stdout: string } => {
-  const hooks = objects
-    .filter(eventsOf)
-    .map((hook) => ({ name: hook.metadata.name, events: eventsOf(hook)?.split(','), manifest: JSON.stringify(hook) }));
-  const manifest = objects
-    .filter((one) => !eventsOf(one))
-    .map((one) => `---\n${JSON.stringify(one)}\n`)
-    .join('');
-  return { stdout: JSON.stringify({ config, manifest, hooks }) };
+const remove = (cluster: Cluster, { apiVersion, kind, metadata }: KubeObject): void =>
+  void asNobody(() => cluster.delete(apiVersion, kind, NAMESPACE, metadata.name));
+
+/** Helm deletes what only the old revision has, unless the live object is marked `keep`. */
+const replaceObjects = (cluster: Cluster, old: readonly KubeObject[], objects: readonly KubeObject[]): void => {
+  for (const object of objects) if (!getHookEvents(object)) write(cluster, object);
+  for (const object of old) {
+    if (getHookEvents(object) || objects.some((other) => isSameObject(object, other))) continue;
+    const live = getLive(cluster, object);
+    if (live !== null && live.metadata.annotations?.['helm.sh/resource-policy'] !== 'keep') remove(cluster, object);
+  }
 };
+
+const formatRelease = ({ config, objects, status, description }: Omit<HelmRevision, 'revision'>): string => {
+  const hooks = objects.filter(getHookEvents).map((hook) => ({
+    name: hook.metadata.name,
+    events: getHookEvents(hook)?.split(','),
+    delete_policies: hook.metadata.annotations?.['helm.sh/hook-delete-policy']?.split(','),
+    manifest: JSON.stringify(hook),
+  }));
+  const manifest = objects
+    .filter((object) => !getHookEvents(object))
+    .map((object) => `---\n${JSON.stringify(object)}\n`)
+    .join('');
+  return JSON.stringify({ info: { description, status }, config, manifest, hooks });
+};
+
+const parseManifest = (manifest: string): readonly KubeObject[] =>
+  parseAllDocuments(manifest).map((document) => document.toJS() as KubeObject);
+
+const saveRecord = (cluster: Cluster, revision: HelmRevision): void => {
+  const release = btoa(gzipSync(formatRelease(revision)).toString('base64'));
+  const labels = { owner: 'helm', name: 'shop', status: revision.status };
+  const metadata = { name: `${HELM_RECORD}${revision.revision}`, namespace: NAMESPACE, labels };
+  asNobody(() => cluster.apply([{ apiVersion: 'v1', kind: 'Secret', metadata, data: { release } }]));
+};
+
+/** The cluster has the truth about a revision's status, and somebody else may have changed it. */
+const loadRecord = (cluster: Cluster, revision: HelmRevision): void => {
+  const record = cluster.get('v1', 'Secret', NAMESPACE, `${HELM_RECORD}${revision.revision}`);
+  if (record === null) return;
+  const { release } = record['data'] as { release: string };
+  Object.assign(revision, JSON.parse(gunzipSync(Buffer.from(atob(release), 'base64')).toString()).info);
+};
+
+/** The action writes each flag as one word. */
+const getFlagValues = (args: readonly string[], ...names: readonly string[]): readonly string[] =>
+  args.filter((word) => names.includes(word.split('=')[0] ?? '')).map((word) => word.slice(word.indexOf('=') + 1));
 
 /** The release is installed with `values`. `chart` renders the values of `--set`. */
 export const mockHelm = (
@@ -56,60 +111,80 @@ export const mockHelm = (
   chart: (values: HelmRevision['config']) => readonly KubeObject[],
   values: HelmRevision['config'],
 ): MockHelm => {
-  const history: HelmRevision[] = [
-    { revision: 1, status: 'deployed', description: 'Install complete', config: values, objects: chart(values) },
-  ];
-  const writeAll = (objects: readonly KubeObject[]): void => {
-    for (const object of objects) if (!eventsOf(object)) write(cluster, object);
+  const first = {
+    revision: 1,
+    status: 'deployed',
+    description: 'Install complete',
+    config: values,
+    objects: chart(values),
   };
+  const history: HelmRevision[] = [first];
+  const setStatus = (revision: HelmRevision, status: string, description = revision.description): void =>
+    saveRecord(cluster, Object.assign(revision, { status, description }));
+
   /** A run that is killed meanwhile leaves the revision pending. */
-  const deploy = async (
-    { config, objects }: Pick<HelmRevision, 'config' | 'objects'>,
-    status: string,
-    description: string,
-  ): Promise<HelmRevision> => {
-    const added = { revision: history.length + 1, status, description, config, objects };
+  const deploy = async (next: Omit<HelmRevision, 'revision'>, old: HelmRevision | undefined): Promise<HelmRevision> => {
+    const added = { ...next, revision: history.length + 1 };
     history.push(added);
-    writeAll(objects);
+    saveRecord(cluster, added);
+    replaceObjects(cluster, old?.objects ?? [], added.objects);
     await new Promise((resolve) => setTimeout(resolve, WAIT_MS));
-    const isFailed = helm.failure !== null && status === 'pending-upgrade';
-    for (const old of history) if (old.status === 'deployed' && !isFailed) old.status = 'superseded';
-    added.status = isFailed ? 'failed' : 'deployed';
+    const isUpgrade = added.status === 'pending-upgrade';
+    if (isUpgrade && helm.failure !== null) {
+      setStatus(added, 'failed', `Upgrade "shop" failed: ${helm.failure}`);
+      return added;
+    }
+    for (const earlier of history) if (earlier.status === 'deployed') setStatus(earlier, 'superseded');
+    setStatus(added, 'deployed', isUpgrade ? 'Upgrade complete' : added.description);
     return added;
   };
-  const rollback = (to: HelmRevision): Promise<HelmRevision> =>
-    deploy(to, 'pending-rollback', `Rollback to ${to.revision}`);
-  const upgrade: MockProgram = async (args) => {
+
+  const rollback = (target: HelmRevision): Promise<HelmRevision> =>
+    deploy({ ...target, status: 'pending-rollback', description: `Rollback to ${target.revision}` }, history.at(-1));
+
+  const upgrade: MockProgram = async (args, readFile) => {
     if (history.at(-1)?.status.startsWith('pending'))
       return { error: 'UPGRADE FAILED: another operation (install/upgrade/rollback) is in progress' };
-    const config = Object.fromEntries(
-      args
-        .filter((_, index) => ['--set', '--set-string'].includes(args[index - 1] ?? ''))
-        .map((pair) => pair.split('=')),
-    );
-    const rendered = { config, objects: chart(config) };
-    if (args.includes('--dry-run=server')) return printed(rendered);
-    for (const hook of args.includes('--no-hooks') ? [] : rendered.objects.filter(eventsOf)) {
-      cluster.delete(hook.apiVersion, hook.kind, 'shop', hook.metadata.name);
+    const config = Object.fromEntries(getFlagValues(args, '--set', '--set-string').map((pair) => pair.split('=')));
+    // The action's post-renderer prints the file that its last argument names. Helm 3 does not pass it the hooks.
+    const manifest = getFlagValues(args, '--post-renderer-args').slice(-1).map(readFile)[0];
+    const own = chart(config);
+    const objects = manifest === undefined ? own : [...parseManifest(manifest), ...own.filter(getHookEvents)];
+    const rendered = { config, objects, status: 'pending-upgrade', description: 'Preparing upgrade' };
+    if (args.includes('--dry-run=server')) return { stdout: formatRelease(rendered) };
+    for (const hook of args.includes('--no-hooks') ? [] : rendered.objects.filter(getHookEvents)) {
+      remove(cluster, hook);
       write(cluster, hook);
     }
-    const before = history.findLast(({ status }) => status === 'deployed');
-    if ((await deploy(rendered, 'pending-upgrade', 'Upgrade complete')).status === 'deployed') return { stdout: '' };
-    if (args.includes('--atomic') && before !== undefined) await rollback(before);
+    const deployed = history.findLast(({ status }) => status === 'deployed');
+    if ((await deploy(rendered, deployed)).status === 'deployed') return { stdout: '' };
+    if (args.includes('--atomic') && deployed !== undefined) await rollback(deployed);
     return { error: `UPGRADE FAILED: ${helm.failure}` };
   };
-  const program: MockProgram = async (args) => {
-    const [verb, , third, fourth] = args;
-    if (verb === 'upgrade') return upgrade(args);
+
+  const program: MockProgram = async (args, readFile) => {
+    for (const revision of history) loadRecord(cluster, revision);
+    const [verb, , operand] = args.filter((word) => !word.startsWith('-'));
+    if (verb === 'upgrade') return upgrade(args, readFile);
+    if (verb === 'version') return { stdout: 'v3.19.0' };
+    if (verb === 'package') {
+      writeFileSync(join(getFlagValues(args, '--destination')[0] ?? '', 'shop-1.0.0.tgz'), 'the chart');
+      return { stdout: '' };
+    }
+    // The action has Helm read values files for a chart without objects. This mock reads none.
+    if (verb === 'install') return { stdout: '{}' };
     if (verb === 'history')
       return {
         stdout: JSON.stringify(history.map(({ revision, status, description }) => ({ revision, status, description }))),
       };
-    const found = history[Number(verb === 'status' ? fourth : third) - 1];
+    const found = history[Number(verb === 'status' ? getFlagValues(args, '--revision')[0] : operand) - 1];
     if (found === undefined) return { error: 'release: not found' };
-    return verb === 'status' ? printed(found) : rollback(found).then(() => ({ stdout: '' }));
+    if (verb === 'rollback') await rollback(found);
+    return { stdout: verb === 'status' ? formatRelease(found) : '' };
   };
+
   const helm: MockHelm = { program, history, failure: null };
-  writeAll(chart(values));
+  saveRecord(cluster, first);
+  replaceObjects(cluster, [], first.objects);
   return helm;
 };

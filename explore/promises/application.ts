@@ -1,5 +1,6 @@
 import { tagOf } from '../../sandbox/cluster/behaviour.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
+import { HELM_RECORD } from '../../sandbox/helm.ts';
 import { asOf, CANARY, happenedOf, imageIn, statusOf, versionsOf } from '../reading.ts';
 import type { Story } from '../story.ts';
 import { first, type Promised } from './promise.ts';
@@ -62,4 +63,44 @@ const allOrNothing: Promised = {
   },
 };
 
-export const application: readonly Promised[] = [ownConfig, migratedFirst, migratedOnce, allOrNothing];
+const keepsData: Promised = {
+  says: 'no volume claim and no Secret of the application is deleted',
+  brokenBy: ({ versions }) =>
+    first(versions, ({ kind, name, object, byHand }) => {
+      const isData = kind === 'PersistentVolumeClaim' || (kind === 'Secret' && !name.includes('-canary-'));
+      return isData && object === null && !byHand ? `${kind} ${name} was deleted` : null;
+    }),
+};
+
+const keepsRunningJobs: Promised = {
+  says: 'a migration is not deleted while it runs',
+  brokenBy: (story) => {
+    const jobs = versionsOf(story, 'Job', 'migrate');
+    const deleted = jobs.filter((_, index) => jobs[index + 1]?.object === null);
+    return first(deleted, ({ object }) =>
+      /"(?:Complete|Failed)"/.test(JSON.stringify(object?.status)) ? null : `that of ${imageIn(object)} was`,
+    );
+  },
+};
+
+const unblocksHelm: Promised = {
+  says: 'in the end no Helm revision is pending',
+  brokenBy: ({ versions }) => {
+    const records = new Map(
+      versions.filter(({ name }) => name.startsWith(HELM_RECORD)).map(({ name, object }) => [name, object]),
+    );
+    return first([...records], ([name, record]) =>
+      record?.metadata.labels?.['status']?.startsWith('pending') ? `${name} is` : null,
+    );
+  },
+};
+
+export const application: readonly Promised[] = [
+  ownConfig,
+  migratedFirst,
+  migratedOnce,
+  allOrNothing,
+  keepsData,
+  keepsRunningJobs,
+  unblocksHelm,
+];

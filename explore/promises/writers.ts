@@ -51,7 +51,7 @@ const VERSION = '/metadata/resourceVersion';
 /** A patch tests a mark, or the version of an object that has none yet; a deletion names the one object that it means. */
 const isGuarded = (call: Call): boolean => {
   if (call.verb === 'create') return true;
-  if (call.verb === 'delete') return isObject(call.body) && isObject(call.body['preconditions'] ?? null);
+  if (call.verb === 'delete') return /"preconditions":\{"uid":"[^"]/.test(JSON.stringify(call.body));
   const metadata = isObject(call.body) ? call.body['metadata'] : null;
   if (isObject(metadata)) return typeof metadata['resourceVersion'] === 'string';
   return operationsOf(call).some(({ op, path }) => op === 'test' && (path.includes(MARK) || path === VERSION));

@@ -51,8 +51,8 @@ export const openPrivateFolder = (parent: string | null): FolderFiles => {
     descriptors,
     writeFile,
     writeSecret,
-    readFileEndingWith: (ending) => {
-      const name = readdirSync(path).find((candidate) => candidate.endsWith(ending));
+    readFile: (matches) => {
+      const name = readdirSync(path).find(matches);
       return name === undefined ? null : readFileSync(join(path, name));
     },
     remove: () => {

@@ -1,5 +1,7 @@
 // The `Tools` port: runs Helm, kubectl and Kustomize on this machine.
 import { spawn } from 'node:child_process';
+import { readFileSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { PrivateFolder, Program, ProgramResult, RunOptions, Tools } from '../ports/application.ts';
 import type { Environment } from '../ports/host.ts';
 import { findManifestFiles, MAX_MANIFEST_MIB, type ManifestRoots } from './manifest-files.ts';
@@ -24,7 +26,7 @@ interface Launch {
 }
 
 const execute = (program: Program, args: readonly string[], launch: Launch): Promise<ProgramResult> =>
-  new Promise((resolve) => {
+  new Promise((finish) => {
     const { cwd, env, stdin, descriptors } = launch;
     const child = spawn(program, [...args], {
       cwd,
@@ -46,31 +48,48 @@ const execute = (program: Program, args: readonly string[], launch: Launch): Pro
     child.stderr?.setEncoding('utf8').on('data', (chunk: string) => {
       stderr = (stderr + chunk).slice(-MAX_ERROR_LENGTH);
     });
-    child.on('error', () => resolve({ kind: 'not-installed' }));
+    child.on('error', () => finish({ kind: 'not-installed' }));
     child.on('close', (code) => {
       if (size > MAX_OUTPUT_BYTES) {
         const error = `Error: the release is larger than ${MAX_MANIFEST_MIB} MiB`;
-        resolve({ kind: 'exited', code: 1, stdout: '', stderr: error });
+        finish({ kind: 'exited', code: 1, stdout: '', stderr: error });
         return;
       }
-      resolve({ kind: 'exited', code: code ?? 1, stdout: Buffer.concat(chunks).toString('utf8'), stderr });
+      finish({ kind: 'exited', code: code ?? 1, stdout: Buffer.concat(chunks).toString('utf8'), stderr });
     });
   });
 
-/** `HELM_KUBEAPISERVER`, `HELM_KUBETOKEN` and the like would override the kubeconfig. */
-const buildHelmEnvironment = (options: ToolsOptions, folder: FolderFiles): Environment => {
+const readPath: Tools['readPath'] = (path) => {
+  try {
+    const stats = statSync(path);
+    if (stats.isDirectory()) return { kind: 'folder' };
+    return stats.isFile() ? { kind: 'file', content: readFileSync(path) } : null;
+  } catch {
+    return null;
+  }
+};
+
+const runProgram = (
+  options: ToolsOptions,
+  folder: FolderFiles,
+  program: Program,
+  args: readonly string[],
+  { stdin, environment }: RunOptions = {},
+): Promise<ProgramResult> => {
+  const launch = { cwd: options.workspace, stdin, descriptors: folder.descriptors };
+  if (program !== 'helm') return execute(program, args, { ...launch, env: { ...options.environment, ...environment } });
+  // `readHelmCommand` has refused every `HELM_KUBE*` variable that differs from this kubeconfig.
   const kept = Object.entries(options.environment).filter(([name]) => !/^(?:HELM_KUBE|INPUT_)/.test(name));
-  return { ...Object.fromEntries(kept), KUBECONFIG: folder.writeSecret(options.kubeconfig()) };
+  const kubeconfig = folder.writeSecret(options.kubeconfig());
+  const env = { ...Object.fromEntries(kept), ...environment, KUBECONFIG: kubeconfig };
+  // If it cannot read the file that the variable names, Helm uses the cluster that it runs in. With the flag it fails.
+  return execute(program, args.toSpliced(1, 0, `--kubeconfig=${kubeconfig}`), { ...launch, env });
 };
 
 export const createTools = (options: ToolsOptions): Tools => {
   const withFolder = async <Value>(use: (folder: PrivateFolder) => Promise<Value>): Promise<Value> => {
     const folder = openPrivateFolder(options.temporary);
-    const run = (program: Program, args: readonly string[], { stdin, environment }: RunOptions = {}) => {
-      const base = program === 'helm' ? buildHelmEnvironment(options, folder) : options.environment;
-      const env = { ...base, ...environment };
-      return execute(program, args, { cwd: options.workspace, env, stdin, descriptors: folder.descriptors });
-    };
+    const run: Tools['run'] = (program, args, runOptions) => runProgram(options, folder, program, args, runOptions);
     try {
       return await use({ ...folder, run });
     } finally {
@@ -81,6 +100,8 @@ export const createTools = (options: ToolsOptions): Tools => {
     environment: options.environment,
     run: (program, args, runOptions) => withFolder((folder) => folder.run(program, args, runOptions)),
     withFolder,
+    node: process.execPath,
+    readPath: (path) => readPath(resolve(options.workspace, path)),
     manifests: (path) => findManifestFiles(options, path),
   };
 };

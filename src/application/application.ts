@@ -5,46 +5,56 @@ import type { Tools } from '../ports/application.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { ApplicationSpec } from '../rollout/model/application.ts';
-import { redactor } from '../util/redact.ts';
 import { ok, problem } from '../util/units.ts';
-import { createHelm, type Helm } from './helm/client.ts';
+import { loadChart, loadChartAgain, withGeneratedValues } from './chart.ts';
+import { createHelm, type Helm, type HelmRelease } from './helm/client.ts';
 import { readHelmCommand } from './helm/command.ts';
-import { readObjects } from './objects/convert.ts';
+import type { GeneratedDocument } from './helm/generated.ts';
+import type { PendingWatch } from './helm/recover.ts';
+import { createSecrets, type Secrets } from './secrets.ts';
 import {
   digestOf,
   type Loaded,
-  loadChart,
   loadManifests,
+  objectsIn,
   type Source,
-  secretValuesOf,
+  type SourceReader,
   withMigrations,
 } from './source.ts';
+
+export interface InstalledRevision {
+  readonly release: HelmRelease;
+  readonly objects: readonly KubeObject[];
+}
 
 export interface Application {
   readonly cluster: Cluster;
   readonly clock: Clock;
-  readonly tools: Tools;
   /** undefined: the job has none of the inputs, as in a sweep. */
   readonly spec: ApplicationSpec | undefined;
+  readonly secrets: Secrets;
+  /** The pending Helm revisions that this process is watching, by the name of their record. */
+  readonly pendingRevisions: Map<string, PendingWatch>;
   /** The namespace that `helm` or the manifests give the Deployment; null: they give none. */
   namespaceOf(deployment: string): Promise<string | null>;
   /** null: there is no `helm` input. */
   helm(namespace: string): Loaded<Helm> | null;
   /** The first source that was read is kept. `isInstall`: there is no Helm release yet. `images`: with moving tags resolved. */
   source(namespace: string, isInstall?: boolean, images?: readonly string[]): Promise<Loaded<Source>>;
-  /** The objects of a Helm revision; null: they cannot be read. */
-  revision(namespace: string, number: number): Promise<readonly KubeObject[] | null>;
-  /** A message of Helm or of the API server, without the values that it quotes. */
-  hide(text: string): string;
+  /** Renders the fetched chart for a plan. The cluster, which a chart can read, may have changed while this run waited. */
+  renderForPlan(helm: Helm, namespace: string, isInstall: boolean): Promise<Loaded<Source>>;
+  /** From now on the source has these documents in place of its own. */
+  useGenerated(documents: readonly GeneratedDocument[]): Promise<Loaded<Source>>;
+  revision(helm: Helm, number: number): Promise<Loaded<InstalledRevision>>;
 }
 
 export interface ApplicationOptions extends Pick<Application, 'cluster' | 'clock' | 'spec'> {
   readonly tools: Tools;
+  /** The name of the kubeconfig context in use. */
+  readonly context: string | null;
+  /** Writes a line to the job's log that no report repeats. */
+  readonly logOnly: (text: string) => void;
 }
-
-/** For an immutable or unknown field, the API server quotes the whole object. Helm 3 quotes its patch. */
-const QUOTED_OBJECT = /(?<=Invalid value): (?:\S*\{.*\}"?|"map\[.*\]")|(?<=with patch:?) \S*\{.*\}"?/s;
-const LONGEST_MESSAGE = 1_000;
 
 const NO_INPUTS: Finding = finding(
   'apply-unreadable',
@@ -52,30 +62,58 @@ const NO_INPUTS: Finding = finding(
   'This job has no `helm`, `apply` or `migrations` input',
 );
 
-export const openApplication = ({ cluster, clock, spec, tools }: ApplicationOptions): Application => {
-  const command = spec?.helm == null ? null : readHelmCommand(spec.helm, tools.environment);
-  const revisions = new Map<number, readonly KubeObject[]>();
+export const openApplication = ({ cluster, clock, spec, tools, context, logOnly }: ApplicationOptions): Application => {
+  const command = spec?.helm == null ? null : readHelmCommand(spec.helm, tools.environment, context);
+  const secrets = createSecrets();
+  if (command?.ok) secrets.addCommand(command.value);
+  const clients = new Map<string, Helm>();
+  const revisions = new Map<number, InstalledRevision>();
   let known: Source | null = null;
-  const hide = (text: string): string => {
-    const objects = [...(known?.objects ?? []), ...(known?.migrations ?? []).map(({ object }) => object)];
-    const secrets = [...(command?.ok ? command.value.secrets : []), ...secretValuesOf(objects)];
-    return redactor(secrets)(text.replace(QUOTED_OBJECT, '')).slice(0, LONGEST_MESSAGE);
+  let lastToolError = '';
+
+  /** The only place where the text of a tool's error leaves this folder. A poll that keeps failing logs it once. */
+  const logToolError = (tool: string, error: string): void => {
+    const text = `${tool} failed: ${secrets.hideInToolError(error)}`;
+    if (text !== lastToolError) logOnly(text);
+    lastToolError = text;
   };
-  const helm: Application['helm'] = (namespace) =>
-    command?.ok ? ok(createHelm(tools, command.value, namespace, hide)) : command;
-  const load = async (namespace: string, isInstall: boolean, images: readonly string[]): Promise<Loaded<Source>> => {
-    if (spec === undefined) return problem([NO_INPUTS]);
-    const client = helm(namespace);
-    if (client !== null) return client.ok ? loadChart(tools, spec, client.value, isInstall) : client;
-    if (spec.apply.length > 0) return loadManifests(tools, spec);
-    const split = await withMigrations(tools, spec, [], { images });
-    return split.ok ? ok({ ...split.value, digest: digestOf([images, spec.followers, split.value]) }) : split;
+  const reader: SourceReader = { tools, secrets, logToolError };
+
+  const helm: Application['helm'] = (namespace) => {
+    if (!command?.ok) return command;
+    const client = clients.get(namespace) ?? createHelm({ ...reader, command: command.value, namespace });
+    clients.set(namespace, client);
+    return ok(client);
   };
-  const source: Application['source'] = async (namespace, isInstall = false, images = spec?.images ?? []) => {
-    const loaded = known === null ? await load(namespace, isInstall, images) : ok(known);
+
+  const remember = (loaded: Loaded<Source>): Loaded<Source> => {
     if (loaded.ok) known = loaded.value;
     return loaded;
   };
+
+  const load = async (namespace: string, isInstall: boolean, images: readonly string[]): Promise<Loaded<Source>> => {
+    if (spec === undefined) return problem([NO_INPUTS]);
+    const client = helm(namespace);
+    if (client !== null) return client.ok ? loadChart(reader, spec, client.value, isInstall) : client;
+    if (spec.apply.length > 0) return loadManifests(reader, spec);
+    const split = await withMigrations(reader, spec, [], { images });
+    return split.ok ? ok({ ...split.value, digest: digestOf([images, spec.followers, split.value]) }) : split;
+  };
+
+  const source: Application['source'] = async (namespace, isInstall = false, images = spec?.images ?? []) =>
+    known === null ? remember(await load(namespace, isInstall, images)) : ok(known);
+
+  const renderForPlan: Application['renderForPlan'] = async (client, namespace, isInstall) => {
+    const earlier = await source(namespace, isInstall);
+    if (!earlier.ok || spec === undefined) return earlier;
+    return remember(await loadChartAgain(reader, spec, client, isInstall, earlier.value));
+  };
+
+  const useGenerated: Application['useGenerated'] = async (documents) =>
+    known === null || spec === undefined
+      ? problem([NO_INPUTS])
+      : remember(await withGeneratedValues(reader, spec, known, documents));
+
   const namespaceOf: Application['namespaceOf'] = async (deployment) => {
     if (command !== null) return command.ok ? command.value.namespace : null;
     const loaded = spec === undefined || spec.apply.length === 0 ? null : await source('');
@@ -85,14 +123,31 @@ export const openApplication = ({ cluster, clock, spec, tools }: ApplicationOpti
       null
     );
   };
-  const revision: Application['revision'] = async (namespace, number) => {
-    const client = helm(namespace);
-    if (!revisions.has(number) && client?.ok) {
-      const release = await client.value.revision(number);
-      const parsed = release.ok ? await readObjects(tools, '', release.value.manifest) : release;
-      if (parsed.ok) revisions.set(number, parsed.value);
-    }
-    return revisions.get(number) ?? null;
+
+  const revision: Application['revision'] = async (client, number) => {
+    const cached = revisions.get(number);
+    if (cached !== undefined) return ok(cached);
+    const release = await client.revision(number);
+    if (!release.ok) return problem([release.problem]);
+    const objects = await objectsIn(reader, 'helm', `revision ${number}`, release.value.manifest);
+    if (!objects.ok) return objects;
+    const installed = { release: release.value, objects: objects.value };
+    revisions.set(number, installed);
+    return ok(installed);
   };
-  return { cluster, clock, tools, spec, namespaceOf, helm, source, revision, hide };
+
+  const pendingRevisions = new Map<string, PendingWatch>();
+  return {
+    cluster,
+    clock,
+    spec,
+    secrets,
+    pendingRevisions,
+    namespaceOf,
+    helm,
+    source,
+    renderForPlan,
+    useGenerated,
+    revision,
+  };
 };

@@ -9,11 +9,10 @@ import { canonical, fieldsOf } from '../util/shape.ts';
 import type { Json } from '../util/units.ts';
 import type { Application } from './application.ts';
 import { podTemplateOf } from './objects/workloads.ts';
-import { helmOf } from './tasks/helm.ts';
 import { startKey } from './tasks/migrations.ts';
-import { objectsOf } from './tasks/objects.ts';
+import { describeMissingFiles, findHelm, findSource, withReleaseObjects } from './tasks/release-files.ts';
 import { tasksOf } from './tasks/steps.ts';
-import { type Advanced, noFiles, runTasks, sourceOf, type Task, type Work } from './tasks/task.ts';
+import { type Advanced, DONE, runTasks, type Task, type Work } from './tasks/task.ts';
 
 const MOST_NAMED = 20;
 
@@ -79,7 +78,11 @@ export const createDriver = (application: Application): ApplicationDriver => {
     restoreEnv: async (rollout) => {
       const [work, saved] = [workOf(rollout, () => undefined), rollout.plan.target.template];
       if (work === null || !hasEnvDigests(saved)) return null;
-      const template = withEnvValues(fieldsOf(saved), (await objectsOf(work)).map(podTemplateOf)) as Json;
+      let template = saved;
+      await withReleaseObjects(work, (objects) => {
+        template = withEnvValues(fieldsOf(saved), objects.map(podTemplateOf)) as Json;
+        return DONE;
+      });
       const advanced = { progress: rollout.application ?? NO_PROGRESS, waitingFor: null, template };
       return canonical(template) === canonical(saved) ? null : { kind: 'done', notes: [], advanced };
     },
@@ -89,8 +92,8 @@ export const createDriver = (application: Application): ApplicationDriver => {
       const { via, helm, migrations } = work.plan;
       if (via === 'followers' && migrations.every((one) => rollout.application?.done.includes(startKey(one))))
         return null;
-      const has = helm?.rollbackTo === undefined ? (await sourceOf(work)) !== null : helmOf(work) !== null;
-      return has ? null : `${noFiles(work)}. Add the input, and check out the same commit`;
+      const has = helm?.rollbackTo === undefined ? (await findSource(work)) !== null : findHelm(work) !== null;
+      return has ? null : `${describeMissingFiles(work)}. Add the input, and check out the same commit`;
     },
   };
 };

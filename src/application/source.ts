@@ -1,15 +1,23 @@
-// Reads what is released: renders the chart, or reads the manifests. The content stays in memory.
+// Reads the manifests and the migrations of a release. The content stays in memory.
 import { createHash } from 'node:crypto';
 import { type Finding, finding } from '../findings/finding.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { Tools } from '../ports/application.ts';
 import type { ApplicationSpec, Migration } from '../rollout/model/application.ts';
-import { canonical, type Fields, fieldsOf, listOf, textOf } from '../util/shape.ts';
+import { canonical } from '../util/shape.ts';
 import { ok, problem, type Result } from '../util/units.ts';
-import type { Helm, HelmRelease } from './helm/client.ts';
+import type { RenderedChart } from './chart.ts';
 import { annotationOf } from './objects/apply.ts';
 import { readObjects } from './objects/convert.ts';
-import { imagesOf, isJob, matchingImages, withImages } from './objects/workloads.ts';
+import { isJob, matchingImages, withImages } from './objects/workloads.ts';
+import type { Secrets } from './secrets.ts';
+
+export interface SourceReader {
+  readonly tools: Tools;
+  readonly secrets: Secrets;
+  /** Writes to the job's log, and to no report. */
+  readonly logToolError: (tool: string, error: string) => void;
+}
 
 /** A migration with its content. */
 export interface SourceMigration extends Pick<Migration, 'when' | 'replaces' | 'deleteOn'> {
@@ -19,12 +27,14 @@ export interface SourceMigration extends Pick<Migration, 'when' | 'replaces' | '
 
 export interface Source {
   readonly digest: string;
+  /** The digest that the third released version gave a chart. Its open rollouts have that one. */
+  readonly earlierDigest?: string;
   /** Without the migrations. */
   readonly objects: readonly KubeObject[];
   /** In the order in which they run. */
   readonly migrations: readonly SourceMigration[];
-  /** Of a chart; absent for one that cannot be rendered before its CRDs are installed. */
-  readonly rendered?: HelmRelease;
+  /** Is unset for manifests, and for a chart that cannot be rendered before its CRDs are installed. */
+  readonly chart?: RenderedChart;
 }
 
 export type Loaded<Value> = Result<Value, readonly Finding[]>;
@@ -32,59 +42,72 @@ export type Loaded<Value> = Result<Value, readonly Finding[]>;
 export const digestOf = (content: unknown): string =>
   createHash('sha256').update(canonical(content)).digest('hex').slice(0, 16);
 
-const all = <Value>(results: readonly Loaded<readonly Value[]>[]): Loaded<readonly Value[]> => {
+export const isSameRelease = (
+  source: Partial<Pick<Source, 'digest' | 'earlierDigest'>>,
+  digest: string | undefined,
+): boolean => digest !== undefined && (digest === source.digest || digest === source.earlierDigest);
+
+/** The objects in the manifest, including the Jobs that `migrations` names. */
+export const listManifestObjects = ({
+  objects,
+  migrations,
+}: Pick<Source, 'objects' | 'migrations'>): readonly KubeObject[] => [
+  ...objects,
+  ...migrations.filter(({ origin }) => origin === 'release').map(({ object }) => object),
+];
+
+export const concatLoaded = <Value>(results: readonly Loaded<readonly Value[]>[]): Loaded<readonly Value[]> => {
   const findings = results.flatMap((one) => (one.ok ? [] : one.problem));
   return findings.length > 0 ? problem(findings) : ok(results.flatMap((one) => (one.ok ? one.value : [])));
 };
 
 export const objectsIn = async (
-  tools: Tools,
+  { tools, secrets }: SourceReader,
   input: string,
   file: string,
   text: string,
 ): Promise<Loaded<readonly KubeObject[]>> => {
   const parsed = await readObjects(tools, file, text);
+  if (parsed.ok) secrets.addObjects(parsed.value);
   return parsed.ok
     ? parsed
     : problem([finding(input === 'helm' ? 'helm-failed' : 'apply-unreadable', input, parsed.problem)]);
 };
 
+/** From these words on, Kustomize quotes a line of a `.env` file, a literal, a patch or a whole object. */
+const KUSTOMIZE_QUOTES = /(utf8 bytes|literal sources?|key name|patch(?= ?[:"[])|patch from|map\[|\{).*/s;
+
 /** `kustomize` first: a team that has it builds with it, and it is newer than the one in kubectl. */
 const build = async (
-  tools: Tools,
+  reader: SourceReader,
   input: string,
   path: string,
   folder: string,
 ): Promise<Loaded<readonly KubeObject[]>> => {
-  const own = await tools.run('kustomize', ['build', folder]);
-  const built = own.kind === 'exited' ? own : await tools.run('kubectl', ['kustomize', folder]);
+  const own = await reader.tools.run('kustomize', ['build', folder]);
+  const built = own.kind === 'exited' ? own : await reader.tools.run('kubectl', ['kustomize', folder]);
   if (built.kind === 'not-installed') {
     const message = `${path} is a kustomization, and neither \`kustomize\` nor \`kubectl\` is on the PATH`;
     return problem([finding('program-not-installed', input, message, 'Install one of them in an earlier step')]);
   }
-  if (built.code === 0) return objectsIn(tools, input, `kustomize build ${path}`, built.stdout);
-  // It quotes the literals of a secretGenerator, and whole objects.
-  const error = built.stderr
-    .trim()
-    .split('\n')
-    .at(-1)
-    ?.replace(/(literal sources? |map\[|\{").*/, '$1…')
-    .slice(0, 500);
-  return problem([finding('apply-unreadable', input, `Kustomize cannot build ${path}: ${error}`)]);
+  if (built.code === 0) return objectsIn(reader, input, `kustomize build ${path}`, built.stdout);
+  const error = built.stderr.slice(Math.max(0, built.stderr.search(/^error: /im))).split('\n')[0] ?? '';
+  reader.logToolError('Kustomize', error.replace(/^error: /i, '').replace(KUSTOMIZE_QUOTES, '$1 …'));
+  return problem([finding('apply-unreadable', input, `Kustomize cannot build ${path}. The log has its error`)]);
 };
 
 const readPaths = async (
-  tools: Tools,
+  reader: SourceReader,
   input: string,
   paths: readonly string[],
 ): Promise<Loaded<readonly KubeObject[]>> => {
   const read = async (path: string): Promise<Loaded<readonly KubeObject[]>> => {
-    const found = tools.manifests(path);
+    const found = reader.tools.manifests(path);
     if (found.kind === 'refused') return problem([finding('apply-unreadable', input, `${path} ${found.why}`)]);
-    if (found.kind === 'kustomization') return build(tools, input, path, found.folder);
-    return all(await Promise.all(found.files.map((file) => objectsIn(tools, input, file.path, file.text))));
+    if (found.kind === 'kustomization') return build(reader, input, path, found.folder);
+    return concatLoaded(await Promise.all(found.files.map((file) => objectsIn(reader, input, file.path, file.text))));
   };
-  return all(await Promise.all(paths.map(read)));
+  return concatLoaded(await Promise.all(paths.map(read)));
 };
 
 const NAMED_JOB = /^jobs?(?:\.batch)?\/([a-z0-9][-a-z0-9.]*)$/i;
@@ -102,7 +125,7 @@ const isMarkedAsHook = (job: KubeObject): boolean =>
 
 /** Takes the migrations out of `objects`, and adds those of other files, with `images` set. */
 export const withMigrations = async (
-  tools: Tools,
+  reader: SourceReader,
   { migrations: entries, helm }: ApplicationSpec,
   objects: readonly KubeObject[],
   { images = [], hooks = [] }: { readonly images?: readonly string[]; readonly hooks?: readonly SourceMigration[] },
@@ -120,7 +143,7 @@ export const withMigrations = async (
       ]);
     const name = jobNameIn(entry);
     if (name === null) {
-      const read = await readPaths(tools, 'migrations', [entry]);
+      const read = await readPaths(reader, 'migrations', [entry]);
       if (!read.ok) return read;
       if (read.value.length === 0 || !read.value.every(isJob))
         return missing(`${entry} must have Jobs, and no other objects`);
@@ -133,7 +156,7 @@ export const withMigrations = async (
       `The release has no Job ${name}. Its Jobs: ${jobs.map(({ metadata }) => metadata.name).join(', ') || 'none'}`,
     );
   };
-  const named = all(await Promise.all([...new Set(entries)].map(ofEntry)));
+  const named = concatLoaded(await Promise.all([...new Set(entries)].map(ofEntry)));
   if (!named.ok) return named;
   const isNamed = (one: KubeObject): boolean =>
     isJob(one) && named.value.some(({ object }) => object.metadata.name === one.metadata.name);
@@ -144,80 +167,8 @@ export const withMigrations = async (
   });
 };
 
-export const loadManifests = async (tools: Tools, spec: ApplicationSpec): Promise<Loaded<Source>> => {
-  const read = await readPaths(tools, 'apply', spec.apply);
-  const split = read.ok ? await withMigrations(tools, spec, read.value, {}) : read;
+export const loadManifests = async (reader: SourceReader, spec: ApplicationSpec): Promise<Loaded<Source>> => {
+  const read = await readPaths(reader, 'apply', spec.apply);
+  const split = read.ok ? await withMigrations(reader, spec, read.value, {}) : read;
   return split.ok ? ok({ ...split.value, digest: digestOf(split.value) }) : split;
 };
-
-/** By weight, then by name: https://helm.sh/docs/topics/charts_hooks/ */
-const hooksOf = async (
-  tools: Tools,
-  hooks: readonly Fields[],
-  event: string,
-  when: Migration['when'],
-): Promise<Loaded<readonly SourceMigration[]>> => {
-  const sorted = hooks
-    .filter(({ events }) => listOf(events).includes(event))
-    .sort(
-      (a, b) =>
-        Number(a['weight'] ?? 0) - Number(b['weight'] ?? 0) ||
-        Number(String(a['name']) > String(b['name'])) - Number(String(a['name']) < String(b['name'])),
-    );
-  return all(
-    await Promise.all(
-      sorted.map(async ({ path, manifest, delete_policies }) => {
-        const parsed = await objectsIn(tools, 'helm', textOf(path) ?? 'hook', textOf(manifest) ?? '');
-        const policies = listOf(delete_policies);
-        const deleteOn = (['succeeded', 'failed'] as const).filter((result) => policies.includes(`hook-${result}`));
-        const replaces = policies.length === 0 || policies.includes('before-hook-creation');
-        const hook = (object: KubeObject): SourceMigration => ({ object, origin: 'hook', when, replaces, deleteOn });
-        return parsed.ok ? ok(parsed.value.map(hook)) : parsed;
-      }),
-    ),
-  );
-};
-
-/**
- * Pre-upgrade hooks must run before the canary, and only once, so Helm gets `--no-hooks`. That flag skips the post-upgrade
- * hooks too, which the action then runs as well.
- */
-export const loadChart = async (
-  tools: Tools,
-  spec: ApplicationSpec,
-  helm: Helm,
-  isInstall: boolean,
-): Promise<Loaded<Source>> => {
-  const { unset, args, has } = helm.command;
-  if (unset.length > 0) {
-    const message = `The variable ${[...new Set(unset)].join(', ')} is not set`;
-    return problem([finding('helm-arguments', 'helm', message, 'Set it under `env` of this step')]);
-  }
-  const rendered = await helm.render();
-  // A dry run does not install the chart's own `crds/`, so this first install cannot be rendered.
-  if (!rendered.ok && isInstall && rendered.problem.message.includes('ensure CRDs are installed first'))
-    return ok({ objects: [], migrations: [], digest: digestOf(args) });
-  if (!rendered.ok) return problem([rendered.problem]);
-  const { manifest, hooks, sources } = rendered.value;
-  const verb = isInstall ? 'install' : 'upgrade';
-  const pre = await hooksOf(tools, has('--no-hooks') ? [] : hooks, `pre-${verb}`, 'before');
-  const both = all([pre, await hooksOf(tools, pre.ok && pre.value.length > 0 ? hooks : [], `post-${verb}`, 'after')]);
-  const objects = await objectsIn(tools, 'helm', 'the rendered chart', manifest);
-  if (!both.ok) return both;
-  if (!objects.ok) return objects;
-  const split = await withMigrations(tools, spec, objects.value, { hooks: both.value });
-  if (!split.ok) return split;
-  const files = split.value.migrations.filter(({ origin }) => origin === 'file');
-  const digest = digestOf([args, sources, objects.value.flatMap(imagesOf), files]);
-  return ok({ ...split.value, digest, rendered: rendered.value });
-};
-
-/** In plain text and in base64. */
-export const secretValuesOf = (objects: readonly KubeObject[]): readonly string[] =>
-  objects
-    .filter(({ kind }) => kind === 'Secret')
-    .flatMap(({ data, stringData }) => [
-      ...Object.values(fieldsOf(data)).map((value) => Buffer.from(String(value), 'base64')),
-      ...Object.values(fieldsOf(stringData)).map((value) => Buffer.from(String(value))),
-    ])
-    .flatMap((bytes) => [bytes.toString(), bytes.toString('base64')]);

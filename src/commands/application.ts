@@ -2,35 +2,34 @@
 
 import type { Application } from '../application/application.ts';
 import { releaseDirectly } from '../application/direct.ts';
-import { isPending } from '../application/helm/client.ts';
-import { isOwnRevision, recoverHelm } from '../application/helm/recover.ts';
 import { createRequest } from '../application/objects/apply.ts';
 import { imagesOf } from '../application/objects/workloads.ts';
 import { canarySpec, withApplication, withPlannedObjects } from '../application/plan/canary.ts';
 import { type ApplicationPlan, planApplication, withoutCanary } from '../application/plan/plan.ts';
-import { type Planning, pendingFinding } from '../application/plan/wanted.ts';
-import { createEarly } from '../application/tasks/objects.ts';
+import type { Planning } from '../application/plan/wanted.ts';
+import { createEarly } from '../application/tasks/early-objects.ts';
+import { repairObjects } from '../application/tasks/hand-over.ts';
 import { deadline, type Work } from '../application/tasks/task.ts';
 import { withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, finding, warningText } from '../findings/finding.ts';
 import { isMoving } from '../kube/objects/image-name.ts';
-import { DEPLOYMENT, type KubeObject, NAMESPACE, objectRef, refText } from '../kube/objects/objects.ts';
+import { DEPLOYMENT, type KubeObject, NAMESPACE, type ObjectRef, objectRef, refText } from '../kube/objects/objects.ts';
 import { roleYaml } from '../kube/objects/rbac.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import type { Preflight } from '../preflight/preflight.ts';
 import { changeLines } from '../rollout/model/application.ts';
-import type { FirstRelease, Subject } from '../rollout/model/outcome.ts';
+import type { FirstRelease } from '../rollout/model/outcome.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import { refused } from '../rollout/model/rejection.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Dependencies } from '../rollout/reconciler/context.ts';
-import { keepLease, releaseLock, withLease } from '../rollout/reconciler/lease.ts';
-import { pause } from '../rollout/reconciler/retry.ts';
+import { withLease } from '../rollout/reconciler/lease.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
-import { lockHeld } from './recovery.ts';
+import { settlePendingRelease } from './pending-release.ts';
+import { listOtherDeployments, type TurnInput } from './turns.ts';
 
-interface Input extends Dependencies {
+export interface ApplicationInput extends Dependencies, Pick<TurnInput, 'storeOf'> {
   readonly spec: Spec;
   readonly rolloutId: string;
   readonly store: StateStore;
@@ -38,50 +37,13 @@ interface Input extends Dependencies {
 }
 
 const logger =
-  ({ log, clock }: Input, level: 'info' | 'warning' = 'info') =>
+  ({ log, clock }: ApplicationInput, level: 'info' | 'warning' = 'info') =>
   (text: string): void =>
     log({ at: clock.now(), group: 'Application', level, text });
 
-/** A pending Helm revision is recovered if a killed run of this action left it. null: nothing is pending any more. */
-const recoverRelease = async (
-  input: Input,
-  subject: Subject & { readonly namespace: string },
-  until: number,
-): Promise<Released | null> => {
-  const { files, cluster, store, clock, spec } = input;
-  const helm = files.helm(subject.namespace);
-  const history = helm?.ok ? await helm.value.history() : null;
-  const latest = history?.ok ? history.value.at(-1) : undefined;
-  if (!helm?.ok || latest === undefined || !isPending(latest)) return null;
-  const [stable, state] = await Promise.all([
-    cluster.read(objectRef(DEPLOYMENT, subject.namespace, spec.deployment), deadline()),
-    store.load(deadline()),
-  ]);
-  // A first install has no Deployment to mark, and leaves only its lock.
-  const isOwn =
-    isOwnRevision(stable.kind === 'ok' ? stable.value : null, latest) ||
-    (latest.number === 1 && state.kind === 'none' && state.lock !== null);
-  if (!isOwn || spec.command === 'plan')
-    return released(refused([pendingFinding(helm.value, subject.namespace, latest)], subject));
-  const acquired = await store.acquire(input.holder, AbortSignal.timeout(120_000));
-  if (acquired.kind === 'failed')
-    return released(refused([problemFinding(acquired.problem, 'the lock', cluster.server)], subject));
-  if (acquired.kind === 'held') {
-    if (clock.now() >= until || input.cancelled.aborted) return released(lockHeld(acquired, subject));
-    await pause(clock, 2_000);
-    return recoverRelease(input, subject, until);
-  }
-  const over = new AbortController();
-  const keeper = keepLease(input, over.signal, () => undefined);
-  const recovered = await recoverHelm(helm.value, clock, logger(input)).finally(() => over.abort());
-  await keeper;
-  await releaseLock(input, acquired.rollout === null ? 'delete' : 'keep');
-  return recovered.ok ? null : released(refused([recovered.problem], subject));
-};
-
 /** Reads the chart or the manifests. Their digest tells whether an open rollout is this release. */
-export const loadApplication = async (input: Input, namespace: string): Promise<Spec | Released> => {
-  const { spec, files, clock } = input;
+export const loadApplication = async (input: ApplicationInput, namespace: string): Promise<Spec | Released> => {
+  const { spec, files } = input;
   if (spec.application === undefined) return spec;
   const subject = { namespace, deployment: spec.deployment, images: spec.images.map(({ image }) => image) };
   const helm = files.helm(namespace);
@@ -90,13 +52,34 @@ export const loadApplication = async (input: Input, namespace: string): Promise<
     const message = `\`helm\` is for the namespace ${other}, and \`namespace\` is ${namespace}`;
     return released(refused([finding('helm-arguments', 'helm', message, 'Remove one of them')], subject));
   }
-  const ended = await recoverRelease(input, subject, clock.now() + spec.lockWaitMs);
+  const ended = helm?.ok ? await settlePendingRelease(input, helm.value, subject) : null;
   if (ended !== null || spec.command === 'rollback') return ended ?? { ...spec, namespace };
   const history = helm?.ok ? await helm.value.history() : null;
   if (history?.ok === false) return released(refused([history.problem], subject));
+  // Helm's error may quote a value that `--reuse-values` takes from there.
+  const deployed = history?.value.findLast(({ status }) => status === 'deployed');
+  if (helm?.ok && deployed !== undefined) await files.revision(helm.value, deployed.number);
   const source = await files.source(namespace, history?.value.length === 0, subject.images);
   if (!source.ok) return released(refused(source.problem, subject));
-  return { ...spec, namespace, application: { ...spec.application, digest: source.value.digest } };
+  const { digest, earlierDigest } = source.value;
+  return { ...spec, namespace, application: { ...spec.application, digest, ...(earlierDigest && { earlierDigest }) } };
+};
+
+/** The other Deployments of the chart or the manifests. A rollback by Helm writes those of the latest revision. */
+export const findOtherDeployments = async (
+  { spec, files }: ApplicationInput,
+  namespace: string,
+): Promise<readonly ObjectRef[]> => {
+  const helm = files.helm(namespace);
+  if (spec.command === 'plan' || (helm === null && !spec.application?.apply.length)) return [];
+  if (spec.command !== 'rollback' || !helm?.ok) {
+    const source = await files.source(namespace);
+    return source.ok ? listOtherDeployments(source.value.objects, namespace, spec.deployment) : [];
+  }
+  const history = await helm.value.history();
+  const latest = history.ok ? history.value.at(-1) : undefined;
+  const revision = latest && (await files.revision(helm.value, latest.number));
+  return revision?.ok ? listOtherDeployments(revision.value.objects, namespace, spec.deployment) : [];
 };
 
 export interface DirectReady {
@@ -118,7 +101,7 @@ const movingTags = (main: KubeObject | null): readonly Finding[] =>
     );
 
 /** Plans the application, and runs `check` on its Deployment if a canary has anything to test. */
-export const checkApplication = async <Given extends Input>(
+export const checkApplication = async <Given extends ApplicationInput>(
   input: Given,
   namespace: string,
   check: (input: Given) => Promise<Preflight>,
@@ -146,6 +129,8 @@ export const checkApplication = async <Given extends Input>(
     canary === null
       ? { kind: 'unchanged', left: whole.warnings }
       : await check({ ...input, spec: canary, cluster: withPlannedObjects(cluster, whole) });
+  if (whole.plan.via === 'helm' && spec.command !== 'plan' && checked.kind !== 'rejected')
+    await repairObjects(cluster, whole.items, logger(input));
   if (checked.kind === 'ready' && spec.command !== 'plan') changeLines(whole.plan).forEach(logger(input));
   if (checked.kind !== 'unchanged') return withApplication(checked, planning, whole);
   const moving = withoutAcknowledged(whole.plan.isFirst ? [] : movingTags(whole.main), spec.surroundings.allow);
@@ -155,7 +140,7 @@ export const checkApplication = async <Given extends Input>(
 };
 
 /** The lock is kept in the namespace, so a first install creates that before anything else. */
-const createNamespace = async ({ cluster, files }: Input, work: Work): Promise<void> => {
+const createNamespace = async ({ cluster, files }: ApplicationInput, work: Work): Promise<void> => {
   const { namespace } = work.stable;
   const ref = objectRef(NAMESPACE, '', namespace);
   const helm = files.helm(namespace);
@@ -174,7 +159,7 @@ const createNamespace = async ({ cluster, files }: Input, work: Work): Promise<v
 };
 
 export const runDirectly = async (
-  input: Input,
+  input: ApplicationInput,
   { planned }: DirectReady,
   namespace: string,
   lock: () => Promise<{ readonly token: string } | { readonly ended: Released }>,
@@ -190,11 +175,8 @@ export const runDirectly = async (
     ? 'This is the first release, so there is no stable to compare a canary with'
     : "Stable's pods do not change, so there is nothing for a canary to test";
   const startedAt = clock.now();
-  const end = (
-    status: FirstRelease['status'],
-    reason: Reason,
-    findings: readonly Finding[] = planned.warnings,
-  ): Released => {
+  const findings = [...planned.warnings];
+  const end = (status: FirstRelease['status'], reason: Reason): Released => {
     const isPlan = status === 'planned';
     const times = isPlan ? null : { startedAt, finishedAt: clock.now() };
     return released({
@@ -224,8 +206,12 @@ export const runDirectly = async (
   const locked = await lock();
   if ('ended' in locked) return locked.ended;
   [why, ...changeLines(plan)].forEach(work.log);
-  const warn = logger(input, 'warning');
-  planned.warnings.map(warningText).forEach(warn);
+  planned.warnings.map(warningText).forEach(logger(input, 'warning'));
+  const warn = (note: string): void => {
+    const [message = '', ...command] = note.split('\n');
+    findings.push(finding('application-left-over', plan.via, message, command.join('\n') || null));
+    logger(input, 'warning')(note);
+  };
   const failure = await withLease(input, (lockLoss) =>
     releaseDirectly(work, { cancelled, lockLoss, timeoutMs: spec.timeoutMs, warn }),
   );

@@ -1,3 +1,4 @@
+import { isSameRelease } from '../application/source.ts';
 import type { Finding } from '../findings/finding.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
@@ -203,7 +204,7 @@ export const isSame = (
   const { target } = plan;
   if (workload !== target.succeeds?.workload) return false;
   if (target.application !== undefined || application?.digest !== undefined)
-    return command === 'rollback' ? isRollback(target) : target.application?.digest === application?.digest;
+    return command === 'rollback' ? isRollback(target) : isSameRelease(application ?? {}, target.application?.digest);
   if (manifest !== null) return target.manifest === manifestHash(manifest);
   if (target.manifest !== undefined) return false;
   if ((command === 'rollback') !== (target.template !== null)) return false;

@@ -29,11 +29,12 @@ import { type Released, reconcileToEnd, released } from '../rollout/reconciler/r
 import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
-import { checkApplication, runDirectly } from './application.ts';
+import { checkApplication, findOtherDeployments, runDirectly } from './application.ts';
 import { lockHeld, olderRunWarning, overtaken, recoverOpenRollout, repeatedRollback } from './recovery.ts';
+import { isStillTurn, stepBack, type Turn, type TurnInput, waitForTurn } from './turns.ts';
 
 /** Everything one release works with. */
-export interface Release extends Dependencies {
+export interface Release extends Dependencies, Pick<TurnInput, 'storeOf'> {
   readonly spec: Spec;
   readonly run: Run;
   readonly rolloutId: string;
@@ -105,6 +106,11 @@ const attempt = async (input: Release, known?: Settled): Promise<Released> => {
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const subject = subjectOf(input, namespace);
   const signal = input.cancelled;
+  const turn = await waitForTurn(input, await findOtherDeployments(input, namespace));
+  if (!turn.ok) return released(rejection(signal.aborted ? 'cancelled' : 'lock-held', turn.problem, subject));
+  // A newer push may have been released meanwhile.
+  const resettled = turn.value.hasWaited ? await settle(input) : settled;
+  if ('outcome' in resettled) return resettled;
   const checked = await checkApplication(input, namespace, async (one) =>
     withJobs(one, await withWorkflows(one, preflight({ ...one, namespace, now: input.clock.now(), signal }))),
   );
@@ -113,16 +119,19 @@ const attempt = async (input: Release, known?: Settled): Promise<Released> => {
     return released(rejection('cancelled', 'The workflow run was cancelled before anything was changed', subject));
   // What another run has made since is no reason to refuse this one: that run is.
   if (checked.kind !== 'ready' && checked.kind !== 'first' && (await hasBegun(input))) return attempt(input);
+  if (checked.kind === 'rejected' && !(await isStillTurn(input, turn.value))) return attempt(input);
   if (checked.kind === 'rejected') return released(refused(checked.findings, subject));
   if (checked.kind === 'unchanged') return released(unchanged(input.spec, subject, checked.left));
-  if (checked.kind === 'direct') return runDirectly(input, checked, namespace, () => lock(input, namespace));
+  if (checked.kind === 'direct')
+    return runDirectly(input, checked, namespace, () => lock(input, namespace, turn.value));
   if (checked.kind === 'first') return createFirst(input, checked, namespace);
   if (input.spec.command === 'plan') {
     const reason: Reason = { code: 'planned', text: 'The plan was created. Nothing was changed', metric: null };
     const details = await planDetails(checked, { ...input, now: input.clock.now(), signal });
     return released({ kind: 'planned', reason, details });
   }
-  return roll(input, checked, namespace, settled.warning);
+  const locked = await lock(input, namespace, turn.value);
+  return 'ended' in locked ? locked.ended : roll(input, checked, locked.token, resettled.warning);
 };
 
 const lastRelease = async ({ cluster, workload, spec, run }: Release, namespace: string): Promise<LastRelease> =>
@@ -142,6 +151,7 @@ type Ready = Extract<Preflight, { kind: 'ready' }>;
 const lock = async (
   input: Release,
   namespace: string,
+  turn: Turn | null = null,
 ): Promise<{ readonly token: string } | { readonly ended: Released }> => {
   const acquired = await input.store.acquire(input.holder, AbortSignal.timeout(60_000));
   if (acquired.kind === 'held' && input.spec.lockWaitMs > 0 && !input.cancelled.aborted)
@@ -161,13 +171,16 @@ const lock = async (
     const text = 'Another rollout started in the meantime and is unfinished. Re-run the job to finish it first';
     return { ended: released(rejection('lock-held', text, subjectOf(input, namespace))) };
   }
+  if (turn !== null && !(await isStillTurn(input, turn))) {
+    await input.store.release(false, AbortSignal.timeout(20_000));
+    await stepBack(input, turn, namespace);
+    return { ended: await attempt(input) };
+  }
   input.locked({ namespace, deployment: input.spec.deployment });
   return { token: acquired.token };
 };
 
-const roll = async (input: Release, ready: Ready, namespace: string, warning: Finding | null): Promise<Released> => {
-  const locked = await lock(input, namespace);
-  if ('ended' in locked) return locked.ended;
+const roll = async (input: Release, ready: Ready, token: string, warning: Finding | null): Promise<Released> => {
   const now = input.clock.now();
   const start = startRollout(ready.plan, now);
   const all = withoutAcknowledged([warning ?? [], ready.findings].flat(), input.spec.surroundings.allow);
@@ -176,7 +189,7 @@ const roll = async (input: Release, ready: Ready, namespace: string, warning: Fi
   for (const { severity, message } of found)
     if (severity === 'note') input.log({ at: now, group: 'Prepare', level: 'info', text: message });
   for (const text of warnings) input.log({ at: now, group: 'Prepare', level: 'warning', text });
-  const context = contextOf(input, input.store, ready.plan, ready.router, locked.token);
+  const context = contextOf(input, input.store, ready.plan, ready.router, token);
   return reconcileToEnd(input, context, { ...start, warnings, findings: savedFindings(found) });
 };
 

@@ -3,7 +3,8 @@ import { systemClock } from '../adapters/clock.ts';
 import { createHttp } from '../adapters/http/http.ts';
 import { proxyFor } from '../adapters/http/proxy.ts';
 import { createTools } from '../adapters/tools.ts';
-import { openApplication } from '../application/application.ts';
+import { type Application, openApplication } from '../application/application.ts';
+import { withHiddenLogs } from '../application/secrets.ts';
 import type { Adapters } from '../commands/dispatch.ts';
 import { readWorkflowFile } from '../config/release/workflow-file.ts';
 import { hiderOf } from '../config/secrets/without-credentials.ts';
@@ -17,6 +18,7 @@ import { buildReporters, type Reporters, type ReportSettings } from '../github/r
 import { createWaits, type Waits } from '../github/time-budget.ts';
 import { createWorkflows, ownRef } from '../github/workflows.ts';
 import { type ConnectedCluster, connect } from '../kube/client/cluster.ts';
+import { withGuardedDeletes } from '../kube/client/deletes.ts';
 import { shortHash } from '../kube/objects/fencing-tokens.ts';
 import { openReceivers } from '../notifiers/notify.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -43,7 +45,7 @@ import { jobWatchdog } from '../rollout/watchdog/index.ts';
 import { routers } from '../routers/index.ts';
 import { REFUSED_ROUTES } from '../routers/refused.ts';
 import { CLUSTER_RULES } from '../rules/index.ts';
-import { type Ms, problem } from '../util/units.ts';
+import { type Ms, ok, problem } from '../util/units.ts';
 import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';
 import { knativeWorkload } from '../workloads/knative/knative.ts';
 import { askedIn, configureAs } from './configure.ts';
@@ -189,7 +191,9 @@ export const connectTo = (
   if (!connected.ok) return problem({ ...connected.problem, message: hideWritten(run)(connected.problem.message) });
   log.headline(`canary-rollout: ${connected.value.chosenBy}`);
   early.warn(connected.value.warnings);
-  return connected;
+  const logDelete = (text: string): void =>
+    log.entry({ at: systemClock.now(), group: 'Cluster', level: 'debug', text });
+  return ok(withGuardedDeletes(connected.value, logDelete));
 };
 
 export interface Ids {
@@ -260,38 +264,50 @@ export const adaptersOf = (
   reporting: Reporting,
   asked: Asked,
   cluster: ConnectedCluster,
-): Adapters => ({
-  cluster,
-  routers,
-  refused: REFUSED_ROUTES,
-  checks: CLUSTER_RULES,
-  workload: WORKLOADS.find(({ name }) => name === asked.workload) ?? deploymentWorkload,
-  workloads: WORKLOADS,
-  controllers: CONTROLLERS,
-  // From the inputs, never from the saved state: more people may be able to write that.
-  watchdog: jobWatchdog(asked.watchdog ?? null),
-  jobs: asked.jobs ?? [],
-  load: createLoadSender(asked.load ?? null, { cluster, http: createHttp({ environment: run.environment }) }),
-  files: openApplication({ cluster, clock: systemClock, spec: asked.application, tools: toolsOf(run, cluster) }),
-  source: sourceOf(run, asked, cluster),
-  readsLogs: asked.podLogs !== 'off',
-  presets: PRESETS,
-  ...workflowsOf(run, reporting),
-  clock: systemClock,
-  storeOf: (target) => storeOf(cluster, target),
-  listOpen: (namespace, signal) => listOpen(cluster, namespace, signal),
-});
+): Adapters => {
+  const files = openFiles(run, asked, cluster);
+  return {
+    cluster: withHiddenLogs(cluster, files.secrets),
+    routers,
+    refused: REFUSED_ROUTES,
+    checks: CLUSTER_RULES,
+    workload: WORKLOADS.find(({ name }) => name === asked.workload) ?? deploymentWorkload,
+    workloads: WORKLOADS,
+    controllers: CONTROLLERS,
+    // From the inputs, never from the saved state: more people may be able to write that.
+    watchdog: jobWatchdog(asked.watchdog ?? null),
+    jobs: asked.jobs ?? [],
+    load: createLoadSender(asked.load ?? null, { cluster, http: createHttp({ environment: run.environment }) }),
+    files,
+    source: sourceOf(run, asked, cluster),
+    readsLogs: asked.podLogs !== 'off',
+    presets: PRESETS,
+    ...workflowsOf(run, reporting),
+    clock: systemClock,
+    storeOf: (target) => storeOf(cluster, target),
+    listOpen: (namespace, signal) => listOpen(cluster, namespace, signal),
+  };
+};
 
-const toolsOf = (
-  { context, environment, namedPaths = [] }: Invocation,
+const openFiles = (
+  { context, environment, namedPaths = [], log }: Invocation,
+  asked: Asked,
   cluster: ConnectedCluster,
-): ReturnType<typeof createTools> =>
-  createTools({
-    workspace: context.workspace ?? process.cwd(),
-    temporary: context.temporary,
-    environment,
-    namedPaths,
-    kubeconfig: cluster.exportKubeconfig,
+): Application =>
+  openApplication({
+    cluster,
+    clock: systemClock,
+    spec: asked.application,
+    context: cluster.context,
+    tools: createTools({
+      workspace: context.workspace ?? process.cwd(),
+      temporary: context.temporary,
+      environment,
+      namedPaths,
+      kubeconfig: cluster.exportKubeconfig,
+    }),
+    // The journal, which reports repeat, is filled by the host's log and not by this one.
+    logOnly: (text) => log.entry({ at: systemClock.now(), group: 'Application', level: 'error', text }),
   });
 
 const workflowsOf = ({ context, environment }: Invocation, { github }: Reporting): Pick<Dependencies, 'workflows'> => {

@@ -26,18 +26,22 @@ export interface PrivateFolder {
   writeFile(name: string, content: string | Uint8Array): string;
   /** Returns a path that only the programs of `run` can read. On Linux it has no name on disk, so a kill leaves nothing. */
   writeSecret(content: string | Uint8Array): string;
-  /** Reads the first file whose name has this ending. Returns null if there is none. */
-  readFileEndingWith(ending: string): Uint8Array | null;
+  /** Reads the first file whose name matches. Returns null if there is none. */
+  readFile(matches: (name: string) => boolean): Uint8Array | null;
   run: Tools['run'];
 }
 
 /** The programs and files of the machine that the release runs on. */
 export interface Tools {
   readonly environment: Environment;
+  /** The path of the Node.js that runs the action. */
+  readonly node: string;
   /** Without a shell, in the workspace. `helm` gets the cluster and the credentials of the action. */
   run(program: Program, args: readonly string[], options?: RunOptions): Promise<ProgramResult>;
   /** The folder is removed when `use` has ended. */
   withFolder<Value>(use: (folder: PrivateFolder) => Promise<Value>): Promise<Value>;
+  /** Returns null if the path is neither a folder nor a regular file. It is relative to the workspace. */
+  readPath(path: string): { readonly kind: 'folder' } | { readonly kind: 'file'; readonly content: Uint8Array } | null;
   /** A file, a folder or a glob pattern. */
   manifests(path: string): ManifestFiles;
 }

@@ -3,9 +3,15 @@ import type { KubeObject, ListRef, ObjectRef, Request, ResourceKind } from '../k
 /** What failed on the runner, before the API server was called. */
 export type LocalFault = 'credential-plugin' | 'kubeconfig-file';
 
+/** A field on which a server-side apply failed, and the manager that owns it. */
+export interface FieldConflict {
+  readonly field: string;
+  readonly manager: string;
+}
+
 /** Why a call did not do what it was asked; the same words for every verb. Messages carry no credentials. */
 export type CallProblem =
-  | { readonly kind: 'conflict'; readonly message: string }
+  | { readonly kind: 'conflict'; readonly message: string; readonly fields?: readonly FieldConflict[] }
   | { readonly kind: 'missing'; readonly message: string }
   | { readonly kind: 'forbidden'; readonly message: string }
   | { readonly kind: 'unauthorised'; readonly message: string }

@@ -89,10 +89,11 @@ const create = (
 };
 
 /** The Role does not allow deleting pods. An empty ConfigMap of the same name owns the pod, and takes it along. */
-const remove = async ({ cluster, namespace }: Pulling, name: string): Promise<void> => {
-  const [ref, body] = [objectRef(CONFIG_MAP, namespace, name), { propagationPolicy: 'Background' }];
+const remove = async ({ cluster, namespace }: Pulling, name: string, uid: string | undefined): Promise<void> => {
+  if (uid === undefined) return;
+  const body = { preconditions: { uid }, propagationPolicy: 'Background' };
   await cluster.send(
-    { verb: 'delete', ref, contentType: 'application/json', body },
+    { verb: 'delete', ref: objectRef(CONFIG_MAP, namespace, name), contentType: 'application/json', body },
     { dryRun: false, signal: deadline() },
   );
 };
@@ -102,7 +103,8 @@ const removeLeftovers = async (pulling: Pulling, selector: string): Promise<void
   const { cluster, clock, namespace, timeoutMs } = pulling;
   const found = await cluster.list(listRef(POD, namespace, selector), deadline());
   for (const { metadata } of found.kind === 'ok' ? found.value : [])
-    if (clock.now() - Date.parse(metadata.creationTimestamp ?? '') > timeoutMs) await remove(pulling, metadata.name);
+    if (clock.now() - Date.parse(metadata.creationTimestamp ?? '') > timeoutMs)
+      await remove(pulling, metadata.name, metadata.ownerReferences?.[0]?.uid);
 };
 
 /** null: not known yet. containerd reports the image also when it has no `true` and the container fails to start. */
@@ -148,9 +150,9 @@ export const pullDigest = async (
   // It does not begin with the Deployment's name, by which queries select its pods.
   const name = fitName(`canary-pull-${stable.name}-${shortHash(`${rolloutId} ${image} ${clock.now()}`)}`, 63);
   await removeLeftovers(pulling, `${LABEL}=${hash}`);
+  const owner = await create(pulling, objectRef(CONFIG_MAP, namespace, name), { labels }, {});
+  if (owner.kind !== 'ok') return problem(plain(owner.message));
   try {
-    const owner = await create(pulling, objectRef(CONFIG_MAP, namespace, name), { labels }, {});
-    if (owner.kind !== 'ok') return problem(plain(owner.message));
     const metadata = {
       labels: { ...labels, ...NO_SIDECAR.labels },
       annotations: NO_SIDECAR.annotations,
@@ -160,6 +162,6 @@ export const pullDigest = async (
     const pod = await create(pulling, objectRef(POD, namespace, name), metadata, { spec });
     return pod.kind === 'ok' ? await awaitDigest(pulling, name, `${LABEL}=${hash}`) : problem(plain(pod.message));
   } finally {
-    await remove(pulling, name);
+    await remove(pulling, name, owner.value.metadata.uid);
   }
 };

@@ -35,7 +35,7 @@ describe.concurrent.each(FORMS)('a whole release by %s', (form) => {
 });
 
 describe.concurrent.each(['apply', 'helm'] as const)('with %s', (form) => {
-  test('a bad release reads copies of the config, and leaves only its migration', () =>
+  test('a bad release reads copies of the config, and leaves its migration and its new objects', () =>
     inWholeShop(form, async (shop) => {
       shop.app.edit = (objects) => [
         account,
@@ -55,7 +55,8 @@ describe.concurrent.each(['apply', 'helm'] as const)('with %s', (form) => {
       expect(during).toEqual(['1.5.0-bad50', '1.4.1']);
       expect(shop.versions()).toEqual(OLD);
       expect(release.result.warnings.filter((text) => text.includes('Job migrate'))).toHaveLength(1);
-      expect(shop.cluster.get('v1', 'ServiceAccount', 'shop', 'web')).toBeNull();
+      expect(shop.cluster.get('v1', 'ServiceAccount', 'shop', 'web')).not.toBeNull();
+      expect(release.summary).toContain('kubectl delete --namespace shop serviceaccount/web');
       expect(shop.app.helm?.history.length ?? 1).toBe(1);
       expectNothingLeft(shop);
     }));

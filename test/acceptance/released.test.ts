@@ -32,9 +32,8 @@ const expectEnd = async (shop: Shop, image: string): Promise<void> => {
 
 const sweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deployment: '' });
 
-test(
-  'a rollout with a preset that 8f64e29 paused is resumed to its end',
-  openState('8f64e29', 'preset-paused-at-20', async (shop) => {
+test.each(['8f64e29', 'bbafa646'])('a rollout with a preset that %s paused is resumed to its end', (release) =>
+  openState(release, 'preset-paused-at-20', async (shop) => {
     const resumed = await give(shop, 'resume');
 
     expectStatus(resumed, 'promoted', 'completed', 0);
@@ -43,10 +42,10 @@ test(
       { name: 'http: latency', verdict: 'pass' },
     ]);
     await expectEnd(shop, GOOD);
-  }),
+  })(),
 );
 
-describe.concurrent.each(['f5f15e8', '8f64e29'])('a rollout that %s left open', (release) => {
+describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646'])('a rollout that %s left open', (release) => {
   const afterRelease = (name: string, body: (shop: Shop) => Promise<void>) => openState(release, name, body);
 
   test(

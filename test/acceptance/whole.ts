@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { installApplication, KEPT_ANNOTATIONS, MAIL_KEY, type Via, type WholeApp } from '../../sandbox/application.ts';
 import { tagOf } from '../../sandbox/cluster/behaviour.ts';
 import { type KubeObject, viewSpec, type WorkloadSpec } from '../../sandbox/cluster/objects.ts';
+import { HELM_RECORD } from '../../sandbox/helm.ts';
 import type { RunOptions } from '../../sandbox/runner/index.ts';
 import { shopObjects } from '../../sandbox/shop.ts';
 import { type Inputs, inShop, type Release, type Shop, STABLE } from './shop.ts';
@@ -75,10 +76,13 @@ export const inWholeShop = (form: Form, body: (shop: Whole) => Promise<void>): P
     expect(shop.traffic.report().lostBy).toEqual({});
   })();
 
-export const expectNothingLeft = (shop: Shop): void => {
+/** `secrets` are those of the application. */
+export const expectNothingLeft = (shop: Shop, secrets: readonly string[] = ['mail']): void => {
   const left = shop
     .remains()
     .filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text) && !KEPT_ANNOTATIONS.some((key) => text.startsWith(key)));
   expect(left).toEqual([]);
-  expect(shop.cluster.list('v1', 'Secret', 'shop').map(({ metadata }) => metadata.name)).toEqual(['mail']);
+  const names = shop.cluster.list('v1', 'Secret', 'shop').map(({ metadata }) => metadata.name);
+  const kept = names.filter((name) => !name.startsWith(HELM_RECORD) && name !== 'checkout-rollback-key');
+  expect(kept.toSorted()).toEqual(secrets);
 };

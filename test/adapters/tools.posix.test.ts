@@ -51,6 +51,12 @@ test.runIf(process.platform === 'linux')('a secret file has no name on disk, so 
   });
 });
 
+test('Helm has a process group of its own, so that Ctrl-C at a terminal does not reach it', async () => {
+  const tools = toolsWith({ 'bin/helm': '#!/bin/sh\nkill -s 0 -- -$$', 'repo/a': '' });
+
+  expect(await tools.run('helm', ['version'])).toMatchObject({ code: 0 });
+});
+
 test('a path is a file, a folder without its subfolders, a glob or a kustomization, inside the workspace', () => {
   const names = [
     'k8s/b.yml',

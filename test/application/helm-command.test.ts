@@ -13,7 +13,10 @@ test.each([
   ['a ${SHA:+--set b="${KEY}"} ${EMPTY:+--set c="$NONE"}', ['a', '--set', 'b=two words; $(x)']],
   ['a # a comment\n b#c', ['a', 'b#c']],
 ])('%j is split as a shell would', (line, words) => {
-  expect(splitWords(line, ENVIRONMENT)).toEqual({ ok: true, value: { words, unset: [] } });
+  expect(splitWords(line, ENVIRONMENT)).toEqual({
+    ok: true,
+    value: { words, unset: [], variables: expect.any(Object) },
+  });
 });
 
 test('release, namespace and timeout are found among the flags', () => {
@@ -22,7 +25,7 @@ test('release, namespace and timeout are found among the flags', () => {
     {},
   );
   expect(read).toMatchObject({
-    value: { release: 'web', namespace: 'shop', timeoutMs: 90_000, secrets: ['hunter2'], unset: ['NONE'] },
+    value: { release: 'web', namespace: 'shop', timeoutMs: 90_000, chart: './chart', unset: ['NONE'] },
   });
   expect(read.ok && [read.value.args[0], read.value.has('--wait'), read.value.has('--atomic')]).toEqual([
     'upgrade',
@@ -39,8 +42,33 @@ test.each([
   'upgrade web . --dry-run',
   'uninstall web',
   'upgrade --install',
+  'upgrade web . --set a=hunter2 -n',
+  'upgrade web . --set a=hunter2 --version',
+  'upgrade web . -f -',
+  'upgrade web . --values=a.yaml,/dev/stdin',
+  'upgrade web . --set-file a=-',
+  'upgrade web . --set a=two hunter2',
+  'upgrade web -- --dry-run=none',
+  'upgrade web . -ih',
 ])('%j is refused without quoting a value', (line) => {
   const read = readHelmCommand(line, {});
   expect(read).toMatchObject({ problem: [{ rule: 'helm-arguments' }] });
+  expect(JSON.stringify(read)).not.toContain('hunter2');
+});
+
+test('short flags can share a word with each other and with a value', () => {
+  expect(readHelmCommand('upgrade -in shop web . -fa.yaml $EMPTY', ENVIRONMENT)).toMatchObject({
+    value: { release: 'web', namespace: 'shop', flags: [{ name: '--install' }, { name: '--values', value: 'a.yaml' }] },
+  });
+});
+
+test.each([
+  [{ HELM_KUBECONTEXT: 'staging' }, false],
+  [{ HELM_KUBECONTEXT: 'production' }, true],
+  [{ HELM_KUBETOKEN: 'hunter2' }, false],
+  [{ HELM_KUBEAPISERVER: '', HELM_KUBEINSECURE_SKIP_TLS_VERIFY: 'false' }, true],
+])('with the context production, the variables %j are accepted: %s', (environment, isAccepted) => {
+  const read = readHelmCommand('upgrade web .', environment, 'production');
+  expect(read.ok).toBe(isAccepted);
   expect(JSON.stringify(read)).not.toContain('hunter2');
 });

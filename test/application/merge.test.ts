@@ -1,11 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import {
-  applied,
-  LAST_APPLIED,
-  previousOf,
-  withLastApplied,
-  withPrevious,
-} from '../../src/application/objects/apply.ts';
+import { LAST_APPLIED, withLastApplied } from '../../src/application/objects/apply.ts';
 import { parseObjects } from '../../src/application/objects/documents.ts';
 import { mergePatch, threeWayMerge } from '../../src/application/objects/merge.ts';
 import { readinessOf } from '../../src/application/objects/workloads.ts';
@@ -74,16 +68,6 @@ describe('annotations', () => {
     expect(withLastApplied(config('<a>')).metadata.annotations?.[LAST_APPLIED]).toBe(
       '{"apiVersion":"v1","data":{"value":"\\u003ca\\u003e"},"kind":"ConfigMap","metadata":{"annotations":{},"name":"web"}}\n',
     );
-  });
-
-  test('the previous content is kept for its release only, and never for a Secret', () => {
-    const recorded = (kind: string): KubeObject =>
-      withPrevious(applied(config('new', kind), config('old', kind)), config('old', kind), config('old', kind), 'one');
-    expect([
-      previousOf(recorded('ConfigMap'), 'one'),
-      previousOf(recorded('ConfigMap'), 'two'),
-      previousOf(recorded('Secret'), 'one'),
-    ]).toEqual([config('old'), null, null]);
   });
 });
 

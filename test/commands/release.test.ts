@@ -29,6 +29,7 @@ const aRelease = (store: Partial<StateStore>): Release => ({
   holder: { id: 'me', runUrl: null },
   workloads: [sampling],
   store: aStore(store),
+  storeOf: () => aStore({}),
   clock: fakeClock(),
   files: noApplication(fakeCluster({ objects: [] }), fakeClock()),
   cancelled: new AbortController().signal,

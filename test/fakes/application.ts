@@ -1,6 +1,27 @@
 import { type Application, openApplication } from '../../src/application/application.ts';
+import type { Program, ProgramResult, Tools } from '../../src/ports/application.ts';
 import type { Clock } from '../../src/ports/clock.ts';
 import type { Cluster } from '../../src/ports/cluster.ts';
+
+/** A machine whose programs answer as `answer` says. Every path is an empty file, and no folder has manifests. */
+export const fakeTools = (answer: (program: Program, args: readonly string[]) => ProgramResult): Tools => {
+  const run: Tools['run'] = async (program, args) => answer(program, args);
+  return {
+    environment: {},
+    node: 'node',
+    run,
+    withFolder: (use) =>
+      use({
+        path: '/folder',
+        run,
+        writeFile: (name) => `/folder/${name}`,
+        writeSecret: () => '/dev/fd/3',
+        readFile: () => null,
+      }),
+    readPath: () => ({ kind: 'file', content: new Uint8Array() }),
+    manifests: () => ({ kind: 'refused', why: 'does not exist' }),
+  };
+};
 
 /** Of a job without `helm`, `apply` or `followers`. */
 export const noApplication = (cluster: Cluster, clock: Clock): Application =>
@@ -8,10 +29,7 @@ export const noApplication = (cluster: Cluster, clock: Clock): Application =>
     cluster,
     clock,
     spec: undefined,
-    tools: {
-      environment: {},
-      run: async () => ({ kind: 'not-installed' }),
-      withFolder: () => Promise.reject(new Error('this job has no programs')),
-      manifests: () => ({ kind: 'refused', why: 'does not exist' }),
-    },
+    context: null,
+    logOnly: () => undefined,
+    tools: fakeTools(() => ({ kind: 'not-installed' })),
   });

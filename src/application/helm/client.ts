@@ -1,101 +1,119 @@
-// Runs the runner's own Helm, 3 or 4. Its output holds secrets, so only the last error is ever passed on.
-import { type Finding, finding } from '../../findings/finding.ts';
-import type { Tools } from '../../ports/application.ts';
-import { countOf, type Fields, fieldsOf, listOf, parseJson, textOf } from '../../util/shape.ts';
-import { ok, problem, type Result } from '../../util/units.ts';
+// The Helm commands of a release. Each takes the copy of the chart and the values that the first one fetched.
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { ok } from '../../util/units.ts';
 import type { HelmCommand } from './command.ts';
-
-export interface Revision {
-  readonly number: number;
-  readonly status: string;
-  /** The revision that it restored; null: it is an install or an upgrade. */
-  readonly restores: number | null;
-}
+import { formatFlags, omitFlags, selectFlags } from './flags.ts';
+import { parseRevision, type Revision } from './history.ts';
+import { fetchInputs, type HelmInputs, writeInputs } from './inputs.ts';
+import { POST_RENDERER_FLAGS, type Rendering, writePostRenderer } from './post-renderer.ts';
+import { type HelmAnswer, type HelmContext, parseOutput, reportFailure, runHelm } from './program.ts';
 
 export interface HelmRelease {
   readonly manifest: string;
   readonly hooks: readonly Fields[];
-  /** The chart and the values: unlike the manifest, they are the same each time. */
+  /** The values that Helm stores with the revision. */
+  readonly config: Fields;
+  /** The parts of the chart that Helm prints. Rollouts of the third released version are identified by them. */
   readonly sources: Fields;
   readonly isServerSide: boolean;
 }
 
-type Answer<Value> = Promise<Result<Value, Finding>>;
-
 export interface Helm {
   readonly command: HelmCommand;
-  /** Oldest first; empty: the release does not exist. */
-  history(): Answer<readonly Revision[]>;
-  revision(number: number): Answer<HelmRelease>;
-  /** A dry run against the API server, so that `lookup` works. */
-  render(): Answer<HelmRelease>;
-  upgrade(hooks: boolean): Answer<unknown>;
-  rollback(revision: number, hooks: boolean): Answer<unknown>;
+  /** Lists the oldest revision first. Is empty if the release does not exist. */
+  history(): HelmAnswer<readonly Revision[]>;
+  revision(number: number): HelmAnswer<HelmRelease>;
+  inputs(): HelmAnswer<HelmInputs>;
+  /** A dry run against the API server, so that `lookup` works. Returns null if the chart needs its own `crds/` first. */
+  render(isInstall: boolean): HelmAnswer<HelmRelease | null>;
+  /** With a `rendering`, Helm applies that instead of its own. */
+  upgrade(runsHooks: boolean, rendering: Rendering | null): HelmAnswer<null>;
+  rollback(revision: number): HelmAnswer<null>;
 }
 
-export const isPending = (revision: Revision | undefined): boolean => revision?.status.startsWith('pending') === true;
+/** The flags of `helm upgrade` without which `helm rollback` would fail where the upgrade succeeds. */
+const ROLLBACK_FLAGS = ['--force', '--force-replace', '--force-conflicts', '--history-max', '--timeout'];
 
-const errorIn = (stderr: string): string => {
-  const start = stderr.search(/^Error: /m);
-  const text = start < 0 ? (stderr.trim().split('\n').at(-1) ?? '') : stderr.slice(start + 'Error: '.length);
-  return text
-    .replace(/\n(?:helm\.go:|Use --debug|level=).*/s, '')
-    .replaceAll(/\s+/g, ' ')
-    .trim();
-};
-
-const releaseOf = (content: unknown): HelmRelease => {
-  const { manifest, hooks, chart, config, apply_method } = fieldsOf(content);
+const parseRelease = (stdout: string): HelmRelease => {
+  const { manifest, hooks, chart, config, apply_method } = fieldsOf(parseOutput(stdout));
   const { metadata, values, templates, files } = fieldsOf(chart);
   // Helm 4 adds the modification time of each file, which differs between checkouts.
   const contents = [...listOf(templates), ...listOf(files)].map(fieldsOf).map(({ name, data }) => [name, data]);
   return {
     manifest: textOf(manifest) ?? '',
     hooks: listOf(hooks).map(fieldsOf),
+    config: fieldsOf(config),
     sources: { metadata, values, contents, config },
     isServerSide: apply_method === 'ssa',
   };
 };
 
-const revisionOf = ({ revision, status, description }: Fields): Revision => ({
-  number: countOf(revision) ?? 0,
-  status: textOf(status) ?? '',
-  restores: Number(/^Rollback to (\d+)$/.exec(textOf(description) ?? '')?.[1]) || null,
-});
+export const createHelm = (context: HelmContext): Helm => {
+  const { tools, command, secrets } = context;
+  const { release } = command;
+  let fetched: HelmAnswer<HelmInputs> | null = null;
+  const inputs: Helm['inputs'] = () => {
+    fetched ??= fetchInputs(context);
+    return fetched;
+  };
 
-export const createHelm = (
-  tools: Tools,
-  command: HelmCommand,
-  namespace: string,
-  hide: (text: string) => string,
-): Helm => {
-  const { release, args } = command;
-  const run = async <Value>(
-    words: readonly string[],
-    read: (content: unknown) => Value,
-    absent?: Value,
-  ): Answer<Value> => {
-    const result = await tools.run('helm', [...words, '--namespace', namespace]);
-    if (result.kind === 'not-installed') {
-      const advice = 'Install Helm 3.13 or later in an earlier step, for example with azure/setup-helm';
-      return problem(finding('program-not-installed', 'helm', '`helm` is not on the PATH', advice));
-    }
-    // Lines such as `Pulled: …` and `Release "x" does not exist` may come first.
-    if (result.code === 0) return ok(read(parseJson(result.stdout.slice(Math.max(0, result.stdout.search(/^[[{]/m))))));
-    const error = errorIn(result.stderr);
-    if (absent !== undefined && error === 'release: not found') return ok(absent);
-    return problem(finding('helm-failed', 'helm', `Helm failed: ${hide(error)}`));
+  const history: Helm['history'] = async () => {
+    const result = await runHelm(context, tools, ['history', release, '--output=json']);
+    if (result.kind === 'succeeded') return ok(listOf(parseOutput(result.stdout)).map(fieldsOf).map(parseRevision));
+    if (result.kind === 'failed' && result.error === 'release: not found') return ok([]);
+    return reportFailure(context, result, `read the history of ${release}`);
   };
-  const json = ['--output', 'json'];
-  const noHooks = (hooks: boolean): readonly string[] => (hooks ? [] : ['--no-hooks']);
-  const timeout = ['--timeout', `${Math.ceil(command.timeoutMs / 1000)}s`];
-  return {
-    command,
-    history: () => run(['history', release, ...json], (content) => listOf(content).map(fieldsOf).map(revisionOf), []),
-    revision: (number) => run(['status', release, '--revision', String(number), ...json], releaseOf),
-    render: () => run([...args, '--dry-run=server', ...json], releaseOf),
-    upgrade: (hooks) => run([...args, ...noHooks(hooks)], () => null),
-    rollback: (revision, hooks) =>
-      run(['rollback', release, String(revision), ...timeout, ...noHooks(hooks)], () => null),
+
+  const revision: Helm['revision'] = async (number) => {
+    const result = await runHelm(context, tools, ['status', release, `--revision=${number}`, '--output=json']);
+    if (result.kind !== 'succeeded') return reportFailure(context, result, `read revision ${number} of ${release}`);
+    const stored = parseRelease(result.stdout);
+    secrets.addValues(stored.config);
+    return ok(stored);
   };
+
+  const render: Helm['render'] = async (isInstall) => {
+    const copies = await inputs();
+    if (!copies.ok) return copies;
+    const result = await tools.withFolder((folder) => {
+      const { chart, flags } = writeInputs(folder, command.flags, copies.value);
+      // `--dry-run` precedes the user's flags, so none can consume it. None can override it: `readHelmCommand` refuses that.
+      const words = ['upgrade', release, chart, '--dry-run=server', '--output=json', ...formatFlags(flags)];
+      return runHelm(context, folder, words);
+    });
+    if (result.kind === 'succeeded') return ok(parseRelease(result.stdout));
+    // A dry run does not install the chart's `crds/`. Helm has no code for this error.
+    if (isInstall && result.kind === 'failed' && result.error.includes('ensure CRDs are installed first'))
+      return ok(null);
+    return reportFailure(context, result, 'render the chart');
+  };
+
+  const upgrade: Helm['upgrade'] = async (runsHooks, rendering) => {
+    const copies = await inputs();
+    if (!copies.ok) return copies;
+    return tools.withFolder(async (folder) => {
+      const { chart, flags } = writeInputs(folder, command.flags, copies.value);
+      const postRenderer = rendering === null ? ok(null) : await writePostRenderer(context, folder, rendering);
+      if (!postRenderer.ok) return postRenderer;
+      let finalFlags = flags;
+      // The rendering has been through the user's own post-renderer already.
+      if (postRenderer.value !== null)
+        finalFlags = [...omitFlags(flags, POST_RENDERER_FLAGS), ...postRenderer.value.flags];
+      if (!runsHooks) finalFlags = [{ name: '--no-hooks', value: null }, ...omitFlags(finalFlags, ['--no-hooks'])];
+      const words = ['upgrade', release, chart, ...formatFlags(finalFlags)];
+      const result = await runHelm(context, folder, words, postRenderer.value?.options);
+      return result.kind === 'succeeded' ? ok(null) : reportFailure(context, result, `upgrade ${release}`);
+    });
+  };
+
+  const rollback: Helm['rollback'] = async (number) => {
+    // Without `--history-max`, Helm would cut a longer history to ten revisions.
+    const flags = ['--history-max=0', ...formatFlags(selectFlags(command.flags, ROLLBACK_FLAGS))];
+    const result = await runHelm(context, tools, ['rollback', release, String(number), ...flags]);
+    return result.kind === 'succeeded'
+      ? ok(null)
+      : reportFailure(context, result, `roll ${release} back to revision ${number}`);
+  };
+
+  return { command, history, revision, inputs, render, upgrade, rollback };
 };

@@ -6,6 +6,8 @@ export interface Words {
   readonly words: readonly string[];
   /** Variables that are not set. */
   readonly unset: readonly string[];
+  /** The values of the variables that were expanded, by name. */
+  readonly variables: Readonly<Record<string, string>>;
 }
 
 const TOKEN =
@@ -22,13 +24,16 @@ export const splitWords = (given: string, environment: Environment): Result<Word
     name === undefined ? whole : environment[name] ? text : '',
   );
   const [words, unset, unsupported]: [string[], string[], string[]] = [[], [], []];
+  const variables: Record<string, string> = {};
   const expand = (text: string): string =>
     text.replace(IN_WORD, (whole: string, escaped?: string, bare?: string, braced?: string, fallback?: string) => {
       const name = bare ?? braced;
       if (escaped !== undefined) return escaped === '\n' ? '' : escaped;
       if (name === undefined) unsupported.push(whole === '`' ? 'a backtick' : `\`${whole}\``);
       else if (fallback === undefined && environment[name] === undefined) unset.push(name);
-      return environment[name ?? ''] || (fallback ?? '');
+      const value = environment[name ?? ''];
+      if (name !== undefined && value) variables[name] = value;
+      return value || (fallback ?? '');
     });
   const tokens = new RegExp(TOKEN);
   let word: string | null = null;
@@ -46,5 +51,5 @@ export const splitWords = (given: string, environment: Environment): Result<Word
     }
   }
   if (unsupported.length > 0) return problem(`Helm runs without a shell, so ${unsupported[0]} does not work here`);
-  return ok({ words: word === null ? words : [...words, word], unset });
+  return ok({ words: word === null ? words : [...words, word], unset, variables });
 };

@@ -97,6 +97,12 @@ export const readinessOf = (object: KubeObject): Readiness => {
   return isStuck ? { kind: 'failed', why: `${why} after progressDeadlineSeconds` } : { kind: 'waiting', why };
 };
 
+export const selectsPodsOf = (service: KubeObject, workload: KubeObject | null): boolean => {
+  const selector = Object.entries(fieldsOf(fieldsOf(service['spec'])['selector']));
+  const labels = fieldsOf(fieldsOf(podTemplateOf(workload)['metadata'])['labels']);
+  return selector.length > 0 && selector.every(([key, value]) => labels[key] === value);
+};
+
 /** The label selector of its pods. */
 export const podSelectorOf = (object: KubeObject): string =>
   Object.entries(fieldsOf(fieldsOf(fieldsOf(object['spec'])['selector'])['matchLabels']))

@@ -22,6 +22,8 @@ import type { Planning, Wanted } from './wanted.ts';
 export interface Item {
   readonly ref: ObjectRef;
   readonly live: KubeObject | null;
+  /** The object as the files or the chart have it. */
+  readonly desired: KubeObject;
   /** The object after the release. Once the dry run is sent, as the API server returns it. */
   readonly next: KubeObject;
   /** null: nothing to write. */
@@ -35,6 +37,12 @@ export const placed = (object: KubeObject, { name, namespace }: ObjectRef): Kube
   const { namespace: _own, ...metadata } = object.metadata;
   return { ...object, metadata: { ...metadata, name, ...(namespace !== '' && { namespace }) } };
 };
+
+export const isSameObject = (namespace: string, first: KubeObject, second: KubeObject): boolean =>
+  first.kind === second.kind &&
+  groupOf(first) === groupOf(second) &&
+  first.metadata.name === second.metadata.name &&
+  (first.metadata.namespace || namespace) === (second.metadata.namespace || namespace);
 
 /** The kinds that the CRDs of the release will add. */
 const definedKinds = (objects: readonly KubeObject[]): readonly ServedKind[] =>
@@ -52,7 +60,12 @@ const definedKinds = (objects: readonly KubeObject[]): readonly ServedKind[] =>
     });
 
 export const locator = async (
-  { application: { cluster }, namespace, rolloutId, signal }: Planning,
+  {
+    application: { cluster },
+    namespace,
+    rolloutId,
+    signal,
+  }: Pick<Planning, 'application' | 'namespace' | 'rolloutId' | 'signal'>,
   objects: readonly KubeObject[],
 ): Promise<Loaded<Locate>> => {
   const served = await cluster.kinds([...new Set(objects.map(({ apiVersion }) => apiVersion))], signal);
@@ -92,7 +105,7 @@ export const permissionOn = (ref: Omit<ObjectRef, 'name'>, verbs: readonly strin
 
 export const refusal = ({ application }: Planning, ref: ObjectRef, answer: CallProblem): Finding => {
   const found = problemFinding(answer, objectText(ref), application.cluster.server);
-  const message = `${objectText(ref)}: ${application.hide(answer.kind === 'invalid' ? answer.message : found.message)}`;
+  const message = `${objectText(ref)}: ${application.secrets.hideValues(answer.kind === 'invalid' ? answer.message : found.message)}`;
   if (found.rule !== 'api-rejected') return { ...found, message };
   const isImmutable = isJob(ref) && answer.message.includes('immutable');
   const advice = isImmutable
@@ -116,11 +129,11 @@ export const readItems = async (
     const desired = placed(object, ref);
     if (answer.kind === 'missing') {
       const next = via === 'apply' ? withLastApplied(desired) : desired;
-      return [{ ref, live: null, next, request: createRequest(ref, next) }];
+      return [{ ref, live: null, desired, next, request: createRequest(ref, next) }];
     }
     if (answer.kind !== 'ok') return [];
     const next = merge(desired, answer.value);
-    return [{ ref, live: answer.value, next, request: patchRequest(ref, answer.value, next, false) }];
+    return [{ ref, live: answer.value, desired, next, request: patchRequest(ref, answer.value, next, false) }];
   });
   const problems = answers.flatMap(({ ref, answer }) =>
     answer.kind === 'ok' || answer.kind === 'missing' ? [] : [{ ref, answer }],

@@ -5,13 +5,16 @@ import { groupOf, type KubeObject, type ResourceKind } from '../../kube/objects/
 import type { Change, ConfigCopy } from '../../rollout/model/application.ts';
 import { canonical, fieldsOf } from '../../util/shape.ts';
 import { templateDigest } from '../objects/record.ts';
-import { imagesOf, matchingImages, podSpecIn, podTemplateOf, rollsPods } from '../objects/workloads.ts';
+import { imagesOf, matchingImages, podSpecIn, rollsPods, selectsPodsOf } from '../objects/workloads.ts';
 import type { Item } from './compare.ts';
 
 export interface Ordering {
   readonly items: readonly Item[];
   /** The Deployment that gets the canary, as it will be. */
   readonly main: KubeObject | null;
+  readonly stable: KubeObject | null;
+  /** Whether a release that was rolled back created this object. */
+  readonly isLeftOver: (live: KubeObject) => boolean;
   readonly namespace: string;
   /** The Jobs that read the new config. */
   readonly migrations: readonly KubeObject[];
@@ -35,12 +38,6 @@ const rankOf = ({ ref }: Pick<Change, 'ref'>): number =>
       ? 101
       : 100;
 
-const selects = (service: KubeObject, workload: KubeObject | null): boolean => {
-  const selector = Object.entries(fieldsOf(fieldsOf(service['spec'])['selector']));
-  const labels = fieldsOf(fieldsOf(podTemplateOf(workload)['metadata'])['labels']);
-  return selector.length > 0 && selector.every(([key, value]) => labels[key] === value);
-};
-
 const runsApp = ({ main }: Ordering, workload: KubeObject): boolean =>
   matchingImages(
     workload,
@@ -57,10 +54,11 @@ const isAppContainer =
 
 /** A new backend such as Redis is needed too: a workload behind a Service that does not run the app's image. */
 const isNeededFirst = (ordering: Ordering, { ref, next }: Item): boolean => {
-  if (ref.apiVersion === 'v1' && ref.kind === 'Service') return !selects(next, ordering.main);
+  if (ref.apiVersion === 'v1' && ref.kind === 'Service') return !selectsPodsOf(next, ordering.main);
   if (!rollsPods(ref)) return PREREQUISITES.includes(ref.kind);
   return (
-    !runsApp(ordering, next) && ordering.items.some((one) => one.ref.kind === 'Service' && selects(one.next, next))
+    !runsApp(ordering, next) &&
+    ordering.items.some((one) => one.ref.kind === 'Service' && selectsPodsOf(one.next, next))
   );
 };
 
@@ -76,17 +74,24 @@ const reads = (workload: KubeObject | null, { ref }: Item): boolean =>
 export const orderChanges = (
   ordering: Ordering,
 ): { readonly changes: readonly Change[]; readonly copies: readonly ConfigCopy[] } => {
-  const { items, main, namespace, migrations, rolloutId } = ordering;
-  const config = items.filter(
-    ({ ref, live, next }) =>
-      ref.apiVersion === 'v1' && ref.namespace === namespace && live !== null && contentOf(live) !== contentOf(next),
+  const { items, main, stable, isLeftOver, namespace, migrations, rolloutId } = ordering;
+  // An object that a rolled-back release left is treated as new again, unless stable reads it.
+  const early = items.filter(
+    (item) => (item.live === null || (isLeftOver(item.live) && !reads(stable, item))) && isNeededFirst(ordering, item),
   );
+  const config = items
+    .filter((item) => !early.includes(item))
+    .filter(
+      ({ ref, live, next }) =>
+        ref.apiVersion === 'v1' && ref.namespace === namespace && live !== null && contentOf(live) !== contentOf(next),
+    );
   const whenOf = (item: Item): Change['when'] => {
-    if (item.live === null && isNeededFirst(ordering, item)) return 'before';
-    return config.includes(item) && reads(main, item) ? 'canary' : isLast(ordering, item) ? 'last' : 'after';
+    if (early.includes(item)) return 'before';
+    if (config.includes(item) && reads(main, item)) return 'canary';
+    return isLast(ordering, item) ? 'last' : 'after';
   };
   const written = items
-    .filter(({ request }) => request !== null)
+    .filter((item) => item.request !== null || early.includes(item))
     .map((item): Change => ({ ref: item.ref, action: item.live === null ? 'create' : 'update', when: whenOf(item) }));
   // A worker would otherwise keep the old environment until its next release.
   const restarts = items

@@ -1,19 +1,24 @@
-// The permissions for any release of an application, by kind. Unlike the plan, this works without access to the cluster's objects.
+// The RBAC permissions that the objects of an application need.
 import {
   CONFIG_MAP,
   groupOf,
   HORIZONTAL_POD_AUTOSCALER,
   JOB,
+  type ObjectRef,
   type Permission,
   POD,
+  REPLICA_SET,
   type ResourceKind,
   SECRET,
-  SERVICE,
 } from '../../kube/objects/objects.ts';
 import { conditional } from '../../kube/objects/rbac.ts';
-import { FOLLOWER_KINDS } from '../objects/workloads.ts';
-import { locator } from './compare.ts';
-import type { Planning } from './wanted.ts';
+import type { Migration } from '../../rollout/model/application.ts';
+import { mayHoldClaims } from '../objects/retention.ts';
+import { FOLLOWER_KINDS, isJob } from '../objects/workloads.ts';
+import { VOLUME_CLAIM } from '../tasks/delete.ts';
+import { type Item, locator, permissionOn } from './compare.ts';
+import { PRUNED_KINDS } from './prune.ts';
+import type { Planning, Wanted } from './wanted.ts';
 
 type Kind = ResourceKind & { readonly namespace?: string };
 
@@ -27,17 +32,21 @@ const on = (type: Kind, verbs: readonly string[], why: string): Permission => ({
   ...(type.namespace !== undefined && { namespace: type.namespace }),
 });
 
-const INGRESS: Kind = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
-
-/** The kinds that `prune` lists in any case. */
-const PRUNED: readonly Kind[] = [CONFIG_MAP, SECRET, SERVICE, ...FOLLOWER_KINDS, JOB, INGRESS];
+const ROLLBACK_KEY: Permission = {
+  ...on(SECRET, [], 'encrypt the content that `command: rollback` restores'),
+  optional: ['get', 'create'],
+};
+const CLAIM_OWNERS: Permission = {
+  ...on(VOLUME_CLAIM, [], 'keep objects that own a volume claim'),
+  optional: ['list'],
+};
 
 /** Helm cannot render a chart without reading its Secrets, so the first Role covers the kinds that charts usually have. */
 const USUAL: readonly Kind[] = [
-  ...PRUNED,
+  ...PRUNED_KINDS,
   HORIZONTAL_POD_AUTOSCALER,
   { apiVersion: 'v1', kind: 'ServiceAccount', plural: 'serviceaccounts' },
-  { apiVersion: 'v1', kind: 'PersistentVolumeClaim', plural: 'persistentvolumeclaims' },
+  VOLUME_CLAIM,
   { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', plural: 'poddisruptionbudgets' },
 ];
 
@@ -66,6 +75,7 @@ const ofFollowers = (text: string | null): readonly Permission[] => {
       ]);
 };
 
+/** For any release of the application, by kind. Unlike the plan, this works without access to the cluster's objects. */
 export const applicationPermissions = async (planning: Planning): Promise<readonly Permission[]> => {
   const { application, namespace } = planning;
   if (application.spec === undefined) return [];
@@ -74,7 +84,7 @@ export const applicationPermissions = async (planning: Planning): Promise<readon
   const waits = helm?.ok === true && helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
   const verbs = [...WRITE, ...(waits ? ['list', 'watch'] : [])];
   const kinds = await kindsOf(planning);
-  const pruned = prune === null ? [] : [...PRUNED, ...(kinds ?? [])];
+  const pruned = prune === null ? [] : [...PRUNED_KINDS, ...(kinds ?? [])];
   return [
     ...(helm === null ? [] : [on(SECRET, ['get', 'list', 'create', 'update', 'delete'], "keep Helm's history")]),
     ...(kinds ?? []).flatMap((type) => [
@@ -89,6 +99,59 @@ export const applicationPermissions = async (planning: Planning): Promise<readon
       on(type, ['list'], 'find objects to `prune`'),
       conditional(on(type, ['get', 'delete'], ''), `if \`prune\` deletes ${type.plural}`),
     ]),
+    ...(application.spec.apply.length > 0 ? [ROLLBACK_KEY] : []),
+    ...(prune !== null || kinds?.some(mayHoldClaims) ? [CLAIM_OWNERS] : []),
     ...ofFollowers(followers),
   ];
+};
+
+/** Helm keeps its history in Secrets, and Helm 4 applies and watches every object. */
+const listHelmPermissions = (
+  { application, namespace }: Planning,
+  { rendered }: Wanted,
+  refs: readonly ObjectRef[],
+): readonly Permission[] => {
+  const helm = application.helm(namespace);
+  if (!helm?.ok) return [];
+  const waits = helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
+  const verbs = rendered?.isServerSide ? ['patch', ...(waits ? ['list', 'watch'] : [])] : [];
+  return [
+    ...refs.map((ref) => permissionOn(ref, verbs)),
+    ...(waits ? [permissionOn({ ...REPLICA_SET, namespace }, ['list'])] : []),
+    { ...permissionOn({ ...SECRET, namespace }, ['list']), optional: ['get', 'create', 'update', 'delete'] },
+  ];
+};
+
+const getItemPermission = ({ ref, live, request }: Item): Permission => {
+  if (request === null) return permissionOn(ref, ['get']);
+  // A new object is patched to remove the action's annotation from it.
+  if (live === null) return permissionOn(ref, ['get', 'create', 'patch']);
+  // The canary's copy of config is created and deleted.
+  const isConfig = ref.plural === CONFIG_MAP.plural || ref.plural === SECRET.plural;
+  return permissionOn(ref, isConfig ? ['get', 'create', 'patch', 'delete'] : ['get', 'patch']);
+};
+
+interface PlannedObjects {
+  readonly items: readonly Item[];
+  readonly deleted: readonly ObjectRef[];
+  readonly migrations: readonly Migration[];
+  /** All objects and migrations of the release. */
+  readonly refs: readonly ObjectRef[];
+}
+
+/** The permissions for the changes of one planned release. */
+export const listPlanPermissions = (
+  planning: Planning,
+  wanted: Wanted,
+  { items, deleted, migrations, refs }: PlannedObjects,
+): readonly Permission[] => {
+  const permissions = [...items.map(getItemPermission), ...deleted.map((ref) => permissionOn(ref, ['get', 'delete']))];
+  for (const { ref } of migrations) {
+    permissions.push(permissionOn(ref, ['get', 'create', 'patch', 'delete']));
+    if (isJob(ref)) permissions.push(permissionOn({ ...POD, namespace: ref.namespace }, ['list']));
+  }
+  if (wanted.via === 'apply') permissions.push(ROLLBACK_KEY);
+  if ((wanted.via === 'apply' && deleted.length > 0) || migrations.some(({ ref }) => mayHoldClaims(ref)))
+    permissions.push(CLAIM_OWNERS);
+  return [...permissions, ...listHelmPermissions(planning, wanted, refs)];
 };

@@ -2,27 +2,25 @@
 import { type Finding, finding, hasErrors } from '../../findings/finding.ts';
 import { configNamesOf, isSameConfig } from '../../kube/objects/config-names.ts';
 import {
-  CONFIG_MAP,
   DEPLOYMENT,
   type KubeObject,
   type ObjectRef,
   objectRef,
   type Permission,
-  POD,
-  REPLICA_SET,
   type ResourceKind,
   refKey,
-  SECRET,
 } from '../../kube/objects/objects.ts';
 import { mergePermissions } from '../../kube/objects/rbac.ts';
 import { checkRbac } from '../../preflight/rbac.ts';
 import { type Change, type Migration, MOST_CHANGES, type PlannedApplication } from '../../rollout/model/application.ts';
 import { countOf, fieldsOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
-import { annotationOf, createRequest } from '../objects/apply.ts';
+import { createRequest } from '../objects/apply.ts';
 import { recordOf, templateDigest } from '../objects/record.ts';
+import { mayHoldClaims } from '../objects/retention.ts';
 import { imagesOf, isJob, podSpecIn, rollsPods } from '../objects/workloads.ts';
-import type { Loaded, SourceMigration } from '../source.ts';
+import { isSameRelease, type Loaded, type SourceMigration } from '../source.ts';
+import { checkConflicts, planHelmDeletions } from './chart.ts';
 import {
   dryRunItems,
   type Item,
@@ -34,8 +32,11 @@ import {
   refusal,
   unknownKind,
 } from './compare.ts';
+import { checkNamespaces } from './namespaces.ts';
 import { orderChanges } from './order.ts';
-import { notUndone, type Planning, prunable, type Wanted, wantedOf } from './wanted.ts';
+import { listPlanPermissions } from './permissions.ts';
+import { type Deletions, planPruning } from './prune.ts';
+import { notUndone, type Planning, type Wanted, wantedOf } from './wanted.ts';
 
 export interface ApplicationPlan {
   readonly plan: PlannedApplication;
@@ -85,78 +86,42 @@ const migrationOf = (
   const helm = application.helm(namespace);
   const ttl = isJob(ref) ? countOf(fieldsOf(object['spec'])['ttlSecondsAfterFinished']) : null;
   return {
-    ...{ ref, index, when, deleteOn },
-    replaces: replaces || isJob(ref) || ref.kind === 'Pod',
-    // Helm runs a hook for each upgrade. A named Job that this release has completed is not repeated.
-    mark: origin === 'hook' ? rolloutId : digest,
+    ...{ ref, index, when, deleteOn, replaces },
+    // Helm runs a hook for each event of each upgrade. A named Job that this release has completed is not repeated.
+    mark: origin === 'hook' ? `${rolloutId}-${when}` : digest,
     ...(ttl !== null && { ttl }),
     ...(origin === 'hook' && helm?.ok && { isHook: true, timeoutMs: helm.value.command.timeoutMs }),
   };
 };
 
-/** What Helm itself needs: it keeps its history in Secrets, and Helm 4 applies and watches every object. */
-const helmPermissions = (
-  { application, namespace }: Planning,
-  { rendered }: Wanted,
-  refs: readonly ObjectRef[],
-): readonly Permission[] => {
-  const helm = application.helm(namespace);
-  if (!helm?.ok) return [];
-  const waits = helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
-  const verbs = rendered?.isServerSide ? ['patch', ...(waits ? ['list', 'watch'] : [])] : [];
-  return [
-    ...refs.map((ref) => permissionOn(ref, verbs)),
-    ...(waits ? [permissionOn({ ...REPLICA_SET, namespace }, ['list'])] : []),
-    { ...permissionOn({ ...SECRET, namespace }, ['list']), optional: ['get', 'create', 'update', 'delete'] },
-  ];
-};
-
-const permissionsOf = (
-  items: readonly Item[],
-  deleted: readonly ObjectRef[],
-  migrations: readonly Migration[],
-): readonly Permission[] => [
-  ...items.map(({ ref, live, request }) => {
-    if (request === null) return permissionOn(ref, ['get']);
-    const isConfig = ref.plural === CONFIG_MAP.plural || ref.plural === SECRET.plural;
-    // `delete` is for the rollback of a new object, and for the canary's copy of config.
-    if (live === null) return { ...permissionOn(ref, ['get', 'create']), optional: ['delete'] };
-    return permissionOn(ref, isConfig ? ['get', 'create', 'patch', 'delete'] : ['get', 'patch']);
-  }),
-  ...deleted.map((ref) => permissionOn(ref, ['get', 'delete'])),
-  ...migrations.flatMap(({ ref }) => [
-    permissionOn(ref, ['get', 'create', 'patch', 'delete']),
-    ...(isJob(ref) ? [permissionOn({ ...POD, namespace: ref.namespace }, ['list'])] : []),
-  ]),
-];
-
 /** Under another name, because an earlier Job of its own name may still exist. */
 const migrationItem = (ref: ObjectRef, { object }: SourceMigration): Item => {
   const sample = { ...ref, name: `${ref.name.slice(0, 40).replace(/[-.]+$/, '')}-dry-run` };
-  return { ref, live: null, next: object, request: isJob(ref) ? createRequest(sample, placed(object, sample)) : null };
+  return {
+    ref,
+    live: null,
+    desired: object,
+    next: object,
+    request: isJob(ref) ? createRequest(sample, placed(object, sample)) : null,
+  };
 };
 
 interface Compared {
   readonly items: readonly Item[];
-  readonly deleted: readonly ObjectRef[];
+  readonly deletions: Deletions;
   readonly migrations: readonly Migration[];
   readonly permissions: readonly Permission[];
 }
 
-const deletedBy = async (
+const planDeletions = async (
   planning: Planning,
   wanted: Wanted,
   locate: Locate,
-  kept: readonly ObjectRef[],
-): Promise<Loaded<readonly ObjectRef[]>> => {
-  if (wanted.via === 'apply' && wanted.undoes === undefined) {
-    const pruned = await prunable(planning, kept);
-    return pruned.ok ? ok(pruned.value.map(({ ref }) => ref)) : pruned;
-  }
-  const isKept = (ref: ObjectRef): boolean => kept.some((one) => one.kind === ref.kind && one.name === ref.name);
-  const old = (wanted.installed ?? []).filter((one) => annotationOf(one, 'helm.sh/resource-policy') !== 'keep');
-  return ok(old.flatMap((one) => locate(one) ?? []).filter((ref) => !isKept(ref)));
-};
+  released: readonly ObjectRef[],
+): Promise<Loaded<Deletions>> =>
+  wanted.via === 'apply' && wanted.undoes === undefined
+    ? planPruning(planning, released)
+    : ok(await planHelmDeletions(planning, wanted, locate));
 
 const compare = async (planning: Planning, wanted: Wanted): Promise<Loaded<Compared>> => {
   const { application, namespace, signal, stable } = planning;
@@ -165,7 +130,11 @@ const compare = async (planning: Planning, wanted: Wanted): Promise<Loaded<Compa
   if (!locate.ok) return locate;
   const unknown = own.filter((object) => locate.value(object) === null).map(unknownKind);
   const refs = own.flatMap((object) => locate.value(object) ?? []);
-  const wrong = [...unknown, ...missingDeployment(planning, wanted, refs)];
+  const wrong = [
+    ...unknown,
+    ...missingDeployment(planning, wanted, refs),
+    ...checkNamespaces(planning, wanted, locate.value),
+  ];
   if (wrong.length > 0) return problem(wrong);
   const refOf = (object: KubeObject): ObjectRef => locate.value(object) ?? stableRef(planning);
   // Of an object that is listed twice the last one counts.
@@ -174,14 +143,18 @@ const compare = async (planning: Planning, wanted: Wanted): Promise<Loaded<Compa
   const migrations = wanted.migrations.map((one, index) =>
     migrationOf(planning, wanted, refOf(one.object), one, index),
   );
-  const deleted = await deletedBy(planning, wanted, locate.value, refs);
+  const deleted = await planDeletions(planning, wanted, locate.value, refs);
   const unread = read.problems
     .filter(({ answer }) => answer.kind === 'forbidden')
     .map(({ ref }) => permissionOn(ref, ['get', 'create', 'patch']));
   const needed = [
-    ...permissionsOf(read.items, deleted.ok ? deleted.value : [], migrations),
+    ...listPlanPermissions(planning, wanted, {
+      items: read.items,
+      deleted: deleted.ok ? deleted.value.deleted : [],
+      migrations,
+      refs,
+    }),
     ...unread,
-    ...helmPermissions(planning, wanted, refs),
   ];
   // A Role cannot grant cluster-scoped kinds: their own requests report what is missing.
   const permissions = mergePermissions(needed.filter((one) => one.namespace !== ''));
@@ -202,7 +175,9 @@ const compare = async (planning: Planning, wanted: Wanted): Promise<Loaded<Compa
   const isLenient = wanted.via === 'helm' && wanted.rendered?.isServerSide !== true;
   const sent = await dryRunItems(planning, [...read.items, ...jobs], { isLenient, mayBeMissing });
   if (sent.findings.length > 0) return problem(sent.findings);
-  return ok({ items: sent.items.slice(0, read.items.length), deleted: deleted.value, migrations, permissions });
+  const conflicts = await checkConflicts(planning, wanted, read.items);
+  if (conflicts.length > 0) return problem(conflicts);
+  return ok({ items: sent.items.slice(0, read.items.length), deletions: deleted.value, migrations, permissions });
 };
 
 const hookWarnings = ({ stable }: Planning, migrations: readonly Migration[]): readonly Finding[] =>
@@ -237,8 +212,8 @@ const assemble = (
   const { stable, namespace, rolloutId, spec } = planning;
   const { via, digest, undoes, helm } = wanted;
   const record = recordOf(stable);
-  // The last run of this release did not see its followers ready.
-  const isRetry = record?.digest === digest && record.isComplete !== true;
+  // The last release did not see its workloads ready. They are awaited again, even if this one changes nothing.
+  const isRetry = record !== null && record.isComplete !== true && spec.command !== 'rollback';
   const ref = stableRef(planning);
   const main = compared.items.find((item) => refKey(item.ref) === refKey(ref));
   const others = compared.items.filter((item) => item !== main);
@@ -246,6 +221,8 @@ const assemble = (
   const ordered = orderChanges({
     items: others,
     main: main?.next ?? stable,
+    stable,
+    isLeftOver: wanted.isLeftOver ?? (() => false),
     namespace,
     migrations: readers,
     routeKinds,
@@ -253,6 +230,7 @@ const assemble = (
   });
   const awaited = others
     .filter((item) => isRetry && item.request === null && rollsPods(item.ref))
+    .filter((item) => !ordered.changes.some((change) => change.ref === item.ref && change.when === 'before'))
     .map((item): Change => ({ ref: item.ref, action: 'update', when: 'after' }));
   const withImages = (change: Change): Change =>
     via === 'followers'
@@ -271,10 +249,10 @@ const assemble = (
   const changes = [
     ...(own.when === 'canary' || main?.request != null || isFirst ? [own] : []),
     ...[...ordered.changes, ...awaited].map(withImages),
-    ...compared.deleted.map((one): Change => ({ ref: one, action: 'delete', when: 'last' })),
+    ...compared.deletions.deleted.map((one): Change => ({ ref: one, action: 'delete', when: 'last' })),
   ];
   const { migrations } = compared;
-  const hasNewJobs = record?.digest !== digest && migrations.some(({ isHook }) => isHook !== true);
+  const hasNewJobs = !isSameRelease(wanted, record?.digest) && migrations.some(({ isHook }) => isHook !== true);
   const ran = spec.command === 'rollback' ? (record?.migrations ?? []) : [];
   return {
     plan: {
@@ -289,6 +267,7 @@ const assemble = (
     isDue: wanted.isDue === true || isRetry || hasNewJobs || changes.some((one) => one !== own || via !== 'followers'),
     warnings: [
       ...(wanted.warnings ?? []),
+      ...compared.deletions.warnings,
       ...hookWarnings(planning, migrations),
       ...(ran.length === 0
         ? []
@@ -322,11 +301,14 @@ export const planApplication = async (
   ]);
 };
 
-/** There is nothing for a canary to test. Helm then runs its own hooks. */
+/** There is nothing for a canary to test. Helm then runs its own hooks, unless it might delete a volume claim for one. */
 export const withoutCanary = (plan: PlannedApplication, deployment: string): PlannedApplication => {
-  const migrations = plan.migrations.filter(({ isHook }) => isHook !== true);
+  const runsHooks =
+    plan.helm?.revision !== 0 && plan.migrations.some(({ isHook, ref }) => isHook && mayHoldClaims(ref));
+  const migrations = plan.migrations.filter(({ isHook }) => runsHooks || isHook !== true);
   const isStable = ({ ref }: Change): boolean => ref.kind === 'Deployment' && ref.name === deployment;
-  const isEarly = plan.via !== 'helm' || migrations.length > 0;
+  const adoptsObjects = plan.changes.some(({ action, when }) => action === 'update' && when === 'before');
+  const isEarly = plan.via !== 'helm' || migrations.length > 0 || adoptsObjects;
   const changes = plan.changes
     .filter((change) => plan.via !== 'followers' || !isStable(change))
     .map(
@@ -335,5 +317,9 @@ export const withoutCanary = (plan: PlannedApplication, deployment: string): Pla
     );
   // Config first: new pods of stable must not start with the old one.
   const ordered = [...changes.filter((one) => !isStable(one)), ...changes.filter(isStable)];
-  return { ...plan, migrations, changes: ordered, copies: migrations.length === 0 ? [] : plan.copies };
+  const direct = { ...plan, migrations, changes: ordered, copies: migrations.length === 0 ? [] : plan.copies };
+  if (isEarly || plan.helm === undefined) return direct;
+  // Only Helm writes, so it may generate the values itself.
+  const { hasGenerated: _hasGenerated, ...helm } = plan.helm;
+  return { ...direct, helm };
 };

@@ -1,15 +1,13 @@
 // The objects that a release wants, from a chart, from manifests, from `followers`, or from the release before.
 import { type Finding, finding } from '../../findings/finding.ts';
 import {
-  CONFIG_MAP,
+  DEPLOYMENT,
   type KubeObject,
   listRef,
   type ObjectRef,
   objectRef,
   type ResourceKind,
   refText,
-  SECRET,
-  SERVICE,
 } from '../../kube/objects/objects.ts';
 import type { PlannedApplication, ReleaseRecord } from '../../rollout/model/application.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
@@ -17,12 +15,15 @@ import { problemFinding } from '../../rules/cluster/api-errors.ts';
 import { inBatches } from '../../util/batches.ts';
 import { ok, problem } from '../../util/units.ts';
 import type { Application } from '../application.ts';
-import { type Helm, isPending, type Revision } from '../helm/client.ts';
-import { annotationOf, applied, lastAppliedOf, previousOf } from '../objects/apply.ts';
-import { threeWayMerge } from '../objects/merge.ts';
+import type { HelmRelease } from '../helm/client.ts';
+import { annotationOf, applied, CREATED_BY, lastAppliedOf } from '../objects/apply.ts';
+import { readPrevious } from '../objects/previous.ts';
 import { recordOf } from '../objects/record.ts';
 import { FOLLOWER_KINDS, imagesOf, matchingImages, withImages } from '../objects/workloads.ts';
-import { digestOf, type Loaded, objectsIn, type Source } from '../source.ts';
+import { digestOf, type Loaded, type Source } from '../source.ts';
+import { readRollbackKey } from '../tasks/rollback-key.ts';
+import { readWantedChart } from './chart.ts';
+import { isSameObject } from './compare.ts';
 
 export interface Planning {
   readonly application: Application;
@@ -39,95 +40,15 @@ export interface Wanted extends Source, Pick<PlannedApplication, 'via' | 'undoes
   readonly merge: (desired: KubeObject, live: KubeObject) => KubeObject;
   /** The objects of the current Helm revision. Helm deletes those that the new one lacks. */
   readonly installed?: readonly KubeObject[];
+  /** The rendered chart, or the revision that a rollback restores. */
+  readonly rendered?: HelmRelease;
+  readonly wasServerSide?: boolean;
+  /** Whether a release that was rolled back created this object. */
+  readonly isLeftOver?: (live: KubeObject) => boolean;
   /** It is a release even if no object changes. */
   readonly isDue?: boolean;
   readonly warnings?: readonly Finding[];
 }
-
-export const isSameObject =
-  (namespace: string) =>
-  (one: KubeObject, other: KubeObject): boolean =>
-    one.kind === other.kind &&
-    one.metadata.name === other.metadata.name &&
-    (one.metadata.namespace || namespace) === (other.metadata.namespace || namespace);
-
-export const pendingFinding = (
-  { command: { release } }: Helm,
-  namespace: string,
-  { number, status }: Revision,
-): Finding =>
-  finding(
-    'helm-release-pending',
-    'helm',
-    `Revision ${number} of the Helm release ${release} is in ${status}`,
-    `Wait for the other operation. If it was interrupted, run \`helm rollback ${release} ${Math.max(1, number - 1)} --namespace ${namespace}\``,
-  );
-
-const ofChart = async ({ application, spec, namespace, rolloutId }: Planning, helm: Helm): Promise<Loaded<Wanted>> => {
-  const history = await helm.history();
-  if (!history.ok) return problem([history.problem]);
-  const latest = history.value.at(-1);
-  if (latest !== undefined && isPending(latest)) return problem([pendingFinding(helm, namespace, latest)]);
-  const deployed = history.value.findLast(({ status }) => status === 'deployed');
-  const current = deployed === undefined ? ok(null) : await helm.revision(deployed.number);
-  if (!current.ok) return problem([current.problem]);
-  const installed = await objectsIn(application.tools, 'helm', 'the installed release', current.value?.manifest ?? '');
-  if (!installed.ok) return installed;
-  const source =
-    spec.command === 'rollback'
-      ? await earlierRevision(application, helm, history.value, rolloutId)
-      : await application.source(namespace, latest === undefined);
-  if (!source.ok) return source;
-  const { rendered, rollbackTo } = { rollbackTo: undefined, ...source.value };
-  const textOf = (release: typeof rendered | null): string =>
-    JSON.stringify([release?.manifest, release?.hooks.map(({ manifest }) => manifest)]);
-  return ok({
-    ...source.value,
-    via: 'helm',
-    helm: {
-      release: helm.command.release,
-      revision: latest?.number ?? 0,
-      ...(rollbackTo !== undefined && { rollbackTo }),
-    },
-    installed: installed.value,
-    isDue:
-      latest !== deployed ||
-      rollbackTo !== undefined ||
-      rendered === undefined ||
-      textOf(rendered) !== textOf(current.value),
-    merge: (desired, live) =>
-      threeWayMerge(installed.value.find((one) => isSameObject(namespace)(one, desired)) ?? {}, desired, live),
-  });
-};
-
-/** The last good revision before the current one. A revision that the current one restored has the same content. */
-const earlierRevision = async (
-  application: Application,
-  helm: Helm,
-  history: readonly Revision[],
-  rolloutId: string,
-): Promise<Loaded<Source & { readonly rollbackTo: number }>> => {
-  const isGood = ({ status, number }: Revision): boolean =>
-    (status === 'superseded' || status === 'deployed') && number !== history.at(-1)?.restores;
-  const earlier = history.slice(0, -1).findLast(isGood);
-  if (earlier === undefined) {
-    const message = `The Helm release ${helm.command.release} has no earlier successful revision`;
-    return problem([
-      finding('rollback-no-helm-revision', 'helm', message, 'Release the earlier version with `command: run`'),
-    ]);
-  }
-  const release = await helm.revision(earlier.number);
-  if (!release.ok) return problem([release.problem]);
-  const objects = await objectsIn(application.tools, 'helm', `revision ${earlier.number}`, release.value.manifest);
-  if (!objects.ok) return objects;
-  return ok({
-    objects: objects.value,
-    migrations: [],
-    digest: digestOf(rolloutId),
-    rendered: release.value,
-    rollbackTo: earlier.number,
-  });
-};
 
 // --- followers ----------------------------------------------------------------
 
@@ -206,9 +127,11 @@ export const notUndone = (what: string, advice: string): Finding =>
   finding('rollback-incomplete', 'command', `The rollback does not ${what}`, advice);
 
 const ofRecord = async (
-  { application: { cluster }, rolloutId, signal }: Planning,
+  { application: { cluster }, spec, namespace, rolloutId, signal }: Planning,
   record: ReleaseRecord,
 ): Promise<Loaded<Wanted>> => {
+  const key = await readRollbackKey(cluster, objectRef(DEPLOYMENT, namespace, spec.deployment));
+  if (key.kind !== 'ok') return problem([problemFinding(key, 'the rollback key', cluster.server)]);
   const changed = record.changes.filter(({ action }) => action === 'update' || action === 'restart');
   const found = await inBatches(changed, async (change) => ({
     ...change,
@@ -224,7 +147,8 @@ const ofRecord = async (
     object:
       answer.kind !== 'ok'
         ? null
-        : (previousOf(answer.value, record.digest) ?? (action === 'restart' ? lastAppliedOf(answer.value) : null)),
+        : (readPrevious(answer.value, { digest: record.digest, key: key.value }) ??
+          (action === 'restart' ? lastAppliedOf(answer.value) : null)),
   }));
   const warn = (refs: readonly { readonly ref: ObjectRef }[], verb: string, advice: string): readonly Finding[] =>
     refs.length === 0
@@ -239,7 +163,7 @@ const ofRecord = async (
     via: record.via,
     digest: digestOf(rolloutId),
     undoes: record.digest,
-    objects: objects.filter((one, index) => objects.findIndex((other) => isSameObject('')(one, other)) === index),
+    objects: objects.filter((one, index) => objects.findIndex((other) => isSameObject('', one, other)) === index),
     migrations: [],
     merge: record.via === 'followers' ? onlyImages : applied,
     warnings: [
@@ -257,16 +181,18 @@ const ofRecord = async (
   });
 };
 
+const isUnreleased = (live: KubeObject): boolean => annotationOf(lastAppliedOf(live), CREATED_BY) !== undefined;
+
 /** null: an ordinary rollback of stable alone. */
 export const wantedOf = async (planning: Planning): Promise<Loaded<Wanted | null>> => {
   const { application, spec, namespace, stable } = planning;
   const helm = application.helm(namespace);
-  if (helm !== null) return helm.ok ? ofChart(planning, helm.value) : helm;
+  if (helm !== null) return helm.ok ? readWantedChart(planning, helm.value) : helm;
   if (spec.command === 'rollback') {
     const record = recordOf(stable);
     if (record?.via !== 'helm') return record === null ? ok(null) : ofRecord(planning, record);
     const release = annotationOf(stable, 'meta.helm.sh/release-name') ?? 'RELEASE';
-    const advice = `Add \`helm: upgrade ${release}\` to this step, or run \`helm rollback ${release} --namespace ${namespace}\``;
+    const advice = `Add \`helm: upgrade ${release}\` to this step`;
     return problem([
       finding('rollback-needs-helm', 'helm', 'Helm made the last release, and this step has no `helm` input', advice),
     ]);
@@ -274,51 +200,6 @@ export const wantedOf = async (planning: Planning): Promise<Loaded<Wanted | null
   const source = await application.source(namespace);
   if (!source.ok) return source;
   return spec.application?.apply.length
-    ? ok({ ...source.value, via: 'apply', merge: applied })
+    ? ok({ ...source.value, via: 'apply', merge: applied, isLeftOver: isUnreleased })
     : ofFollowers(planning, source.value);
-};
-
-// --- prune --------------------------------------------------------------------
-
-const PRUNED: readonly ResourceKind[] = [
-  CONFIG_MAP,
-  SECRET,
-  SERVICE,
-  ...FOLLOWER_KINDS,
-  { apiVersion: 'batch/v1', kind: 'Job', plural: 'jobs' },
-  { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' },
-];
-
-/** Applied objects of the namespace with these labels that the files no longer have. Never a volume claim, which holds data. */
-export const prunable = async (
-  { application: { cluster, spec }, namespace, signal }: Planning,
-  kept: readonly ObjectRef[],
-): Promise<Loaded<readonly { readonly ref: ObjectRef; readonly live: KubeObject }[]>> => {
-  const selector = spec?.prune ?? null;
-  if (selector === null) return ok([]);
-  const own = kept.filter((ref) => ref.namespace === namespace && ref.kind !== 'PersistentVolumeClaim');
-  const kinds = new Map(
-    [...PRUNED, ...own].map(({ apiVersion, kind, plural }) => [kind, { apiVersion, kind, plural }]),
-  );
-  const lists = await inBatches([...kinds.values()], async (kind) => ({
-    kind,
-    answer: await cluster.list(listRef(kind, namespace, selector), signal),
-  }));
-  const failed = lists.flatMap(({ kind, answer }) =>
-    answer.kind === 'ok' || answer.kind === 'missing'
-      ? []
-      : [problemFinding(answer, `prune: ${kind.plural}`, cluster.server)],
-  );
-  if (failed.length > 0) return problem(failed);
-  const isOld = (one: KubeObject): boolean =>
-    lastAppliedOf(one) !== null &&
-    (one.metadata.ownerReferences ?? []).length === 0 &&
-    !own.some(({ kind, name }) => kind === one.kind && name === one.metadata.name);
-  return ok(
-    lists.flatMap(({ kind, answer }) =>
-      (answer.kind === 'ok' ? answer.value : [])
-        .filter(isOld)
-        .map((live) => ({ ref: objectRef(kind, namespace, live.metadata.name), live })),
-    ),
-  );
 };

@@ -1,30 +1,37 @@
 // The one real `helm upgrade` or `helm rollback` of a release, and what follows from its result.
 import { withEnvDigests } from '../../kube/objects/env-digests.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
-import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
+import { refKey } from '../../kube/objects/objects.ts';
 import type { PlannedApplication } from '../../rollout/model/application.ts';
-import { canonical } from '../../util/shape.ts';
-import type { Json } from '../../util/units.ts';
+import { canonical, textOf } from '../../util/shape.ts';
+import { type Json, ok } from '../../util/units.ts';
 import { restartlessHash } from '../../workloads/deployment/read/template.ts';
-import { type Helm, isPending, type Revision } from '../helm/client.ts';
-import { isOwnRevision, recoverHelm } from '../helm/recover.ts';
+import type { Helm } from '../helm/client.ts';
+import { DEFAULT_TIMEOUT_MS, ROLLS_BACK_ON_FAILURE } from '../helm/command.ts';
+import { withGenerated } from '../helm/generated.ts';
+import type { Revision } from '../helm/history.ts';
+import type { Rendering } from '../helm/post-renderer.ts';
+import type { HelmAnswer } from '../helm/program.ts';
+import { isOwnRevision, settleOwnRevision } from '../helm/recover.ts';
 import { annotated, annotationOf, patchRequest } from '../objects/apply.ts';
 import { CONFIG_VERSION, HELM_REVISION } from '../objects/record.ts';
+import { selectRetained } from '../objects/retention.ts';
 import { imagesOf, podTemplateOf, withPodAnnotation } from '../objects/workloads.ts';
-import { DONE, failed, noFiles, sourceOf, type Task, type TaskResult, update, type Work, withObject } from './task.ts';
+import { objectText } from '../plan/compare.ts';
+import { listManifestObjects, type Source } from '../source.ts';
+import { clearConflicts } from './hand-over.ts';
+import { readRunState, runsPods } from './job-state.ts';
+import { type LiveObject, whileKept, withLiveObjectsNotIn } from './keep.ts';
+import { findHelm, withSource } from './release-files.ts';
+import { DONE, failed, type Task, type TaskResult, update, type Work, withObject } from './task.ts';
 
 type Planned = NonNullable<PlannedApplication['helm']>;
 
-/** Helm is only started by a job whose own input names this release. */
-export const helmOf = ({ application, stable, plan }: Pick<Work, 'application' | 'stable' | 'plan'>): Helm | null => {
-  const helm = application.helm(stable.namespace);
-  return helm?.ok && helm.value.command.release === plan.helm?.release ? helm.value : null;
-};
-
 const hasAnalysedImages = ({ rollout }: Work, stable: KubeObject): boolean => {
-  const [analysed, found] = [imagesOf({ ...stable, spec: { template: rollout?.target.template } }), imagesOf(stable)];
-  return analysed.every((one) =>
-    found.some(({ container, image }) => container === one.container && isSameImage(image, one.image)),
+  const analysed = imagesOf({ ...stable, spec: { template: rollout?.target.template } });
+  return analysed.every((wanted) =>
+    imagesOf(stable).some(({ container, image }) => container === wanted.container && isSameImage(image, wanted.image)),
   );
 };
 
@@ -33,62 +40,170 @@ const isUpdated = (work: Work, stable: KubeObject | null): boolean =>
   restartlessHash(podTemplateOf(stable)) !== work.rollout?.stableTemplate &&
   hasAnalysedImages(work, stable);
 
-const undone = (text: string): TaskResult => ({ ...failed('promote-failed', text), undoes: true });
-
-/** Recovers a revision that a killed run left pending. */
-const withHistory = (
-  work: Work,
-  helm: Helm,
-  use: (history: readonly Revision[], stable: KubeObject | null) => Promise<TaskResult>,
-): Promise<TaskResult> =>
-  withObject(work, work.stable, async (stable) => {
-    const found = await helm.history();
-    const latest = found.ok ? found.value.at(-1) : undefined;
-    const isInterrupted = latest !== undefined && isPending(latest) && isOwnRevision(stable, latest);
-    const history = isInterrupted ? await recoverHelm(helm, work.application.clock, work.log) : found;
-    if (history.ok) return use(history.value, stable);
-    return history.problem.rule === 'program-not-installed'
-      ? undone(history.problem.message)
-      : { kind: 'unreachable', why: history.problem.message };
-  });
-
-/** Before Helm starts, so that the next run knows a pending revision as this action's. */
-const markRevision = (work: Work, history: readonly Revision[]): Promise<TaskResult> => {
-  const mark = { [HELM_REVISION]: String((history.at(-1)?.number ?? 0) + 1) };
-  return update(work, work.stable, (live) => live && patchRequest(work.stable, live, annotated(live, mark)));
-};
-
 /** The exit code does not say what stable runs: `--atomic` may have restored it, and `--wait` may have failed on a worker. */
-const afterFailure = (work: Work, text: string): Promise<TaskResult> =>
+const concludeFailure = (work: Work, text: string): Promise<TaskResult> =>
   withObject(work, work.stable, (stable) =>
     work.rollout !== null && isUpdated(work, stable)
       ? { kind: 'done', failure: failed('release-incomplete', text).reason }
-      : undone(text),
+      : { ...failed('promote-failed', text), undoes: true },
   );
 
-const upgrade = (work: Work, { revision, rollbackTo, release }: Planned): Promise<TaskResult> => {
-  const helm = helmOf(work);
-  if (helm === null)
-    return afterFailure(
-      work,
-      `The run ended before Helm had reported its result, and this job has no \`helm\` input for ${release}. Run the workflow again`,
-    );
-  return withHistory(work, helm, async (history, stable) => {
-    const latest = history.at(-1);
-    const isOwn = latest !== undefined && latest.number > revision && isOwnRevision(stable, latest);
-    if (isOwn && latest.status === 'deployed' && latest.restores === (rollbackTo ?? null)) return DONE;
-    if (rollbackTo === undefined && (await sourceOf(work)) === null) return undone(noFiles(work));
-    const marked = await markRevision(work, history);
-    if (marked.kind !== 'done') return marked;
-    const hooks = !work.plan.migrations.some(({ isHook }) => isHook);
-    work.log(
-      rollbackTo === undefined
-        ? `Running helm upgrade ${release}${hooks ? '' : ' with --no-hooks'}`
-        : `Running helm rollback ${release} ${rollbackTo}`,
-    );
-    const result = await (rollbackTo === undefined ? helm.upgrade(hooks) : helm.rollback(rollbackTo, true));
-    return result.ok ? DONE : afterFailure(work, result.problem.message);
+/** Waits for a Helm process that an earlier run of this rollout started. `use` gets the revision that it made, if any. */
+const withOwnRevision = (
+  work: Work,
+  planned: Planned,
+  use: (own: Revision | null, stable: KubeObject | null) => Promise<TaskResult>,
+): Promise<TaskResult> =>
+  withObject(work, work.stable, async (stable) => {
+    if (!(Number(annotationOf(stable, HELM_REVISION)) > planned.revision)) return use(null, stable);
+    const place = { namespace: work.stable.namespace, release: planned.release };
+    const timeoutMs = planned.timeoutMs ?? DEFAULT_TIMEOUT_MS;
+    const settled = await settleOwnRevision(work.application, place, stable, { timeoutMs, log: work.log });
+    if (settled.kind === 'blocked') return failed('release-incomplete', settled.advice);
+    return settled.kind === 'settled' ? use(settled.revision, stable) : settled;
   });
+
+const withHistory = async (
+  helm: Helm,
+  use: (history: readonly Revision[]) => Promise<TaskResult>,
+): Promise<TaskResult> => {
+  const history = await helm.history();
+  if (history.ok) return use(history.value);
+  const { rule, message } = history.problem;
+  return rule === 'program-not-installed' ? failed('promote-failed', message) : { kind: 'unreachable', why: message };
+};
+
+const withRevisionObjects = async (
+  work: Work,
+  helm: Helm,
+  number: number | undefined,
+  use: (objects: readonly KubeObject[]) => Promise<TaskResult>,
+): Promise<TaskResult> => {
+  if (number === undefined) return use([]);
+  const revision = await work.application.revision(helm, number);
+  return revision.ok ? use(revision.value.objects) : { kind: 'unreachable', why: revision.problem[0]?.message ?? '' };
+};
+
+/** Marks stable before Helm starts, so that the next run knows a pending revision as this action's. */
+const startHelm = async (
+  work: Work,
+  revision: number,
+  line: string,
+  run: () => HelmAnswer<null>,
+): Promise<TaskResult> => {
+  const mark = { [HELM_REVISION]: String(revision) };
+  const marked = await update(
+    work,
+    work.stable,
+    (live) => live && patchRequest(work.stable, live, annotated(live, mark)),
+  );
+  if (marked.kind !== 'done') return marked;
+  work.log(line);
+  const result = await run();
+  return result.ok ? DONE : failed('promote-failed', result.problem.message);
+};
+
+/** Every `helm rollback` of the action goes through here. It keeps what may hold data, and the objects that `isKept` names. */
+const rollBack = (
+  work: Work,
+  helm: Helm,
+  { latest, target }: { readonly latest: number; readonly target: number },
+  isKept: (ref: ObjectRef) => boolean,
+): Promise<TaskResult> => {
+  const line = `Running helm rollback ${helm.command.release} ${target}`;
+  const run = async (unknownToLatest: readonly LiveObject[]): Promise<TaskResult> => {
+    const result = await startHelm(work, latest + 1, line, () => helm.rollback(target));
+    if (result.kind !== 'failed' || unknownToLatest.length === 0) return result;
+    // Helm 3 fails on an object that exists and is not in the latest revision. The failed rollback's revision has it.
+    return startHelm(work, latest + 2, `${line} again`, () => helm.rollback(target));
+  };
+  return withRevisionObjects(work, helm, latest, (current) =>
+    withRevisionObjects(work, helm, target, (restored) =>
+      withLiveObjectsNotIn(work, current, restored, (dropped) => {
+        const retained = selectRetained(dropped.map(({ live }) => live));
+        const kept = dropped.filter(({ ref, live }) => retained.includes(live) || isKept(ref)).map(({ ref }) => ref);
+        for (const ref of kept) work.log(`Keeping ${objectText(ref)}, which \`helm rollback\` would delete`);
+        return whileKept(work, kept, () => withLiveObjectsNotIn(work, restored, current, run));
+      }),
+    ),
+  );
+};
+
+/** Returns null if Helm's own rendering has the values that the chart generated for the plan. */
+const renderWithGenerated = async (work: Work, helm: Helm, { chart }: Source): HelmAnswer<Rendering | null> => {
+  if (chart === undefined || work.plan.helm?.hasGenerated !== true) return ok(null);
+  const rendered = await helm.render(chart.isInstall);
+  if (!rendered.ok) return rendered;
+  const release = rendered.value && withGenerated(rendered.value, chart.generated);
+  if (release === null || release === rendered.value) return ok(null);
+  return ok({ manifest: release.manifest, hookManifests: release.hooks.map(({ manifest }) => textOf(manifest) ?? '') });
+};
+
+/** Helm would delete a hook that is still running from an earlier release. */
+const awaitEarlierHooks = (work: Work, { chart }: Source): Promise<TaskResult> =>
+  withLiveObjectsNotIn(work, (chart?.helmHooks ?? []).filter(runsPods), [], async (hooks) => {
+    for (const { ref, live } of hooks) {
+      const { isRunning } = await readRunState(work.application, live);
+      if (isRunning) return { kind: 'waiting', why: `the earlier ${objectText(ref)}, which is still running` };
+    }
+    return DONE;
+  });
+
+const upgrade = (work: Work, helm: Helm, history: readonly Revision[]): Promise<TaskResult> =>
+  withSource(work, async (source) => {
+    const runsHooks = !work.plan.migrations.some(({ isHook }) => isHook);
+    const hooksEnded = runsHooks ? await awaitEarlierHooks(work, source) : DONE;
+    if (hooksEnded.kind !== 'done') return hooksEnded;
+    const objects = listManifestObjects(source);
+    const cleared = await clearConflicts(work, helm, objects);
+    if (cleared.kind !== 'done') return cleared;
+
+    const line = `Running helm upgrade ${helm.command.release}${runsHooks ? '' : ' with --no-hooks'}`;
+    const run = (): Promise<TaskResult> =>
+      startHelm(work, (history.at(-1)?.number ?? 0) + 1, line, async () => {
+        const rendering = await renderWithGenerated(work, helm, source);
+        return rendering.ok ? helm.upgrade(runsHooks, rendering.value) : rendering;
+      });
+    if (!helm.command.has(...ROLLS_BACK_ON_FAILURE)) return run();
+    // Helm's own rollback would delete the objects that it adopts in this upgrade, with what the canary wrote to them.
+    const lastLive = history.findLast(({ wasLive }) => wasLive);
+    return withRevisionObjects(work, helm, lastLive?.number, (installed) =>
+      withLiveObjectsNotIn(work, objects, installed, (adopted) =>
+        whileKept(
+          work,
+          adopted.map(({ ref }) => ref),
+          run,
+        ),
+      ),
+    );
+  });
+
+const promote = async (work: Work, planned: Planned): Promise<TaskResult> => {
+  const { rollbackTo, release } = planned;
+  const isComplete = (revision: Revision | null | undefined): boolean =>
+    revision?.status === 'deployed' && revision.restores === (rollbackTo ?? null);
+  const result = await withOwnRevision(work, planned, async (own, stable) => {
+    if (isComplete(own)) return DONE;
+    const helm = findHelm(work);
+    if (helm === null) {
+      const text = `The run ended before Helm had finished, and this job has no \`helm\` input for ${release}. Run the workflow again`;
+      return failed('promote-failed', text);
+    }
+    return withHistory(helm, async (history) => {
+      const latest = history.at(-1);
+      // Helm's SQL driver has no record that `withOwnRevision` could read.
+      if (
+        latest !== undefined &&
+        latest.number > planned.revision &&
+        isOwnRevision(stable, latest) &&
+        isComplete(latest)
+      )
+        return DONE;
+      if (rollbackTo === undefined) return upgrade(work, helm, history);
+      return rollBack(work, helm, { latest: latest?.number ?? 0, target: rollbackTo }, () => false);
+    });
+  });
+  return result.kind === 'failed' ? concludeFailure(work, result.reason.text) : result;
 };
 
 /** Random values and timestamps differ between renderings, so the rollout goes on with the template that Helm wrote. */
@@ -100,8 +215,7 @@ const adopt = (work: Work): Promise<TaskResult> =>
       work.plan.restartsStable ? withPodAnnotation(stable, CONFIG_VERSION, work.rolloutId) : stable,
     );
     const analysed = podTemplateOf({ ...stable, spec: { template: work.rollout?.target.template } });
-    const note =
-      "Helm rendered stable's pod spec differently from the canary's, probably from a random value or the time";
+    const note = "Helm rendered stable's pod spec differently from the canary's, probably from `lookup` or the time";
     return {
       kind: 'done',
       template: template as Json,
@@ -110,40 +224,39 @@ const adopt = (work: Work): Promise<TaskResult> =>
   });
 
 export const upgradeTasks = (work: Work, planned: Planned): readonly Task[] => [
-  { key: 'helm', isSavedFirst: true, run: () => upgrade(work, planned) },
+  { key: 'helm', isSavedFirst: true, run: () => promote(work, planned) },
   ...(work.rollout === null ? [] : [{ key: 'adopt', run: () => adopt(work) }]),
 ];
 
-/** Undoes what this rollout's upgrade left, unless Helm has done so itself. */
-export const revertTask = (work: Work, { revision, release }: Planned): Task => {
-  const advice = `Check \`helm history ${release} --namespace ${work.stable.namespace}\``;
-  const run = (): Promise<TaskResult> => {
-    const helm = helmOf(work);
+const revert = (work: Work, planned: Planned): Promise<TaskResult> =>
+  withOwnRevision(work, planned, async (_own, stable) => {
+    if (!(Number(annotationOf(stable, HELM_REVISION)) > planned.revision)) return DONE;
+    const helm = findHelm(work);
     if (helm === null)
-      return withObject(work, work.stable, (stable) =>
-        Number(annotationOf(stable, HELM_REVISION)) > revision
-          ? {
-              kind: 'done',
-              note: `Helm may have applied a part of the release, and this job has no \`helm\` input to roll it back. ${advice}`,
-            }
-          : DONE,
+      return failed(
+        'promote-failed',
+        'Helm may have applied a part of the release, and this job has no `helm` input to roll it back',
       );
-    return withHistory(work, helm, async (history, stable) => {
+    return withHistory(helm, async (history) => {
       const latest = history.at(-1);
-      const before = history.findLast(
-        ({ number, status }) => number <= revision && ['deployed', 'superseded'].includes(status),
-      );
-      if (latest === undefined || before === undefined || latest.number <= revision || !isOwnRevision(stable, latest))
+      const target = history.findLast(({ number, wasLive }) => number <= planned.revision && wasLive);
+      if (latest === undefined || target === undefined || latest.number <= planned.revision) return DONE;
+      if (!isOwnRevision(stable, latest) || (latest.status === 'deployed' && latest.restores === target.number))
         return DONE;
-      if (latest.status === 'deployed' && latest.restores === before.number) return DONE;
-      const marked = await markRevision(work, history);
-      if (marked.kind !== 'done') return marked;
-      work.log(`Running helm rollback ${release} ${before.number}`);
-      const result = await helm.rollback(before.number, true);
-      return result.ok ? DONE : { kind: 'done', note: `${result.problem.message}. ${advice}` };
-    }).then((result) =>
-      result.kind === 'failed' ? { kind: 'done', note: `${result.reason.text}. ${advice}` } : result,
-    );
-  };
-  return { key: 'helm-revert', run };
-};
+      // Only what the upgrade itself created may go, such as a new worker of the version that failed.
+      const created = work.plan.changes.filter(({ action, when }) => action === 'create' && when !== 'before');
+      const isKept = (ref: ObjectRef): boolean => !created.some((change) => refKey(change.ref) === refKey(ref));
+      return rollBack(work, helm, { latest: latest.number, target: target.number }, isKept);
+    });
+  });
+
+/** Undoes what this rollout's upgrade left, unless Helm has done so itself. Stable is restored even if that fails. */
+export const revertTask = (work: Work, planned: Planned): Task => ({
+  key: 'helm-revert',
+  run: async () => {
+    const result = await revert(work, planned);
+    if (result.kind !== 'failed') return result;
+    const advice = `Check \`helm history ${planned.release} --namespace ${work.stable.namespace}\``;
+    return { kind: 'done', note: `${result.reason.text}. ${advice}` };
+  },
+});

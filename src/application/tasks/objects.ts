@@ -1,7 +1,5 @@
 // Tasks that write or await one object of the release.
-import { OUR_MANAGER } from '../../kube/objects/field-managers.ts';
 import { podTrouble } from '../../kube/objects/job-outcome.ts';
-import { jsonPatch, testOf } from '../../kube/objects/json-patch.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import {
   CONFIG_MAP,
@@ -10,40 +8,40 @@ import {
   type ObjectRef,
   objectRef,
   POD,
+  type Request,
   SECRET,
 } from '../../kube/objects/objects.ts';
 import { cannotStart } from '../../kube/objects/pod-start.ts';
 import type { Change, ConfigCopy, ReleaseRecord } from '../../rollout/model/application.ts';
 import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { formatDuration } from '../../util/format.ts';
-import { type Fields, fieldsOf } from '../../util/shape.ts';
-import type { Json } from '../../util/units.ts';
+import { canonical, type Fields, fieldsOf } from '../../util/shape.ts';
 import {
   annotated,
   annotationOf,
   applied,
   CREATED_BY,
   createRequest,
-  deleteRequest,
-  isReleasedBy,
   LAST_APPLIED,
   lastAppliedOf,
   patchRequest,
-  previousOf,
   withLastApplied,
-  withPrevious,
 } from '../objects/apply.ts';
 import { threeWayMerge, writable } from '../objects/merge.ts';
+import { isReleasedBy, readPrevious, withPrevious } from '../objects/previous.ts';
 import { CONFIG_VERSION, RECORD, recordOf, templateDigest } from '../objects/record.ts';
 import { imagesOf, podSelectorOf, readinessOf, withImages, withPodAnnotation } from '../objects/workloads.ts';
 import { objectText, placed } from '../plan/compare.ts';
+import { isPrunable } from '../plan/prune.ts';
+import { deleteObject } from './delete.ts';
+import { describeMissingFiles, findHelm, findObject, findSource, withReleaseObjects } from './release-files.ts';
+import { withRollbackKey } from './rollback-key.ts';
 import {
   DONE,
   deadline,
   failed,
   keyOf,
-  noFiles,
-  sourceOf,
+  problemResult,
   type Task,
   type TaskResult,
   update,
@@ -51,74 +49,33 @@ import {
   withObject,
 } from './task.ts';
 
-const findIn = (objects: readonly KubeObject[], ref: ObjectRef, namespace: string): KubeObject | undefined =>
-  objects.findLast(
-    ({ apiVersion, kind, metadata }) =>
-      apiVersion === ref.apiVersion &&
-      kind === ref.kind &&
-      (metadata.name ? metadata.name === ref.name : ref.name.startsWith(String(fieldsOf(metadata)['generateName']))) &&
-      (ref.namespace === '' || (metadata.namespace || namespace) === ref.namespace),
-  );
-
-/** From the files, or from the revision that Helm rolls back to. Empty if this job has neither. */
-export const objectsOf = async (work: Work): Promise<readonly KubeObject[]> => {
-  const revision = work.plan.helm?.rollbackTo;
-  const objects =
-    revision === undefined
-      ? (await sourceOf(work))?.objects
-      : await work.application.revision(work.stable.namespace, revision);
-  return objects ?? [];
-};
-
 /** The object as the release wants it: from the files, or for a rollback from its own record. null: it stays as it is. */
-const withDesired = async (
+const withDesired = (
   work: Work,
   ref: ObjectRef,
   use: (desiredOf: (live: KubeObject | null) => KubeObject | null) => Promise<TaskResult>,
 ): Promise<TaskResult> => {
   const { undoes } = work.plan;
-  if (undoes !== undefined) return use((live) => live && previousOf(live, undoes));
-  const object = findIn(await objectsOf(work), ref, work.stable.namespace);
-  return object === undefined ? failed('release-incomplete', noFiles(work)) : use(() => placed(object, ref));
-};
-
-/** Helm adopts an object that names its release: https://github.com/helm/helm/pull/7649 */
-export const asCreated = ({ plan: { helm, via }, stable }: Work, object: KubeObject): KubeObject => {
-  if (helm === undefined) return via === 'apply' ? withLastApplied(object) : object;
-  const owned = annotated(object, {
-    'meta.helm.sh/release-name': helm.release,
-    'meta.helm.sh/release-namespace': stable.namespace,
+  if (undoes !== undefined)
+    return withRollbackKey(work, (key) => use((live) => live && readPrevious(live, { digest: undoes, key })));
+  return withReleaseObjects(work, (objects) => {
+    const object = findObject(objects, ref, work.stable.namespace);
+    return object === undefined
+      ? failed('release-incomplete', describeMissingFiles(work))
+      : use(() => placed(object, ref));
   });
-  return { ...owned, metadata: { ...owned.metadata, labels: { ...owned.metadata.labels, [MANAGED_BY]: 'Helm' } } };
 };
 
-const logged =
-  (work: Work, text: string) =>
-  (result: TaskResult): TaskResult => {
-    if (result.kind === 'done') work.log(text);
-    return result;
+/** The saved state is not trusted: only an object that the action made for this rollout is deleted. */
+export const deleteCopy = (work: Work, ref: ObjectRef): Task => {
+  const isWanted = (live: KubeObject): boolean =>
+    annotationOf(live, CREATED_BY) === work.rolloutId && live.metadata.labels?.[MANAGED_BY] === MANAGER;
+  return {
+    key: keyOf('remove', ref),
+    title: `delete ${objectText(ref)}`,
+    run: () => deleteObject(work, { ref, isWanted, verb: 'Deleted', isOwnCopy: true }),
   };
-
-export const createEarly = (work: Work, { ref }: Change): Task => ({
-  key: keyOf('create', ref),
-  run: () =>
-    withDesired(work, ref, (desiredOf) =>
-      update(work, ref, (live) => {
-        const desired = live === null ? desiredOf(null) : null;
-        return desired && createRequest(ref, annotated(asCreated(work, desired), { [CREATED_BY]: work.rolloutId }));
-      }),
-    ).then(logged(work, `Created ${objectText(ref)}`)),
-});
-
-/** The saved state is not trusted: only an object with this rollout's id is deleted. */
-export const deleteCreated = (work: Work, ref: ObjectRef): Task => ({
-  key: keyOf('remove', ref),
-  title: `delete ${objectText(ref)}`,
-  run: () =>
-    update(work, ref, (live) =>
-      live !== null && annotationOf(live, CREATED_BY) === work.rolloutId ? deleteRequest(ref, live) : null,
-    ),
-});
+};
 
 export const configRef = ({ stable }: Work, kind: ConfigCopy['kind'], name: string): ObjectRef =>
   objectRef(kind === 'Secret' ? SECRET : CONFIG_MAP, stable.namespace, name);
@@ -134,7 +91,7 @@ const contentOf = ({ data, binaryData, stringData, type }: KubeObject): Fields =
 export const createCopy = (work: Work, { kind, name, copy }: ConfigCopy): Task => {
   const [original, ref] = [configRef(work, kind, name), configRef(work, kind, copy)];
   const build = (desired: KubeObject, live: KubeObject | null, installed: readonly KubeObject[]): KubeObject => {
-    const last = work.plan.via === 'helm' ? findIn(installed, original, ref.namespace) : lastAppliedOf(live);
+    const last = work.plan.via === 'helm' ? findObject(installed, original, ref.namespace) : lastAppliedOf(live);
     const manifest =
       work.plan.via === 'helm' ? {} : { [LAST_APPLIED]: annotationOf(withLastApplied(desired), LAST_APPLIED) ?? '' };
     const metadata = {
@@ -152,30 +109,36 @@ export const createCopy = (work: Work, { kind, name, copy }: ConfigCopy): Task =
   };
   const run = async (): Promise<TaskResult> => {
     const revision = work.plan.helm?.revision ?? 0;
-    const installed = revision === 0 ? [] : ((await work.application.revision(ref.namespace, revision)) ?? []);
+    const helm = revision === 0 ? null : findHelm(work);
+    const installed = helm === null ? null : await work.application.revision(helm, revision);
     return withDesired(work, original, (desiredOf) =>
       withObject(work, original, (live) => {
         const desired = desiredOf(live) ?? live;
-        return update(work, ref, (existing) =>
-          existing !== null || desired === null ? null : createRequest(ref, build(desired, live, installed)),
-        );
+        const plan = (existing: KubeObject | null): Request | null =>
+          existing !== null || desired === null
+            ? null
+            : createRequest(ref, build(desired, live, installed?.ok ? installed.value.objects : []));
+        return update(work, ref, plan, `Created ${kind} ${copy} with the new content of ${name}`);
       }),
     );
   };
-  return {
-    key: keyOf('create', ref),
-    run: () => run().then(logged(work, `Created ${kind} ${copy} with the new content of ${name}`)),
-  };
+  return { key: keyOf('create', ref), run };
 };
 
 /** An object that was never applied is recorded as it is. Stable's template is new by now, and its ReplicaSet has the old one. */
-const applyRequest = ({ plan, stable }: Work, ref: ObjectRef, desired: KubeObject, live: KubeObject | null) => {
+const buildApplyRequest = (
+  { plan, stable }: Work,
+  ref: ObjectRef,
+  desired: KubeObject,
+  live: KubeObject | null,
+  key: Uint8Array | null,
+): Request | null => {
   if (live === null) return createRequest(ref, withLastApplied(desired));
   const next = applied(desired, live);
   if (patchRequest(ref, live, next) === null) return null;
   const isStable = ref.kind === stable.kind && ref.name === stable.name;
   const previous = lastAppliedOf(live) ?? (isStable ? null : writable(live));
-  return patchRequest(ref, live, withPrevious(next, live, previous, plan.digest));
+  return patchRequest(ref, live, withPrevious(next, live, previous, { digest: plan.digest, key }));
 };
 
 export const promoteCopy = (work: Work, { kind, name, copy }: ConfigCopy): Task => {
@@ -185,8 +148,13 @@ export const promoteCopy = (work: Work, { kind, name, copy }: ConfigCopy): Task 
       const desired = annotationOf(found, CREATED_BY) === work.rolloutId ? lastAppliedOf(found) : null;
       if (desired === null)
         return failed('promote-failed', `${kind} ${copy}, which has the analysed config, was deleted`);
-      return update(work, ref, (live) => applyRequest(work, ref, placed(desired, ref), live)).then(
-        logged(work, `Applied ${objectText(ref)}`),
+      return withRollbackKey(work, (key) =>
+        update(
+          work,
+          ref,
+          (live) => buildApplyRequest(work, ref, placed(desired, ref), live, key),
+          `Applied ${objectText(ref)}`,
+        ),
       );
     });
   return {
@@ -201,11 +169,13 @@ export const revertConfig = (work: Work, { kind, name }: ConfigCopy, wasPromoted
   return {
     key: keyOf('revert', ref),
     run: () =>
-      update(work, ref, (live) => {
-        const previous = live && previousOf(live, work.plan.digest);
-        if (live === null || previous === null) return wasPromoted ? { kind: 'done', note } : null;
-        return patchRequest(ref, live, applied(previous, live));
-      }),
+      withRollbackKey(work, (key) =>
+        update(work, ref, (live) => {
+          const previous = live && readPrevious(live, { digest: work.plan.digest, key });
+          if (live === null || previous === null) return wasPromoted ? { kind: 'done', note } : null;
+          return patchRequest(ref, live, applied(previous, live));
+        }),
+      ),
   };
 };
 
@@ -219,50 +189,64 @@ const imagesOnly = (live: KubeObject): Fields => {
   return { spec: live.kind === 'CronJob' ? { jobTemplate: { spec: { template } } } : { template } };
 };
 
-const applyChange = (work: Work, { ref, action, images }: Change): Promise<TaskResult> => {
-  const { plan, stable, rolloutId } = work;
-  const gone = failed('release-incomplete', `${objectText(ref)} no longer exists`);
-  if (action === 'restart')
-    return update(work, ref, (live) =>
-      live === null ? gone : patchRequest(ref, live, withPodAnnotation(live, CONFIG_VERSION, rolloutId)),
-    );
-  if (action === 'delete')
-    // Only a job with the files and `prune` deletes: the saved state alone is not trusted with it.
-    return sourceOf(work).then((source) =>
-      source === null || work.application.spec?.prune == null
-        ? failed('release-incomplete', noFiles(work))
-        : update(work, ref, (live) =>
-            live === null || lastAppliedOf(live) === null ? null : deleteRequest(ref, live),
-          ),
-    );
-  if (images !== undefined)
-    return update(work, ref, (live) => {
-      if (live === null) return gone;
-      const next = withImages(live, images);
-      return (
-        patchRequest(ref, live, next) &&
-        patchRequest(ref, live, withPrevious(next, live, imagesOnly(live), plan.digest))
-      );
-    });
-  return withDesired(work, ref, (desiredOf) =>
-    update(work, ref, (live) => {
-      const desired =
-        live !== null && plan.undoes !== undefined && isReleasedBy(live, plan.digest) ? null : desiredOf(live);
-      if (desired === null) return null;
-      const isNewStable = live === null && ref.kind === stable.kind && ref.name === stable.name;
-      return isNewStable
-        ? createRequest(ref, annotated(withLastApplied(desired), { [RECORD]: firstRecord(work) }))
-        : applyRequest(work, ref, desired, live);
-    }),
+/** Only a job with the files and `prune` deletes: the saved state alone is not trusted with it. */
+const prune = async (work: Work, ref: ObjectRef): Promise<TaskResult> => {
+  const { cluster, spec } = work.application;
+  const selector = spec?.prune ?? null;
+  if (selector === null || (await findSource(work)) === null)
+    return failed('release-incomplete', describeMissingFiles(work));
+  // The object may have changed hands since the plan. The API server evaluates the selector, so the labels must agree.
+  const selected = await cluster.list(
+    { ...listRef(ref, ref.namespace, selector), fieldSelector: `metadata.name=${ref.name}` },
+    deadline(),
   );
+  if (selected.kind !== 'ok') return problemResult(work, ref, selected);
+  const match = selected.value.find(({ metadata }) => metadata.name === ref.name);
+  const isWanted = (live: KubeObject): boolean =>
+    live.metadata.uid === match?.metadata.uid &&
+    canonical(live.metadata.labels) === canonical(match?.metadata.labels) &&
+    isPrunable(live);
+  return deleteObject(work, { ref, isWanted, verb: 'Pruned' });
 };
 
-const PAST = { create: 'Created', update: 'Applied', restart: 'Restarted', delete: 'Pruned' } as const;
+const PAST = { create: 'Created', update: 'Applied', restart: 'Restarted' } as const;
+
+const applyChange = (work: Work, { ref, action, images }: Change): Promise<TaskResult> => {
+  if (action === 'delete') return prune(work, ref);
+  const { plan, stable, rolloutId } = work;
+  const gone = failed('release-incomplete', `${objectText(ref)} no longer exists`);
+  const write = (build: (live: KubeObject | null) => Request | TaskResult | null): Promise<TaskResult> =>
+    update(work, ref, build, `${PAST[action]} ${objectText(ref)}`);
+  if (action === 'restart')
+    return write((live) =>
+      live === null ? gone : patchRequest(ref, live, withPodAnnotation(live, CONFIG_VERSION, rolloutId)),
+    );
+  if (images !== undefined)
+    return write((live) => {
+      if (live === null) return gone;
+      const next = withImages(live, images);
+      if (patchRequest(ref, live, next) === null) return null;
+      return patchRequest(ref, live, withPrevious(next, live, imagesOnly(live), { digest: plan.digest, key: null }));
+    });
+  return withDesired(work, ref, (desiredOf) =>
+    withRollbackKey(work, (key) =>
+      write((live) => {
+        const isUndone = live !== null && plan.undoes !== undefined && isReleasedBy(live, plan.digest);
+        const desired = isUndone ? null : desiredOf(live);
+        if (desired === null) return null;
+        const isNewStable = live === null && ref.kind === stable.kind && ref.name === stable.name;
+        return isNewStable
+          ? createRequest(ref, annotated(withLastApplied(desired), { [RECORD]: firstRecord(work) }))
+          : buildApplyRequest(work, ref, desired, live, key);
+      }),
+    ),
+  );
+};
 
 export const applyTask = (work: Work, change: Change): Task => ({
   key: keyOf(change.action, change.ref),
   title: `${change.action} ${change.ref.kind} ${change.ref.name}`,
-  run: () => applyChange(work, change).then(logged(work, `${PAST[change.action]} ${objectText(change.ref)}`)),
+  run: () => applyChange(work, change),
 });
 
 export const awaitReady = (work: Work, ref: ObjectRef, code: ReasonCode): Task => ({
@@ -272,7 +256,10 @@ export const awaitReady = (work: Work, ref: ObjectRef, code: ReasonCode): Task =
       const name = objectText(ref);
       if (live === null) return failed(code, `${name} no longer exists`);
       const readiness = readinessOf(live);
-      if (readiness.kind === 'ready') return logged(work, `${name} is ready`)(DONE);
+      if (readiness.kind === 'ready') {
+        work.log(`${name} is ready`);
+        return DONE;
+      }
       // A rolling update replaces its pods one after the other.
       const limitMs =
         work.readyMs *
@@ -290,7 +277,7 @@ export const awaitReady = (work: Work, ref: ObjectRef, code: ReasonCode): Task =
       // Pods of the old version may be failing too, and a dependency may only just have been created.
       const hopeless = elapsedMs < SETTLE_MS ? null : cannotStart(pods.filter(isCurrent));
       const trouble = hopeless ?? podTrouble(pods);
-      const why = `${readiness.why}${trouble === null ? '' : `; ${work.application.hide(trouble)}`}`;
+      const why = `${readiness.why}${trouble === null ? '' : `; ${work.application.secrets.hideValues(trouble)}`}`;
       if (readiness.kind === 'failed' || hopeless !== null)
         return failed(code, `${name} did not become ready (${why})`);
       if (elapsedMs >= limitMs) return failed(code, `${name} was not ready within ${formatDuration(limitMs)} (${why})`);
@@ -299,6 +286,13 @@ export const awaitReady = (work: Work, ref: ObjectRef, code: ReasonCode): Task =
 });
 
 const SETTLE_MS = 60_000;
+
+/** An object that an earlier attempt left is as new to stable as one that this release created. */
+const toRecordedChange = ({ ref, action, when }: Change): ReleaseRecord['changes'][number] => ({
+  ref,
+  action: when === 'before' ? 'create' : action,
+  when,
+});
 
 /** A repeated run of the same release has fewer changes, and keeps those of the first. */
 export const writeRecord = (work: Work, isComplete: boolean): Task => ({
@@ -313,10 +307,7 @@ export const writeRecord = (work: Work, isComplete: boolean): Task => ({
       const record: ReleaseRecord = {
         ...{ via, digest, template: templateDigest(live) },
         // Helm has its own history, and a first release has nothing before it.
-        changes:
-          via === 'helm' || isFirst
-            ? []
-            : [...earlier, ...added].slice(0, 500).map(({ ref, action, when }) => ({ ref, action, when })),
+        changes: via === 'helm' || isFirst ? [] : [...earlier, ...added].slice(0, 500).map(toRecordedChange),
         migrations: migrations
           .filter(({ ref, when }) => when === 'before' && ref.kind === 'Job')
           .map(({ ref }) => `Job ${ref.name}`),
@@ -324,25 +315,5 @@ export const writeRecord = (work: Work, isComplete: boolean): Task => ({
         ...(isComplete && { isComplete }),
       };
       return patchRequest(work.stable, live, annotated(live, { [RECORD]: JSON.stringify(record) }));
-    }),
-});
-
-/**
- * Helm 4 applies on the server, and fails on a field that another manager set last, even if its value was restored.
- * https://kubernetes.io/docs/reference/using-api/server-side-apply/#clearing-managedfields
- */
-export const disown = (work: Work, ref: ObjectRef, step: string): Task => ({
-  key: keyOf(`disown-${step}`, ref),
-  title: `remove the field manager ${OUR_MANAGER} from ${objectText(ref)}`,
-  run: () =>
-    update(work, ref, (live) => {
-      const all = live?.metadata.managedFields ?? [];
-      const others = all.filter(({ manager }) => manager !== OUR_MANAGER);
-      if (live === null || others.length === all.length) return null;
-      const value = (others.length === 0 ? [{}] : others) as Json;
-      return jsonPatch(ref, [
-        testOf('/metadata/resourceVersion', live.metadata.resourceVersion ?? ''),
-        { op: 'add', path: '/metadata/managedFields', value },
-      ]);
     }),
 });

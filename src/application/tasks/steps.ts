@@ -9,20 +9,24 @@ import type {
   Migration,
 } from '../../rollout/model/application.ts';
 import { rollsPods } from '../objects/workloads.ts';
+import { createEarly, markReleased, reportEarlyObjects } from './early-objects.ts';
+import { handOverTask } from './hand-over.ts';
 import { revertTask, upgradeTasks } from './helm.ts';
-import { runMigration, runsPods, startKey, tidyMigration } from './migrations.ts';
+import { runsPods } from './job-state.ts';
+import { unkeep } from './keep.ts';
+import { runMigration, startKey, tidyMigration } from './migrations.ts';
 import {
   applyTask,
   awaitReady,
   configRef,
   createCopy,
-  createEarly,
-  deleteCreated,
-  disown,
+  deleteCopy,
   promoteCopy,
   revertConfig,
   writeRecord,
 } from './objects.ts';
+import { generatedRef, keepsGenerated, saveGenerated } from './release-files.ts';
+import { createRollbackKey } from './rollback-key.ts';
 import { keyOf, type Task, type Work } from './task.ts';
 
 const changesAt = ({ plan }: Work, ...when: readonly Change['when'][]): readonly Change[] =>
@@ -46,27 +50,30 @@ const awaited = (changes: readonly Change[]): readonly ObjectRef[] => {
 };
 
 /** The objects of a chart that the rollout has written. */
-const disownAll = (work: Work, step: string): readonly Task[] => {
+const handOverAll = (work: Work, step: string): readonly Task[] => {
   if (work.plan.helm === undefined) return [];
   const target = work.rollout?.target;
   const scalers = [target?.autoscaler, target?.hpa].flatMap((one) => one?.ref ?? []);
   const created = step === 'promote' ? changesAt(work, 'before').map(({ ref }) => ref) : [];
   const routes = work.plan.helm.ownsRoute ? [...(target?.routes ?? []), ...scalers] : [];
   // Until then, the weights on a route outside the chart are still this rollout's.
-  return [work.stable, ...created, ...routes].map((ref) => disown(work, ref, step));
+  return [work.stable, ...created, ...routes].map((ref) => handOverTask(work, ref, step));
 };
 
 const prepare = (work: Work): readonly Task[] => [
+  ...(keepsGenerated(work) ? [saveGenerated(work)] : []),
   ...changesAt(work, 'before').map((change) => createEarly(work, change)),
   ...work.plan.copies.map((copy) => createCopy(work, copy)),
   ...awaited(changesAt(work, 'before')).map((ref) => awaitReady(work, ref, 'canary-not-ready')),
   ...migrate(work, 'before'),
 ];
 
-const promote = (work: Work): readonly Task[] =>
-  work.plan.helm === undefined
-    ? testedCopies(work).map((copy) => promoteCopy(work, copy))
-    : [...disownAll(work, 'promote'), ...upgradeTasks(work, work.plan.helm)];
+const promote = (work: Work): readonly Task[] => {
+  const { helm, via, isFirst } = work.plan;
+  if (helm !== undefined) return [...handOverAll(work, 'promote'), ...upgradeTasks(work, helm)];
+  const configTasks = testedCopies(work).map((copy) => promoteCopy(work, copy));
+  return via === 'apply' && isFirst !== true ? [createRollbackKey(work), ...configTasks] : configTasks;
+};
 
 const revert = (work: Work, { done }: ApplicationProgress): readonly Task[] =>
   work.plan.helm === undefined
@@ -82,6 +89,7 @@ const finish = (work: Work, { failure }: ApplicationProgress): readonly Task[] =
   // Of stable, only the pod template is written yet.
   const stable = via === 'apply' ? changesAt(work, 'canary').filter(({ ref }) => rollsPods(ref)) : [];
   const rest = [
+    ...changesAt(work, 'before').map((change) => markReleased(work, change)),
     ...[...stable, ...changesAt(work, 'after')].filter(isOurs).map((change) => applyTask(work, change)),
     ...awaited(changesAt(work, 'after')).map((ref) => awaitReady(work, ref, 'release-incomplete')),
     ...changesAt(work, 'last')
@@ -94,24 +102,27 @@ const finish = (work: Work, { failure }: ApplicationProgress): readonly Task[] =
 };
 
 const cleanUp = (work: Work, { started }: ApplicationProgress, isRolledBack: boolean): readonly Task[] => {
-  const { copies, migrations } = work.plan;
+  const { copies, migrations, helm, changes } = work.plan;
+  const early = changesAt(work, 'before');
+  const tasks = copies.map(({ kind, copy }) => deleteCopy(work, configRef(work, kind, copy)));
+  if (keepsGenerated(work)) tasks.push(deleteCopy(work, generatedRef(work)));
+  tasks.push(...migrations.map((migration) => tidyMigration(work, migration, 'clean-up', !isRolledBack)));
+  if (helm !== undefined && 'helm' in started) {
+    const mayBeKept = changes.filter(
+      ({ action, when }) => when === 'before' || action === 'create' || action === 'delete',
+    );
+    tasks.push(...mayBeKept.map(({ ref }) => unkeep(work, ref)));
+  }
+  tasks.push(...handOverAll(work, 'clean-up'));
+  if (!isRolledBack) return tasks;
+
+  if (early.length > 0) tasks.push(reportEarlyObjects(work, early));
   const ran = migrations
-    .filter((one) => runsPods(one) && startKey(one) in started)
+    .filter((migration) => runsPods(migration.ref) && startKey(migration) in started)
     .map(({ ref }) => `${ref.kind} ${ref.name}`);
   const note = `The migration is not rolled back. The old version keeps running against any changes made by ${ran.join(', ')}`;
-  return [
-    ...copies.map(({ kind, copy }) => deleteCreated(work, configRef(work, kind, copy))),
-    ...migrations.map((one) => tidyMigration(work, one, 'clean-up', !isRolledBack)),
-    ...(isRolledBack
-      ? changesAt(work, 'before')
-          .toReversed()
-          .map(({ ref }) => deleteCreated(work, ref))
-      : []),
-    ...disownAll(work, 'clean-up'),
-    ...(isRolledBack && ran.length > 0
-      ? [{ key: 'migration-stays', run: async () => ({ kind: 'done', note }) as const }]
-      : []),
-  ];
+  if (ran.length > 0) tasks.push({ key: 'migration-stays', run: async () => ({ kind: 'done', note }) });
+  return tasks;
 };
 
 export const tasksOf = (

@@ -7,7 +7,6 @@ import type { Reason, ReasonCode } from '../../rollout/model/reason.ts';
 import type { Json, Ms } from '../../util/units.ts';
 import type { Application } from '../application.ts';
 import { objectText } from '../plan/compare.ts';
-import type { Source } from '../source.ts';
 
 export interface Work {
   readonly application: Application;
@@ -50,21 +49,8 @@ export const deadline = (): AbortSignal => AbortSignal.timeout(15_000);
 export const keyOf = (verb: string, { kind, namespace, name }: ObjectRef): string =>
   `${verb} ${kind}/${namespace}/${name}`;
 
-/** null: this job does not have the files of this release. */
-export const sourceOf = async ({
-  application,
-  plan,
-  stable,
-}: Pick<Work, 'application' | 'plan' | 'stable'>): Promise<Source | null> => {
-  const source = await application.source(stable.namespace, plan.helm?.revision === 0);
-  return source.ok && source.value.digest === plan.digest ? source.value : null;
-};
-
-export const noFiles = ({ plan }: Pick<Work, 'plan'>): string =>
-  `This job does not have the same \`${plan.via === 'followers' ? 'migrations' : plan.via}\` input and files as the job that started the rollout`;
-
 export const problemResult = ({ application }: Work, ref: ObjectRef, answer: CallProblem): TaskResult => {
-  const text = `${objectText(ref)}: ${application.hide(answer.message)}`;
+  const text = `${objectText(ref)}: ${application.secrets.hideValues(answer.message)}`;
   if (answer.kind === 'forbidden') return failed('forbidden', text);
   return answer.kind === 'invalid' ? failed('refused-by-cluster', text) : { kind: 'unreachable', why: text };
 };
@@ -80,23 +66,27 @@ export const withObject = async (
     : problemResult(work, ref, found);
 };
 
-const MOST_CONFLICTS = 5;
+const MAX_CONFLICTS = 5;
 
-/** Sends the request that `plan` makes from a fresh read; null: none is needed. */
+type Planned = Request | TaskResult | null;
+
+/** Sends the request that `plan` makes from a fresh read, and then logs `line`. A plan of null means that none is needed. */
 export const update = (
   work: Work,
   ref: ObjectRef,
-  plan: (live: KubeObject | null) => Request | TaskResult | null,
+  plan: (live: KubeObject | null) => Planned | Promise<Planned>,
+  line: string | null = null,
   conflicts = 0,
 ): Promise<TaskResult> =>
   withObject(work, ref, async (live) => {
-    const request = plan(live);
+    const request = await plan(live);
     if (request === null || 'kind' in request) return request ?? DONE;
     // The plan has checked the fields as strictly as Helm does.
     const sent = work.plan.via === 'helm' ? { ...request, isLenient: true as const } : request;
     const answer = await work.application.cluster.send(sent, { dryRun: false, signal: deadline() });
+    if (answer.kind === 'ok' && line !== null) work.log(line);
     if (answer.kind === 'ok' || (answer.kind === 'missing' && request.verb === 'delete')) return DONE;
-    if (answer.kind === 'conflict' && conflicts < MOST_CONFLICTS) return update(work, ref, plan, conflicts + 1);
+    if (answer.kind === 'conflict' && conflicts < MAX_CONFLICTS) return update(work, ref, plan, line, conflicts + 1);
     return problemResult(work, ref, answer);
   });
 

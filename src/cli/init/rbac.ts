@@ -46,7 +46,7 @@ const offlineCluster = ({ route, namespace, application }: Spec): Result<Connect
   const denied = async () => ({ kind: 'forbidden', message: 'offline' }) as const;
   return ok({
     ...{ read: denied, list: denied, send: denied, proxy: denied, podProxy: denied, can: denied, logs: denied },
-    ...{ podRequest: denied, kinds: denied, chosenBy: '', warnings: [] },
+    ...{ podRequest: denied, kinds: denied, chosenBy: '', context: null, warnings: [] },
     exportKubeconfig: () => {
       throw new Error('Only Helm needs a kubeconfig, and --offline rejects it');
     },

@@ -32,6 +32,7 @@ export const readApplication = (
           followers: followersOf(reading),
           migrations: listOf(reading, 'migrations'),
           prune: textOf(reading, 'prune'),
+          ...(reading.given('namespace') !== null && { isNamespaceGiven: true }),
         },
       };
 

@@ -3,15 +3,23 @@ import { error, type Rule, warning } from './rule.ts';
 export const APPLICATION_CATALOG = {
   'helm-arguments': error(
     'invalid-config',
-    'The input `helm` is not one `helm upgrade` command. It runs without a shell, so pipes and `$(…)` do not work, and the cluster comes from `kubeconfig` and `context`.',
+    'The input `helm` is not one `helm upgrade` command. It runs without a shell and without standard input, so pipes, `$(…)` and `-f -` do not work. The cluster comes from `kubeconfig` and `context`, not from `HELM_KUBE*` variables.',
   ),
   'helm-failed': error(
     'invalid-config',
-    'Helm could not render the chart or read the release. Run the same command with `--dry-run=server` to see the full error.',
+    'Helm could not fetch or render the chart, or read the release. Its error is in the job log only, because it may quote a secret.',
   ),
   'helm-release-pending': error(
     'lock-held',
-    'Another Helm operation on the release is running or was interrupted. Wait for it, or run `helm rollback`.',
+    'Another Helm operation on the release is running or was interrupted. Wait for it, or delete the Secret of the pending revision.',
+  ),
+  'helm-field-conflict': error(
+    'refused-by-cluster',
+    'Helm 4 would fail, because the chart changes a field that kubectl, an autoscaler or another client has set. Add `--force-conflicts`, or remove the field from the chart.',
+  ),
+  'helm-generated-value': warning(
+    'invalid-config',
+    'A Secret that a rolled-back release left keeps its generated values, but the chart generates new ones for each upgrade. Keep them with `lookup`.',
   ),
   'helm-hook-changes-config': warning(
     'invalid-config',
@@ -28,6 +36,18 @@ export const APPLICATION_CATALOG = {
   'application-deployment-missing': error(
     'invalid-config',
     'The chart or the manifests do not have the Deployment that `deployment` names, or have it in another namespace. Name the Deployment that gets the canary.',
+  ),
+  'application-other-namespace': error(
+    'invalid-config',
+    'An object in `apply` or `migrations` names another namespace than the release has. Remove it from the object, or remove the input `namespace`.',
+  ),
+  'application-left-over': warning(
+    'release-incomplete',
+    'A release without a canary left something in place, such as new objects after a failed migration. The message says what, and how to remove it.',
+  ),
+  'prune-keeps-object': warning(
+    'invalid-config',
+    '`prune` keeps an object that the files no longer have, because it may hold data or kubectl would not prune its kind. Delete it by hand if it is no longer needed.',
   ),
   'application-kind-unknown': error(
     'refused-by-cluster',
@@ -59,6 +79,6 @@ export const APPLICATION_CATALOG = {
   ),
   'rollback-incomplete': warning(
     'nothing-to-roll-back',
-    'A rollback does not undo migrations. With `apply` it also keeps Secrets and new objects, and does not restore pruned objects. Undo these by hand if needed.',
+    'A rollback does not undo migrations, and keeps objects that may hold data. With `apply` it also keeps Secrets and new objects, and does not restore pruned objects. Undo these by hand if needed.',
   ),
 } satisfies Record<string, Rule>;

@@ -42,6 +42,8 @@ const METRICS_TEXT = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
 export interface ConnectedCluster extends Cluster {
   /** The server and where it was configured, for the log. */
   readonly chosenBy: string;
+  /** The name of the kubeconfig context in use. */
+  readonly context: string | null;
   /** Why another may have been meant. */
   readonly warnings: readonly Finding[];
   /** The cluster and the current credentials of this connection, for Helm. */
@@ -58,6 +60,7 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, Probl
     defaultNamespace: sender.session().loaded.namespace,
     server: sender.session().loaded.server,
     chosenBy: chosenBy(sender.session().loaded),
+    context: sender.session().loaded.context,
     warnings: sender.session().loaded.warnings,
     exportKubeconfig: () => {
       const fresh = loadKubeconfig(options);
@@ -176,7 +179,8 @@ const continueToken = (metadata: unknown): string | null =>
 const writeCall = (request: Request, dryRun: boolean): Call => {
   const common = { contentType: request.contentType, accept: 'application/json' };
   const query = {
-    fieldManager: FIELD_MANAGER,
+    fieldManager: request.manager ?? FIELD_MANAGER,
+    force: request.isForced ? 'true' : null,
     fieldValidation: request.isLenient ? 'Ignore' : 'Strict',
     dryRun: dryRun ? 'All' : null,
   };
@@ -186,6 +190,8 @@ const writeCall = (request: Request, dryRun: boolean): Call => {
       return { ...common, method: 'POST', path: createPath(request.ref, query), body };
     case 'patch':
       return { ...common, method: 'PATCH', path: objectPath(request.ref, query, request.subresource), body };
+    case 'update':
+      return { ...common, method: 'PUT', path: objectPath(request.ref, query), body };
     case 'delete':
       return {
         ...common,

@@ -35,6 +35,15 @@ export const statusIn = (body: string): StatusBody | null => {
   };
 };
 
+/** A server-side apply names the other manager only in the text of each cause: apimachinery, pkg/util/managedfields/internal/conflict.go. */
+const conflictProblem = (message: string, status: StatusBody | null): CallProblem => {
+  const fields = (status?.causes ?? []).flatMap((cause) => {
+    const manager = /^conflict with "((?:[^"\\]|\\.)*)"/.exec(cause.message)?.[1];
+    return manager === undefined ? [] : [{ field: cause.field, manager }];
+  });
+  return fields.length === 0 ? { kind: 'conflict', message } : { kind: 'conflict', message, fields };
+};
+
 /** What an answer that is no success means; `redact` removes credentials from its message. */
 export const problemOf = (call: Call, answer: Answer, redact: (text: string) => string): CallProblem => {
   const status = statusIn(answer.body);
@@ -51,7 +60,7 @@ export const problemOf = (call: Call, answer: Answer, redact: (text: string) => 
     case 409:
     case 410:
     case 412:
-      return { kind: 'conflict', message };
+      return conflictProblem(message, status);
     case 422:
       return isFailedTest(call, status)
         ? { kind: 'conflict', message: 'the object changed after the update was planned' }

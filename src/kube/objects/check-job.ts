@@ -6,6 +6,7 @@ import { fitName, shortHash } from './fencing-tokens.ts';
 import {
   CONFIG_MAP,
   JOB,
+  type KubeObject,
   type ListRef,
   listRef,
   type ObjectRef,
@@ -109,9 +110,9 @@ export const checkJobCreation = (
 };
 
 /** A Job's pods are orphaned unless it is said otherwise. */
-export const checkJobRemoval = (ref: ObjectRef): Request => ({
+export const checkJobRemoval = (ref: ObjectRef, job: KubeObject): Request => ({
   verb: 'delete',
   ref,
   contentType: 'application/json',
-  body: { propagationPolicy: 'Background' },
+  body: { preconditions: { uid: job.metadata.uid ?? '' }, propagationPolicy: 'Background' },
 });

@@ -1,5 +1,5 @@
-// A chart can render a secret into a plain `env` value, so the saved state of a whole release has digests in their place.
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+// A chart can render a secret into a plain `env` value or a probe's header, so the saved state of a whole release has digests in their place.
+import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { MARK_PREFIX, shortHash } from './fencing-tokens.ts';
 
 const PREFIX = `${MARK_PREFIX}env-digest:`;
@@ -13,10 +13,15 @@ const mapValues = (template: Fields, map: (value: string) => string): Fields => 
       ? variable
       : { ...variable, value: map(value) };
   };
-  const mapContainer = (container: Fields): Fields =>
-    Array.isArray(container['env'])
-      ? { ...container, env: container['env'].map(fieldsOf).map(mapVariable) }
-      : container;
+  // Probes and lifecycle hooks have their headers at different depths, in the shape of `env`.
+  const mapContainer = (fields: Fields): Fields =>
+    Object.fromEntries(
+      Object.entries(fields).map(([key, value]) => {
+        if ((key === 'env' || key === 'httpHeaders') && Array.isArray(value))
+          return [key, value.map(fieldsOf).map(mapVariable)];
+        return [key, isFields(value) ? mapContainer(value) : value];
+      }),
+    );
   const lists = ['containers', 'initContainers'].filter((list) => list in spec);
   const mapped = lists.map((list) => [list, listOf(spec[list]).map(fieldsOf).map(mapContainer)]);
   return { ...template, spec: { ...spec, ...Object.fromEntries(mapped) } };

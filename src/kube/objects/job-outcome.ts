@@ -71,6 +71,8 @@ const underWay = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
   return outcome(hasBegun ? 'started' : 'asked', why);
 };
 
+export const hasJobEnded = (job: KubeObject): boolean => ['passed', 'failed'].includes(jobOutcome(job, []).state);
+
 /** How a Job in `checks` is. Its conditions: k8s.io/api v0.36.3, batch/v1/types.go. */
 export const jobOutcome = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
   const holding = (...types: readonly string[]): Fields | null =>

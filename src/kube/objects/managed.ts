@@ -49,7 +49,7 @@ export const isMade = (object: KubeObject, guard: Guard): boolean =>
 export const deleteRequest = (
   ref: ObjectRef,
   { metadata: { uid = '', resourceVersion = '' } }: KubeObject,
-  propagationPolicy: 'Foreground' | 'Background',
+  propagationPolicy: 'Foreground' | 'Background' | 'Orphan',
 ): Request => ({
   verb: 'delete',
   ref,

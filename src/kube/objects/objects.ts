@@ -69,18 +69,26 @@ export interface ObjectCache {
 }
 
 /**
- * One write, safe to repeat. `create`: body is the object. `patch`: body is a JSON Patch or merge patch by `contentType`.
+ * One write, safe to repeat. `create`, `update`: body is the object. `patch`: body is a JSON Patch or merge patch by `contentType`.
  * `delete`: body is DeleteOptions (preconditions, propagation). An answer "already so" (409 on create of the same
  * rollout's object, 404 on delete) counts as done; the driver decides that from a fresh read.
  */
 export interface Request {
-  readonly verb: 'create' | 'patch' | 'delete';
+  readonly verb: 'create' | 'patch' | 'update' | 'delete';
   readonly ref: ObjectRef;
   /** Of a patch. */
   readonly subresource?: 'status';
   /** Unknown fields are dropped instead of refused, as with Helm 3. */
   readonly isLenient?: true;
-  readonly contentType: 'application/json' | 'application/json-patch+json' | 'application/merge-patch+json';
+  /** The field manager, if the write is made in the name of another tool. */
+  readonly manager?: string;
+  /** A server-side apply takes over the fields of other managers. */
+  readonly isForced?: true;
+  readonly contentType:
+    | 'application/json'
+    | 'application/json-patch+json'
+    | 'application/merge-patch+json'
+    | 'application/apply-patch+yaml';
   readonly body: Json;
 }
 

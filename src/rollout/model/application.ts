@@ -18,6 +18,10 @@ export interface ApplicationSpec {
   readonly prune: string | null;
   /** Of the release, once its files are read. */
   readonly digest?: string;
+  /** The digest that the third released version gave the same chart. */
+  readonly earlierDigest?: string;
+  /** Whether the input `namespace` is set. */
+  readonly isNamespaceGiven?: true;
 }
 
 export const MOST_CHANGES = 2_000;
@@ -85,6 +89,12 @@ export const applicationSchema = z.object({
       rollbackTo: count.exactOptional(),
       /** The chart has the route or the autoscaler, so both are restored before Helm runs. */
       ownsRoute: flag,
+      /** Helm applies this release on the server. */
+      isServerSide: flag,
+      /** The chart generates values, such as a password, and the rollout keeps the first ones. */
+      hasGenerated: flag,
+      /** Helm's `--timeout`, for a job that has to wait for the Helm of a killed one. */
+      timeoutMs: duration.exactOptional(),
     })
     .exactOptional(),
 });
@@ -93,7 +103,7 @@ export type PlannedApplication = Infer<typeof applicationSchema>;
 export const applicationProgressSchema = z.object({
   /** When each task that must be known to the next run was started, by its key. */
   started: z.record(text, instant),
-  done: z.array(text).max(3 * MOST_CHANGES),
+  done: z.array(text).max(6 * MOST_CHANGES),
   /** Stable has the new version, and the rest of the release failed or is still due. */
   failure: reasonSchema.exactOptional(),
 });

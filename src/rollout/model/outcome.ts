@@ -93,7 +93,7 @@ export interface PlanDetails {
   /** Every object, what would happen to it, and which fields. */
   readonly touches: readonly {
     readonly object: string;
-    readonly action: 'create' | 'patch' | 'delete';
+    readonly action: 'create' | 'patch' | 'update' | 'delete';
     readonly fields: readonly string[];
   }[];
   /** The Role that allows it, as YAML. */

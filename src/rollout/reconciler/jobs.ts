@@ -61,11 +61,12 @@ export const pollJob = async (
   const { cluster } = context;
   const signal = AbortSignal.timeout(DEADLINE_MS);
   const ref = checkJobRef(plan.target, file, step);
+  const job = await cluster.read(ref, signal);
   if (cancels) {
-    const sent = await cluster.send(checkJobRemoval(ref), { dryRun: false, signal });
+    const sent =
+      job.kind === 'ok' ? await cluster.send(checkJobRemoval(ref, job.value), { dryRun: false, signal }) : job;
     return sent.kind === 'ok' || sent.kind === 'missing' ? { kind: 'cancelled' } : unasked(sent);
   }
-  const job = await cluster.read(ref, signal);
   if (job.kind === 'ok') {
     const pods = await cluster.list(podsOfJob(ref), signal);
     return pods.kind === 'ok' ? jobOutcome(job.value, pods.value) : unasked(pods);

@@ -1,0 +1,154 @@
+// Renders a chart into the objects and hooks of a release.
+import type { KubeObject } from '../kube/objects/objects.ts';
+import type { ApplicationSpec, Migration } from '../rollout/model/application.ts';
+import type { ContainerImage } from '../rollout/model/plan.ts';
+import { type Fields, listOf, textOf } from '../util/shape.ts';
+import { ok, problem } from '../util/units.ts';
+import type { Helm, HelmRelease } from './helm/client.ts';
+import { invalidArguments } from './helm/command.ts';
+import { findGenerated, type GeneratedDocument, withGenerated } from './helm/generated.ts';
+import { mayHoldClaims } from './objects/retention.ts';
+import { imagesOf } from './objects/workloads.ts';
+import {
+  concatLoaded,
+  digestOf,
+  type Loaded,
+  objectsIn,
+  type Source,
+  type SourceMigration,
+  type SourceReader,
+  withMigrations,
+} from './source.ts';
+
+/** A rendering, and how the user's command asks Helm to use it. */
+export interface RenderedChart {
+  readonly release: HelmRelease;
+  readonly isInstall: boolean;
+  readonly skipsHooks: boolean;
+  /** The hooks that Helm runs itself. */
+  readonly helmHooks: readonly KubeObject[];
+  readonly generated: readonly GeneratedDocument[];
+  readonly images: readonly ContainerImage[];
+}
+
+type UnparsedChart = Omit<RenderedChart, 'helmHooks' | 'images'>;
+
+/** Helm runs hooks by weight, then by name: https://helm.sh/docs/topics/charts_hooks/ */
+const compareHooks = (first: Fields, second: Fields): number => {
+  const [firstName, secondName] = [String(first['name']), String(second['name'])];
+  const byWeight = Number(first['weight'] ?? 0) - Number(second['weight'] ?? 0);
+  return byWeight || Number(firstName > secondName) - Number(firstName < secondName);
+};
+
+const readHook = async (
+  reader: SourceReader,
+  hook: Fields,
+  when: Migration['when'],
+): Promise<Loaded<readonly SourceMigration[]>> => {
+  const parsed = await objectsIn(reader, 'helm', textOf(hook['path']) ?? 'hook', textOf(hook['manifest']) ?? '');
+  if (!parsed.ok) return parsed;
+  const policies = listOf(hook['delete_policies']);
+  const deleteOn = (['succeeded', 'failed'] as const).filter((result) => policies.includes(`hook-${result}`));
+  const replaces = policies.length === 0 || policies.includes('before-hook-creation');
+  return ok(parsed.value.map((object) => ({ object, origin: 'hook', when, replaces, deleteOn })));
+};
+
+const readHooks = async (
+  reader: SourceReader,
+  { release, isInstall, skipsHooks }: UnparsedChart,
+): Promise<Loaded<readonly SourceMigration[]>> => {
+  if (skipsHooks) return ok([]);
+  const verb = isInstall ? 'install' : 'upgrade';
+  const read = (event: string, when: Migration['when']): readonly Promise<Loaded<readonly SourceMigration[]>>[] =>
+    release.hooks
+      .filter(({ events }) => listOf(events).includes(event))
+      .toSorted(compareHooks)
+      .map((hook) => readHook(reader, hook, when));
+  return concatLoaded(await Promise.all([...read(`pre-${verb}`, 'before'), ...read(`post-${verb}`, 'after')]));
+};
+
+/**
+ * Pre-upgrade hooks must run before the canary, and only once, so Helm gets `--no-hooks`. That flag skips the post-upgrade
+ * hooks too, which the action then runs as well. It also runs them if Helm would delete a volume claim for a hook policy.
+ */
+const parseRendering = async (
+  reader: SourceReader,
+  spec: ApplicationSpec,
+  chart: UnparsedChart,
+): Promise<Loaded<Omit<Source, 'digest'> & { readonly chart: RenderedChart }>> => {
+  const hooks = await readHooks(reader, chart);
+  if (!hooks.ok) return hooks;
+  const objects = await objectsIn(reader, 'helm', 'the rendered chart', chart.release.manifest);
+  if (!objects.ok) return objects;
+  const runsHooks = hooks.value.some(({ when, object }) => when === 'before' || mayHoldClaims(object));
+  const split = await withMigrations(reader, spec, objects.value, { hooks: runsHooks ? hooks.value : [] });
+  if (!split.ok) return split;
+  const helmHooks = hooks.value.map(({ object }) => object);
+  return ok({ ...split.value, chart: { ...chart, helmHooks, images: objects.value.flatMap(imagesOf) } });
+};
+
+export const loadChart = async (
+  reader: SourceReader,
+  spec: ApplicationSpec,
+  helm: Helm,
+  isInstall: boolean,
+): Promise<Loaded<Source>> => {
+  const { unset, args, has } = helm.command;
+  if (unset.length > 0) {
+    const message = `The variable ${[...new Set(unset)].join(', ')} is not set`;
+    return problem([invalidArguments(message, 'Set it under `env` of this step')]);
+  }
+  const inputs = await helm.inputs();
+  if (!inputs.ok) return problem([inputs.problem]);
+  const rendered = await helm.render(isInstall);
+  if (!rendered.ok) return problem([rendered.problem]);
+  const release = rendered.value;
+  if (release === null) return ok({ objects: [], migrations: [], digest: digestOf([args, inputs.value.digest]) });
+
+  const parsed = await parseRendering(reader, spec, {
+    release,
+    isInstall,
+    skipsHooks: has('--no-hooks'),
+    generated: [],
+  });
+  if (!parsed.ok) return parsed;
+  const files = parsed.value.migrations.filter(({ origin }) => origin === 'file');
+  const images = parsed.value.chart.images;
+  return ok({
+    ...parsed.value,
+    digest: digestOf([args, inputs.value.digest, images, files]),
+    earlierDigest: digestOf([args, release.sources, images, files]),
+  });
+};
+
+/** Renders the chart again, and finds the values that it generates. */
+export const loadChartAgain = async (
+  reader: SourceReader,
+  spec: ApplicationSpec,
+  helm: Helm,
+  isInstall: boolean,
+  earlier: Source,
+): Promise<Loaded<Source>> => {
+  const loaded = await loadChart(reader, spec, helm, isInstall);
+  const chart = loaded.ok ? loaded.value.chart : undefined;
+  if (!loaded.ok || chart === undefined) return loaded;
+  if (earlier.chart !== undefined && findGenerated(chart.release, earlier.chart.release).length === 0) return loaded;
+  // The earlier rendering may differ because the cluster has changed since. One made right now differs only by chance.
+  const second = await helm.render(isInstall);
+  if (!second.ok) return problem([second.problem]);
+  const generated = second.value === null ? [] : findGenerated(chart.release, second.value);
+  return ok({ ...loaded.value, chart: { ...chart, generated } });
+};
+
+export const withGeneratedValues = async (
+  reader: SourceReader,
+  spec: ApplicationSpec,
+  source: Source,
+  generated: readonly GeneratedDocument[],
+): Promise<Loaded<Source>> => {
+  if (source.chart === undefined) return ok(source);
+  const release = withGenerated(source.chart.release, generated);
+  if (release === source.chart.release) return ok({ ...source, chart: { ...source.chart, generated } });
+  const parsed = await parseRendering(reader, spec, { ...source.chart, release, generated });
+  return parsed.ok ? ok({ ...source, ...parsed.value }) : parsed;
+};

@@ -1,0 +1,94 @@
+// Parses the arguments of `helm upgrade` as Helm's flag library does: https://github.com/spf13/pflag#command-line-flag-syntax
+import { ok, problem, type Result } from '../../util/units.ts';
+
+export interface Flag {
+  /** The long name, with its dashes. */
+  readonly name: string;
+  /** Is null for a switch without `=`. */
+  readonly value: string | null;
+}
+
+export interface ParsedArguments {
+  readonly flags: readonly Flag[];
+  readonly operands: readonly string[];
+}
+
+/** The flags whose value may be the next word, from `helm upgrade --help` of 3.19.0 and 4.2.0. */
+const TAKES_VALUE =
+  /^--(?:values|set(?:-\w+)?|namespace|timeout|version|repo|username|password|(?:ca|cert|key)-file|keyring|description|history-max|labels|output|post-renderer(?:-args)?|burst-limit|qps|registry-config|repository-(?:cache|config)|content-cache|server-side|colou?r|kubeconfig|kube-(?!insecure)[\w-]+)$/;
+
+const LONG_NAMES: Readonly<Record<string, string>> = {
+  f: '--values',
+  h: '--help',
+  i: '--install',
+  l: '--labels',
+  n: '--namespace',
+  o: '--output',
+};
+
+export const takesValue = (name: string): boolean => TAKES_VALUE.test(name);
+
+const parseLongFlag = (word: string): Result<readonly Flag[], string> => {
+  const [, name, value = null] = /^(--[a-z][a-z-]*)(?:=(.*))?$/s.exec(word) ?? [];
+  return name === undefined ? problem('A word that starts with `--` is not a flag') : ok([{ name, value }]);
+};
+
+/** One word can hold several short flags, and the value of the last: `-inshop`. */
+const parseShortFlags = (word: string): Result<readonly Flag[], string> => {
+  const flags: Flag[] = [];
+  for (let index = 1; index < word.length; index += 1) {
+    const name = LONG_NAMES[word.charAt(index)];
+    if (name === undefined) return problem('A word that starts with `-` is not a flag of `helm upgrade`');
+    const rest = word.slice(index + 1);
+    if (rest.length > 1 && rest.startsWith('=')) return ok([...flags, { name, value: rest.slice(1) }]);
+    if (takesValue(name)) return ok([...flags, { name, value: rest === '' ? null : rest }]);
+    flags.push({ name, value: null });
+  }
+  return ok(flags);
+};
+
+/** The problem quotes no value. */
+export const parseArguments = (words: readonly string[]): Result<ParsedArguments, string> => {
+  const flags: Flag[] = [];
+  const operands: string[] = [];
+  const rest = [...words];
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    if (word === '--') {
+      operands.push(...rest.splice(0));
+      continue;
+    }
+    if (!word.startsWith('-') || word === '-') {
+      operands.push(word);
+      continue;
+    }
+    const parsed = word.startsWith('--') ? parseLongFlag(word) : parseShortFlags(word);
+    if (!parsed.ok) return parsed;
+    for (const flag of parsed.value) {
+      const value = flag.value === null && takesValue(flag.name) ? rest.shift() : flag.value;
+      if (value === undefined) return problem(`\`${flag.name}\` is the last word, and has no value`);
+      flags.push({ name: flag.name, value });
+    }
+  }
+  // An empty variable leaves an empty word, which a shell would drop.
+  return ok({ flags, operands: operands.filter((operand) => operand !== '') });
+};
+
+/** Each flag becomes one word, so that Helm cannot take it for the value of another, or a value for a flag. */
+export const formatFlags = (flags: readonly Flag[]): readonly string[] =>
+  flags.map(({ name, value }) => (value === null ? name : `${name}=${value}`));
+
+export const selectFlags = (flags: readonly Flag[], names: readonly string[]): readonly Flag[] =>
+  flags.filter(({ name }) => names.includes(name));
+
+export const omitFlags = (flags: readonly Flag[], names: readonly string[]): readonly Flag[] =>
+  flags.filter(({ name }) => !names.includes(name));
+
+/** These configure Helm itself, so every subcommand takes them. */
+export const GLOBAL_FLAGS: readonly string[] = [
+  '--burst-limit',
+  '--qps',
+  '--registry-config',
+  '--repository-cache',
+  '--repository-config',
+  '--content-cache',
+];

@@ -1,0 +1,50 @@
+// Makes Helm apply manifests that were rendered earlier. A post-renderer is Helm's only way to do that.
+import type { PrivateFolder, RunOptions } from '../../ports/application.ts';
+import { ok } from '../../util/units.ts';
+import type { Flag } from './flags.ts';
+import { type HelmAnswer, type HelmContext, reportFailure, runHelm } from './program.ts';
+
+export interface Rendering {
+  readonly manifest: string;
+  readonly hookManifests: readonly string[];
+}
+
+export const POST_RENDERER_FLAGS: readonly string[] = ['--post-renderer', '--post-renderer-args'];
+
+const PLUGIN = 'canary-rollout-rendered';
+const SCRIPT = `process.stdin.resume().on('end', () => process.stdout.write(require('node:fs').readFileSync(process.argv[2])));\n`;
+
+/** In Helm 3 a post-renderer is a program, and gets no hooks. In Helm 4 it is a plugin, and gets the hooks too. */
+export const writePostRenderer = async (
+  context: HelmContext,
+  folder: PrivateFolder,
+  { manifest, hookManifests }: Rendering,
+): HelmAnswer<{ readonly flags: readonly Flag[]; readonly options: RunOptions }> => {
+  const version = await runHelm(context, context.tools, ['version', '--short']);
+  if (version.kind !== 'succeeded') return reportFailure(context, version, 'report its version');
+  const script = folder.writeFile('print.cjs', SCRIPT);
+  const { node } = context.tools;
+  if (version.stdout.startsWith('v3.')) {
+    const args = [script, folder.writeSecret(manifest)].map((value) => ({ name: '--post-renderer-args', value }));
+    return ok({ flags: [{ name: '--post-renderer', value: node }, ...args], options: {} });
+  }
+  const plugin = {
+    apiVersion: 'v1',
+    type: 'postrenderer/v1',
+    name: PLUGIN,
+    version: '1.0.0',
+    runtime: 'subprocess',
+    // Helm splits `command` at spaces before it expands variables.
+    runtimeConfig: {
+      platformCommand: [
+        {
+          command: '$CANARY_ROLLOUT_NODE',
+          args: [script, folder.writeSecret([manifest, ...hookManifests].join('\n---\n'))],
+        },
+      ],
+    },
+  };
+  folder.writeFile(`plugins/${PLUGIN}/plugin.yaml`, JSON.stringify(plugin));
+  const environment = { HELM_PLUGINS: `${folder.path}/plugins`, CANARY_ROLLOUT_NODE: node };
+  return ok({ flags: [{ name: '--post-renderer', value: PLUGIN }], options: { environment } });
+};

@@ -1,0 +1,77 @@
+// Decides which objects of a release must never be deleted, because they may hold a user's data. Pure.
+import { configNamesOf, isSameConfig } from '../../kube/objects/config-names.ts';
+import { hasJobEnded } from '../../kube/objects/job-outcome.ts';
+import { groupOf, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
+import { fieldsOf, listOf } from '../../util/shape.ts';
+import { annotationOf } from './apply.ts';
+import { isJob, podSpecIn, selectsPodsOf } from './workloads.ts';
+
+export const RESOURCE_POLICY = 'helm.sh/resource-policy';
+
+type Typed = Pick<ResourceKind, 'apiVersion' | 'kind'>;
+
+/** Deleting a Namespace or a CRD deletes all objects in it or of its kind. */
+const DATA_KINDS = ['PersistentVolumeClaim', 'PersistentVolume', 'Namespace', 'CustomResourceDefinition'];
+
+/** Any other kind may hold data. A custom resource can stand for a whole database. */
+const STATELESS_KINDS: Readonly<Record<string, readonly string[] | 'all'>> = {
+  '': ['ConfigMap', 'Endpoints', 'LimitRange', 'ResourceQuota', 'Service', 'ServiceAccount'],
+  apps: ['DaemonSet', 'Deployment', 'ReplicaSet'],
+  batch: 'all',
+  autoscaling: 'all',
+  'autoscaling.k8s.io': 'all',
+  'keda.sh': ['ScaledObject'],
+  policy: 'all',
+  'admissionregistration.k8s.io': 'all',
+  'rbac.authorization.k8s.io': 'all',
+  'networking.k8s.io': 'all',
+  'gateway.networking.k8s.io': 'all',
+  'networking.istio.io': 'all',
+  'security.istio.io': 'all',
+  'traefik.io': 'all',
+  'monitoring.coreos.com': ['PodMonitor', 'PrometheusRule', 'ServiceMonitor'],
+};
+
+export const isStatelessKind = (type: Typed): boolean => {
+  const kinds = STATELESS_KINDS[groupOf(type)];
+  return kinds === 'all' || kinds?.includes(type.kind) === true;
+};
+
+export const isDataKind = ({ kind }: Typed): boolean => DATA_KINDS.includes(kind);
+
+/** Whether deleting an object of this kind can delete a volume claim with it. */
+export const mayHoldClaims = (type: Typed): boolean =>
+  !isStatelessKind(type) && !(type.apiVersion === 'v1' && (type.kind === 'Secret' || type.kind === 'Pod'));
+
+export const isMarkedKeep = (object: KubeObject): boolean =>
+  annotationOf(object, RESOURCE_POLICY)?.trim().toLowerCase() === 'keep';
+
+/** https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#persistentvolumeclaim-retention */
+export const deletesItsClaims = ({ kind, spec }: KubeObject): boolean =>
+  kind === 'StatefulSet' &&
+  fieldsOf(fieldsOf(spec)['persistentVolumeClaimRetentionPolicy'])['whenDeleted'] === 'Delete' &&
+  listOf(fieldsOf(spec)['volumeClaimTemplates']).length > 0;
+
+export const hasActiveJobs = ({ kind, status }: KubeObject): boolean =>
+  kind === 'CronJob' && listOf(fieldsOf(status)['active']).length > 0;
+
+const isNeededBy = (workload: KubeObject, object: KubeObject): boolean => {
+  const { kind, metadata } = object;
+  const podSpec = podSpecIn(workload);
+  if (kind === 'Service')
+    return selectsPodsOf(object, workload) || fieldsOf(workload['spec'])['serviceName'] === metadata.name;
+  if (kind === 'ServiceAccount') return podSpec['serviceAccountName'] === metadata.name;
+  return configNamesOf(podSpec).some((config) => isSameConfig(config, { kind, name: metadata.name }));
+};
+
+/** Of the live objects that `helm rollback` would delete, those that must stay, and those that their pods need. */
+export const selectRetained = (objects: readonly KubeObject[]): readonly KubeObject[] => {
+  const retained = objects.filter(
+    (object) =>
+      !isStatelessKind(object) ||
+      isMarkedKeep(object) ||
+      hasActiveJobs(object) ||
+      (isJob(object) && !hasJobEnded(object)),
+  );
+  return objects.filter((object) => retained.some((other) => other === object || isNeededBy(other, object)));
+};

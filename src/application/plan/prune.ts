@@ -1,0 +1,103 @@
+// Finds the applied objects that the files no longer have.
+import { type Finding, finding } from '../../findings/finding.ts';
+import {
+  CONFIG_MAP,
+  JOB,
+  type KubeObject,
+  listRef,
+  type ObjectRef,
+  objectRef,
+  POD,
+  REPLICA_SET,
+  type ResourceKind,
+  SECRET,
+  SERVICE,
+} from '../../kube/objects/objects.ts';
+import { problemFinding } from '../../rules/cluster/api-errors.ts';
+import { inBatches } from '../../util/batches.ts';
+import { ok, problem } from '../../util/units.ts';
+import { lastAppliedOf } from '../objects/apply.ts';
+import { FOLLOWER_KINDS } from '../objects/workloads.ts';
+import type { Loaded } from '../source.ts';
+import { findReasonToKeep } from '../tasks/delete.ts';
+import { formatDeleteCommands, formatNames } from '../tasks/early-objects.ts';
+import type { Planning } from './wanted.ts';
+
+export interface Deletions {
+  readonly deleted: readonly ObjectRef[];
+  readonly warnings: readonly Finding[];
+}
+
+/** These kinds are always listed. */
+export const PRUNED_KINDS: readonly ResourceKind[] = [
+  CONFIG_MAP,
+  SECRET,
+  SERVICE,
+  ...FOLLOWER_KINDS,
+  JOB,
+  { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' },
+];
+
+/** The default allowlist of `kubectl apply --prune` (pkg/util/prune/prune.go), without claims, volumes and namespaces. */
+const KUBECTL_KINDS: readonly Pick<ResourceKind, 'apiVersion' | 'kind'>[] = [
+  ...PRUNED_KINDS,
+  POD,
+  REPLICA_SET,
+  { apiVersion: 'v1', kind: 'Endpoints' },
+  { apiVersion: 'v1', kind: 'ReplicationController' },
+];
+
+export const isPrunable = (live: KubeObject): boolean =>
+  lastAppliedOf(live) !== null &&
+  (live.metadata.ownerReferences ?? []).length === 0 &&
+  KUBECTL_KINDS.some(({ apiVersion, kind }) => apiVersion === live.apiVersion && kind === live.kind);
+
+const describeKept = (reason: string, refs: readonly ObjectRef[]): Finding =>
+  finding(
+    'prune-keeps-object',
+    'prune',
+    `\`prune\` does not delete ${formatNames(refs)}, because ${reason}`,
+    `If that is no longer needed, run:\n${formatDeleteCommands(refs)}`,
+  );
+
+/** Lists the release's namespace. The kinds of the files that kubectl would not prune are listed too, for a warning. */
+export const planPruning = async (
+  { application, namespace, signal }: Planning,
+  released: readonly ObjectRef[],
+): Promise<Loaded<Deletions>> => {
+  const { cluster, spec } = application;
+  const selector = spec?.prune ?? null;
+  if (selector === null) return ok({ deleted: [], warnings: [] });
+  const own = released.filter((ref) => ref.namespace === namespace && ref.kind !== 'PersistentVolumeClaim');
+  const types = new Map(
+    [...PRUNED_KINDS, ...own].map(({ apiVersion, kind, plural }) => [
+      `${apiVersion}/${kind}`,
+      { apiVersion, kind, plural },
+    ]),
+  );
+  const lists = await inBatches([...types.values()], async (type) => ({
+    type,
+    answer: await cluster.list(listRef(type, namespace, selector), signal),
+  }));
+
+  const errors: Finding[] = [];
+  const deleted: ObjectRef[] = [];
+  const keptByReason = new Map<string, ObjectRef[]>();
+  for (const { type, answer } of lists) {
+    if (answer.kind !== 'ok' && answer.kind !== 'missing')
+      errors.push(problemFinding(answer, `prune: ${type.plural}`, cluster.server));
+    for (const live of answer.kind === 'ok' ? answer.value : []) {
+      const { name, ownerReferences = [] } = live.metadata;
+      const isReleased = own.some((ref) => ref.kind === type.kind && ref.name === name);
+      if (isReleased || lastAppliedOf(live) === null || ownerReferences.length > 0) continue;
+      const ref = objectRef(type, namespace, name);
+      let reason: string | null = 'kubectl does not prune its kind';
+      // A Job that runs now may have ended by then.
+      if (isPrunable(live)) reason = type.kind === JOB.kind ? null : await findReasonToKeep(application, live);
+      if (reason === null) deleted.push(ref);
+      else keptByReason.set(reason, [...(keptByReason.get(reason) ?? []), ref]);
+    }
+  }
+  if (errors.length > 0) return problem(errors);
+  return ok({ deleted, warnings: [...keptByReason].map(([reason, refs]) => describeKept(reason, refs)) });
+};

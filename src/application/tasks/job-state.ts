@@ -1,0 +1,59 @@
+// How far a Job or a Pod that runs as a migration or hook has come.
+import { asKind } from '../../kube/objects/built-in.ts';
+import { jobOutcome, podTrouble } from '../../kube/objects/job-outcome.ts';
+import { type KubeObject, listRef, POD, type ResourceKind } from '../../kube/objects/objects.ts';
+import { phaseOf } from '../../kube/objects/pods.ts';
+import type { Cluster } from '../../ports/cluster.ts';
+import type { JobOutcome } from '../../rollout/model/checks.ts';
+import { fieldsOf } from '../../util/shape.ts';
+import type { Application } from '../application.ts';
+import { isJob } from '../objects/workloads.ts';
+import { deadline } from './task.ts';
+
+export interface RunState extends Pick<JobOutcome, 'state' | 'why'> {
+  /** Is false only if it has ended, or is known to be stuck before its first container. */
+  readonly isRunning: boolean;
+}
+
+export const runsPods = (type: Pick<ResourceKind, 'apiVersion' | 'kind'>): boolean =>
+  isJob(type) || (type.apiVersion === 'v1' && type.kind === 'Pod');
+
+/** A pod is Pending while its init containers run, and one of them may be the migration. */
+const hasStartedContainer = (pod: KubeObject): boolean =>
+  phaseOf(pod) !== 'Pending' ||
+  (asKind('Pod', pod).status?.initContainerStatuses ?? []).some(
+    ({ state, restartCount = 0 }) => state?.running !== undefined || restartCount > 0,
+  );
+
+const isStuck = (pod: KubeObject): boolean => !hasStartedContainer(pod) && podTrouble([pod]) !== null;
+
+/** A Job that is suspended, or whose pods admission refuses, has none. A new Job gets its first within this time. */
+const FIRST_POD_MS = 30_000;
+
+const hasNeverHadPods = (job: KubeObject, now: number): boolean => {
+  const { active, failed, succeeded } = fieldsOf(job['status']);
+  return !active && !failed && !succeeded && now - Date.parse(job.metadata.creationTimestamp ?? '') > FIRST_POD_MS;
+};
+
+const readJobState = async (cluster: Cluster, job: KubeObject, now: number): Promise<RunState> => {
+  const selector = `batch.kubernetes.io/controller-uid=${job.metadata.uid}`;
+  const listed = await cluster.list(listRef(POD, job.metadata.namespace ?? '', selector), deadline());
+  const pods = listed.kind === 'ok' ? listed.value : [];
+  const { state, why } = jobOutcome(job, pods);
+  if (state === 'passed' || state === 'failed') return { state, why, isRunning: false };
+  if (pods.some(hasStartedContainer)) return { state: 'started', why, isRunning: true };
+  const isIdle = pods.length === 0 ? hasNeverHadPods(job, now) : pods.every(isStuck);
+  return { state, why, isRunning: !isIdle };
+};
+
+/** Helm waits for Jobs and Pods. Any other hook has passed once it exists. */
+export const readRunState = async (
+  { cluster, clock }: Pick<Application, 'cluster' | 'clock'>,
+  live: KubeObject,
+): Promise<RunState> => {
+  if (isJob(live)) return readJobState(cluster, live, clock.now());
+  const phase = runsPods(live) ? phaseOf(live) : 'Succeeded';
+  if (phase === 'Failed') return { state: 'failed', why: 'failed', isRunning: false };
+  if (phase === 'Succeeded') return { state: 'passed', why: null, isRunning: false };
+  return { state: 'started', why: podTrouble([live]), isRunning: !isStuck(live) };
+};

@@ -1,0 +1,141 @@
+// All secrets are made up.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { installApplication, NEW_DATA } from '../../sandbox/application.ts';
+import type { KubeObject } from '../../sandbox/cluster/objects.ts';
+import { pullRequestEvent } from '../../sandbox/github/events.ts';
+import { shopObjects } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
+import { expectUntouched, GOOD, HEAD, inShop, type Shop } from './shop.ts';
+import { expectStatus } from './steering.ts';
+import { expectNothingLeft, inWholeShop, settingsOf } from './whole.ts';
+
+const PASSWORD = 'Zq7-made-up-41xV';
+const ON_PULL_REQUEST = { objects: [], github: { pulls: [{ number: 7, headSha: HEAD }] } };
+const event = pullRequestEvent({ number: 7, headSha: HEAD });
+
+const replace = (objects: readonly KubeObject[], from: string, to: string): KubeObject[] =>
+  JSON.parse(JSON.stringify(objects).replaceAll(from, to));
+
+const install = async (shop: Shop, via: 'apply' | 'helm') => {
+  const app = installApplication(shop.cluster, via, shopObjects());
+  await shop.ready('shop', 'checkout');
+  return app;
+};
+
+test(
+  "Helm's error is in the log, and in no report",
+  inShop(ON_PULL_REQUEST, async (shop) => {
+    const app = await install(shop, 'helm');
+    Object.assign(app.helm ?? {}, { failure: 'a word that nobody could know is secret: walrus' });
+    const release = await shop
+      .release({ ...app.inputs(GOOD), comment: 'true', 'commit-status': 'true' }, { ...app.run, event })
+      .finally(app.close);
+
+    expectStatus(release, 'rolled-back', 'promote-failed', 1);
+    expect(release.stdout).toContain('walrus');
+    expect([shop.github.comments.length, shop.github.statuses.length]).not.toContain(0);
+    expect(
+      JSON.stringify([
+        shop.github.comments,
+        shop.github.statuses,
+        release.summary,
+        release.outputs,
+        release.annotations,
+      ]),
+    ).not.toContain('walrus');
+  }),
+);
+
+test(
+  'a value of a Secret in the release is hidden in the log of a crashing canary',
+  inShop(ON_PULL_REQUEST, async (shop) => {
+    const app = await install(shop, 'apply');
+    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password: PASSWORD } };
+    const logs = `"annotations":{"sandbox/logs":"cannot log in with ${PASSWORD}"},"labels"`;
+    app.edit = (objects) => [
+      secret,
+      ...replace(objects, '"template":{"metadata":{"labels"', `"template":{"metadata":{${logs}`),
+    ];
+    const inputs = { ...app.inputs(`${GOOD}-crash`), 'ready-timeout': '20s', 'pod-logs': 'comment', comment: 'true' };
+    const release = await shop.release(inputs, { ...app.run, event }).finally(app.close);
+
+    expect(release.summary).toContain('cannot log in with ***');
+    expect(`${release.everything}${JSON.stringify(shop.github.comments)}`).not.toContain(PASSWORD);
+  }),
+);
+
+test('the content that a release replaced is encrypted, and `command: rollback` restores it', () =>
+  inWholeShop('apply', async (shop) => {
+    await shop.deploy(GOOD, shop.app.inputs(GOOD, PASSWORD));
+    await shop.deploy(`${GOOD}-next`);
+    expect(
+      Object.keys(shop.object('ConfigMap', 'settings').metadata.annotations ?? {}).filter((key) =>
+        key.includes('previous'),
+      ),
+    ).toEqual(['canary-rollout.github.io/previous-encrypted']);
+
+    expectStatus(await shop.deploy(GOOD, { command: 'rollback' }), 'promoted', 'completed', 0);
+    expect(settingsOf(shop)).toBe(PASSWORD);
+  }));
+
+test('without permission for the key, the release warns, and `command: rollback` still works', () =>
+  inWholeShop('apply', async (shop) => {
+    shop.cluster.faults.push({
+      matches: ({ name }) => name === 'checkout-rollback-key',
+      answer: { kind: 'status', code: 403, reason: 'Forbidden', message: 'forbidden' },
+    });
+    const release = await shop.deploy(GOOD);
+    expectStatus(release, 'promoted', 'completed', 0);
+    expect(release.result.warnings.filter((text) => text.includes('canary-rollout.github.io/previous'))).toHaveLength(
+      1,
+    );
+
+    await shop.deploy(GOOD, { command: 'rollback' });
+    expect(settingsOf(shop)).toBe('1.4.1');
+  }));
+
+test("a probe's header is not in the saved state, and reaches stable", () =>
+  inWholeShop('apply', async (shop) => {
+    const probe = { httpGet: { path: '/', port: 8080, httpHeaders: [{ name: 'Authorization', value: PASSWORD }] } };
+    shop.app.edit = (objects) => replace(objects, '"envFrom"', `"startupProbe":${JSON.stringify(probe)},"envFrom"`);
+    await shop.deploy(GOOD, { weights: '20, 50', until: '20' });
+    expect(JSON.stringify(shop.object('ConfigMap', 'canary-rollout-checkout'))).not.toContain(PASSWORD);
+
+    expectStatus(await shop.deploy(GOOD, { command: 'resume' }), 'promoted', 'completed', 0);
+    expect(JSON.stringify(shop.object('Deployment', 'checkout').spec)).toContain(PASSWORD);
+  }));
+
+test('a generated password is generated once, also if another job promotes the release', () =>
+  inWholeShop('helm', async (shop) => {
+    let renderings = 0;
+    shop.app.edit = (objects) => {
+      renderings += 1;
+      return [{ ...NEW_DATA[1], data: { password: btoa(`generated-${renderings}`) } } as KubeObject, ...objects];
+    };
+    const readPassword = (): unknown => shop.cluster.get('v1', 'Secret', 'shop', 'db')?.['data'];
+    await shop.deploy(GOOD, { weights: '20, 50', until: '20' });
+    const first = readPassword();
+
+    expectStatus(await shop.deploy(GOOD, { command: 'resume' }), 'promoted', 'completed', 0);
+    expect([readPassword(), shop.app.helm?.history.at(-1)?.objects[0]?.['data']]).toEqual([first, first]);
+    expectNothingLeft(shop, ['db', 'mail']);
+  }));
+
+test.each(['apply', 'migrations'])('an object in `%s` cannot leave the namespace of the workflow', (input) =>
+  inWholeShop('apply', async (shop) => {
+    const spec = {
+      template: { spec: { restartPolicy: 'Never', containers: [{ name: 'job', image: 'registry.example/other:1' }] } },
+    };
+    const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'job', namespace: 'billing' }, spec };
+    writeFileSync(join(shop.app.run.workspace, 'job.json'), JSON.stringify(job));
+    const release = await shop.deploy(GOOD, {
+      namespace: 'shop',
+      [input]: `${shop.app.inputs(GOOD)[input]}, job.json`,
+    });
+
+    expectFinding(release, 'application-other-namespace', 'error', 'Job billing/job');
+    expectUntouched(shop);
+  }),
+);
