@@ -13,6 +13,7 @@ import {
 import { CLI_CASES } from './cli.ts';
 import { manifest } from './cluster.ts';
 import { HANDOVER_CASES } from './handover.ts';
+import { HELM_EXAMPLE_CASE } from './helm-example.ts';
 import { LOAD_CASES } from './load.ts';
 import { rollbackReport } from './report.ts';
 import type { Scene, Setup } from './scene.ts';
@@ -145,6 +146,7 @@ export const CASES: readonly Case[] = [
     isAlone: true,
     play: coldStart,
   },
+  HELM_EXAMPLE_CASE,
   ...SHAPE_CASES,
   ...HANDOVER_CASES,
   ...CLI_CASES,

@@ -407,7 +407,7 @@ const playKustomize = async (scene: Scene): Promise<void> => {
     scene.finish(tag, scene.start(tag, inputs, files(tag), { PATH: BIN }));
   const pageSizes = (): Promise<string> => field(scene, 'configmaps', '.items[*].data.PAGE_SIZE');
   await assertEnd(scene, await release('fail100'), BAD, ['v1+20', 'fail100+50']);
-  same(scene, 'only the old ConfigMap is left', await pageSizes(), '20');
+  same(scene, 'the new ConfigMap stays beside the old one', (await pageSizes()).split(' ').sort(), ['20', '50']);
   await assertTags(scene, 'fail100', 'v1');
   await assertEnd(scene, await release('v2'), PROMOTED, ['v1+20', 'v2+50']);
   await assertTags(scene, 'v2', 'v2');

@@ -43,6 +43,7 @@ import { sweep } from './sweep.ts';
 import { two } from './two.ts';
 import { watchdog } from './watchdog.ts';
 import { waves } from './waves/index.ts';
+import { whole } from './whole/index.ts';
 import { worker } from './worker.ts';
 
 /** Those that need most room first: the others fit in beside them. */
@@ -92,6 +93,7 @@ export const SUITES: readonly Suite[] = [
   engines,
   stores,
   examples,
+  whole,
 ];
 
 /**
@@ -117,4 +119,5 @@ export const SHORT: readonly Suite[] = [
   proxies,
   prometheus,
   examples,
+  whole,
 ];

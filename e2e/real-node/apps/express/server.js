@@ -10,8 +10,15 @@ const version = [VERSION, PAGE_SIZE, MAIL_KEY?.slice(0, 3)].filter(Boolean).join
 const app = express();
 app.use(promBundle());
 app.get('/healthz', (_, response) => response.send('ok'));
+// An incident of this pod alone: for so many seconds, half of its requests fail.
+let incidentEndsAt = 0;
+app.get('/incident/:seconds', (request, response) => {
+  incidentEndsAt = Date.now() + 1000 * Number(request.params.seconds);
+  response.send('ok');
+});
 app.get('/api/:resource', (request, response) => {
   response.set('x-version', version);
+  if (Date.now() < incidentEndsAt && Math.random() < 0.5) return void response.sendStatus(500);
   if (FAULT === 'hang') return;
   if (FAULT === 'not-found') return void response.sendStatus(404);
   if (FAULT === 'empty') return void response.end();

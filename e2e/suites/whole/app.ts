@@ -1,0 +1,145 @@
+// One case's namespace, with the team's own Helm and kubectl beside the action.
+import { execFile } from 'node:child_process';
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type ActionRun, type Inputs, type RunningAction, startAction, tailOf } from '../../harness/action.ts';
+import { type Context, identityOf } from '../../harness/shop.ts';
+import { BIN } from '../../stack/settings.ts';
+
+export type HelmMajor = 3 | 4;
+
+export interface Step {
+  readonly environment?: Inputs;
+  /** The files of the workspace, by name. */
+  readonly files?: Inputs;
+}
+
+export interface App {
+  readonly context: Context;
+  readonly major: HelmMajor;
+  readonly namespace: string;
+  /** The ServiceAccount that the action runs as, and its kubeconfig. */
+  readonly user: string;
+  readonly kubeconfig: string;
+  /** A folder of this case, and a copy of the test chart in it. */
+  readonly folder: string;
+  readonly chart: string;
+  kubectl(args: readonly string[], input?: string): Promise<string>;
+  field(object: string, path: string): Promise<string>;
+  /** Plain Helm, as the team runs it. */
+  helm(...args: readonly string[]): Promise<{ readonly ok: boolean; readonly output: string }>;
+  /** Installs the chart with plain Helm, and gives each Deployment a route. */
+  install(values?: string): Promise<void>;
+  route(name: string): Promise<void>;
+  start(inputs: Inputs, step?: Step): RunningAction;
+  /** Releases the chart with these arguments. */
+  upgrade(args: string, inputs?: Inputs): Promise<ActionRun>;
+  revisions(): Promise<readonly string[]>;
+  same(what: string, found: unknown, expected: unknown): void;
+  /** `outcome` is the status and the reason code. */
+  expectOutcome(what: string, run: ActionRun, outcome: string): void;
+}
+
+export interface Case {
+  readonly name: string;
+  /** The versions of Helm for the short form, and so for CI. The full form has both. */
+  readonly short: readonly HelmMajor[];
+  /** Is set if the case makes sense for one version only. */
+  readonly only?: HelmMajor;
+  readonly play: (app: App) => Promise<void>;
+}
+
+export const PROMOTED = 'promoted, completed';
+
+export const helmFolder = (major: HelmMajor): string => join(BIN, `real-node/helm${major}`);
+
+export const waitUntil = async (what: string, isReached: () => Promise<boolean>): Promise<void> => {
+  const deadline = Date.now() + 180_000;
+  while (!(await isReached())) {
+    if (Date.now() > deadline) throw new Error(`timed out waiting until ${what}`);
+    await sleep(500);
+  }
+};
+
+const buildRoute = (name: string, namespace: string): string =>
+  JSON.stringify({
+    apiVersion: 'gateway.networking.k8s.io/v1',
+    kind: 'HTTPRoute',
+    metadata: { name },
+    spec: {
+      parentRefs: [{ name: 'canary-gateway', namespace: 'default' }],
+      hostnames: [`${name}.${namespace}.example`],
+      rules: [{ backendRefs: [{ name, port: 80 }] }],
+    },
+  });
+
+/** The stack has no provisioner. */
+const buildVolume = (namespace: string): string =>
+  JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: namespace },
+    spec: {
+      accessModes: ['ReadWriteMany'],
+      capacity: { storage: '1Gi' },
+      hostPath: { path: '/unused' },
+      claimRef: { namespace, name: 'uploads' },
+    },
+  });
+
+export const openApp = async (context: Context, name: string, major: HelmMajor): Promise<App> => {
+  const { stack, claims, github } = context;
+  const namespace = `whole-${name}-${major}`;
+  await stack.kubectl(['create', 'namespace', namespace]);
+  const kubeconfig = await identityOf(context, namespace, 'releaser');
+  const binding = ['clusterrolebinding', namespace, '--clusterrole=cluster-admin'];
+  await stack.kubectl(['create', ...binding, `--serviceaccount=${namespace}:releaser`]);
+  await stack.kubectl(['create', '-f', '-'], buildVolume(namespace));
+  const folder = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-whole-'));
+  const chart = join(folder, 'chart');
+  fs.cpSync(join(import.meta.dirname, 'chart'), chart, { recursive: true });
+
+  const kubectl: App['kubectl'] = (args, input) => stack.kubectl(['--namespace', namespace, ...args], input);
+  const helm: App['helm'] = (...args) =>
+    new Promise((resolve) => {
+      const options = { cwd: folder, env: { HOME: folder, KUBECONFIG: stack.kubeconfig }, maxBuffer: 64 * 2 ** 20 };
+      execFile(join(helmFolder(major), 'helm'), ['--namespace', namespace, ...args], options, (error, stdout, stderr) =>
+        resolve({ ok: error === null, output: error === null ? stdout : stderr }),
+      );
+    });
+  const route: App['route'] = async (deployment) => {
+    await kubectl(['apply', '-f', '-'], buildRoute(deployment, namespace));
+    await kubectl(['rollout', 'status', `deployment/${deployment}`, '--timeout=3m']);
+  };
+  const start: App['start'] = (inputs, { environment = {}, files = {} } = {}) => {
+    const defaults = { deployment: 'web', namespace, kubeconfig, weights: '50', interval: '1s', drain: '0s' };
+    const variables = { PATH: `${helmFolder(major)}:${BIN}`, GITHUB_RUN_ID: String(Date.now()), ...environment };
+    return startAction({ ...defaults, ...inputs }, github.url, null, variables, files);
+  };
+  const claim = (what: string, holds: boolean, measured: unknown): void =>
+    claims.claim(`${name}, Helm ${major}: ${what}`, holds, measured);
+
+  return {
+    ...{ context, major, namespace, kubeconfig, folder, chart, kubectl, helm, route, start },
+    user: `system:serviceaccount:${namespace}:releaser`,
+    field: (object, path) =>
+      kubectl(['get', ...object.split(' '), '--ignore-not-found', '--show-managed-fields', '-o', `jsonpath={${path}}`]),
+    install: async (values = 'tag=v1') => {
+      const installed = await helm('install', 'shop', chart, '--set', values);
+      if (!installed.ok) throw new Error(installed.output);
+      await route('web');
+    },
+    upgrade: (args, inputs = {}) => start({ helm: `upgrade shop ${chart} ${args}`, ...inputs }).done,
+    revisions: async () =>
+      (JSON.parse((await helm('history', 'shop', '-o', 'json')).output) as { status: string }[]).map(
+        ({ status }) => status,
+      ),
+    same: (what, found, expected) => claim(what, JSON.stringify(found) === JSON.stringify(expected), found),
+    expectOutcome: (what, run, outcome) => {
+      const found = `${run.outputs['status']}, ${run.outputs['reason-code']}`;
+      claim(`${what} ends as ${outcome}`, found === outcome, found === outcome ? found : `${found}: ${tailOf(run)}`);
+    },
+  };
+};

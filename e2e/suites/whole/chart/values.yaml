@@ -1,0 +1,13 @@
+tag: v1
+deployments: [web]
+startDelay: 500ms
+# Adds a database with a generated password, and a volume claim.
+database: false
+# Adds a ConfigMap with this value.
+flags: ""
+# Adds a worker with this tag.
+worker: ""
+# Each adds a hook: a Job for these events, a CRD of this group, a volume claim.
+jobHook: ""
+crdHook: ""
+claimHook: false

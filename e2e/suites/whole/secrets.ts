@@ -1,0 +1,83 @@
+// The errors of Helm and Kustomize show no secret, and their text stays in the log.
+import fs from 'node:fs';
+import { join } from 'node:path';
+import type { Inputs } from '../../harness/action.ts';
+import type { App, Case } from './app.ts';
+
+/** Both are made up. The second does not look random, so only knowing it can hide it. */
+const PASSWORDS = ['Zq7madeUp41xVk9w', 'tuesday-walrus'] as const;
+
+interface Failure {
+  readonly what: string;
+  readonly inputs: Inputs;
+  readonly files?: Inputs;
+}
+
+const listFailures = ({ chart }: App, password: string): readonly Failure[] => {
+  const upgrade = (args: string): Inputs => ({ helm: `upgrade --install shop ${chart} ${args}` });
+  const kustomization = (text: string): Inputs => ({ 'k8s/kustomization.yaml': text });
+  return [
+    { what: 'a values file against a schema', inputs: upgrade('-f v.yaml'), files: { 'v.yaml': `pw: ${password}\n` } },
+    { what: 'a chart URL', inputs: { helm: 'upgrade --install shop shop --repo "http://ci:$PW@127.0.0.1:1/charts"' } },
+    {
+      what: 'a value that a template cannot use',
+      inputs: upgrade('-f v.yaml'),
+      files: { 'v.yaml': `deployments: ${password}\n` },
+    },
+    {
+      what: 'a values file that is not YAML',
+      inputs: upgrade('-f v.yaml'),
+      files: { 'v.yaml': `password: *${password}\n` },
+    },
+    { what: '--set-file', inputs: upgrade('--set-file pw=pw.txt'), files: { 'pw.txt': password } },
+    { what: 'a comma in --set', inputs: upgrade('--set pw="x,$PW"') },
+    { what: 'broken --set-json', inputs: upgrade(`--set-json 'db={"password":"${password}"'`) },
+    { what: 'a values URL', inputs: upgrade('-f "http://127.0.0.1:1/v.yaml?token=$PW"') },
+    {
+      what: 'a token in a chart URL',
+      inputs: { helm: `upgrade --install shop http://127.0.0.1:1/shop.tgz?sig=${password}` },
+    },
+    {
+      what: 'a literal of a secretGenerator',
+      inputs: { apply: 'k8s' },
+      files: kustomization(`secretGenerator: [{ name: s, literals: [${password}] }]\n`),
+    },
+    {
+      what: 'an inline patch',
+      inputs: { apply: 'k8s' },
+      files: kustomization(
+        `configMapGenerator: [{ name: c }]\npatches:\n  - patch: |\n      stringData:\n        pw: ${password}\n`,
+      ),
+    },
+  ];
+};
+
+const toolErrors = async (app: App): Promise<void> => {
+  const { github, full } = app.context;
+  fs.writeFileSync(join(app.chart, 'values.schema.json'), '{"properties":{"pw":{"type":"string","pattern":"^sk_"}}}');
+  const cases = PASSWORDS.flatMap((password) =>
+    listFailures(app, password).map((failure) => ({ ...failure, password })),
+  );
+  // The short form has each failure once, with the passwords in turn.
+  for (const { what, inputs, files = {}, password } of cases.filter(
+    (_, index) => full || index % 2 === app.major % 2,
+  )) {
+    const run = await app.start({ ...inputs, comment: 'true' }, { environment: { PW: password }, files }).done;
+    const [, error = ''] = /(?:Helm|Kustomize) failed: (.*)/.exec(run.log) ?? [];
+    const reports = `${run.summary}${JSON.stringify([run.outputs, github.requests])}`;
+    const found = [
+      run.outputs['status'],
+      error !== '',
+      `${run.log}${reports}`.includes(password),
+      reports.includes(error.slice(0, 40)),
+    ];
+    app.same(`${what} is rejected, logged, not leaked and not reported (${error.slice(0, 200)})`, found, [
+      'rejected',
+      true,
+      false,
+      false,
+    ]);
+  }
+};
+
+export const SECRET_CASES: readonly Case[] = [{ name: 'errors', short: [3], play: toolErrors }];

@@ -1,0 +1,78 @@
+// The team's own Helm keeps working.
+import { type App, type Case, PROMOTED } from './app.ts';
+
+const readManagers = (app: App): Promise<string> => app.field('configmap/flags', '.metadata.managedFields[*].manager');
+
+const expectPlainUpgrade = async (app: App, what: string, size: string, tag: string): Promise<void> => {
+  const { ok, output } = await app.helm('upgrade', 'shop', app.chart, '--set', `tag=${tag},flags=${size}`);
+  app.same(`a plain upgrade changes ${what}`, ok ? await app.field('configmap/flags', '.data.SIZE') : output, size);
+};
+
+const newObject = async (app: App): Promise<void> => {
+  await app.install();
+  app.expectOutcome('a release that adds a ConfigMap', await app.upgrade('--set tag=v2,flags=10'), PROMOTED);
+  app.same('Helm is its only field manager', await readManagers(app), 'helm');
+  await expectPlainUpgrade(app, 'it', '20', 'v2');
+
+  // The third released version left its annotation and no field managers, before Helm applied the object.
+  await app.kubectl(['annotate', 'configmap/flags', 'canary-rollout.github.io/created-by=earlier']);
+  await app.kubectl(['patch', 'configmap/flags', '--type=merge', '-p', '{"metadata":{"managedFields":[{}]}}']);
+  await expectPlainUpgrade(app, 'nothing', '20', 'v2');
+  app.same(
+    'an object left by an earlier version has a second manager',
+    await readManagers(app),
+    'helm before-first-apply',
+  );
+  app.expectOutcome('the same release', await app.upgrade('--set tag=v2,flags=20'), 'unchanged, already-running');
+  await expectPlainUpgrade(app, 'the repaired object', '30', 'v2');
+};
+
+const conflict = async (app: App): Promise<void> => {
+  await app.install();
+  await app.kubectl(['scale', 'deployment/web', '--replicas=2']);
+  app.expectOutcome(
+    'a plan after `kubectl scale`',
+    await app.upgrade('--set tag=v2', { command: 'plan' }),
+    'rejected, refused-by-cluster',
+  );
+  // Plain Helm fails on it, and so does its rollback, which marks the failed revision as superseded.
+  await app.helm('upgrade', 'shop', app.chart, '--set', 'tag=v2');
+  await app.helm('rollback', 'shop', '1');
+  app.expectOutcome(
+    'the release with `--force-conflicts`',
+    await app.upgrade('--set tag=v3 --force-conflicts'),
+    PROMOTED,
+  );
+  app.same('the history has a revision that was never live', await app.revisions(), [
+    'superseded',
+    'superseded',
+    'failed',
+    'deployed',
+  ]);
+  await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
+  app.same('`command: rollback` skips it', await app.field('deployment/web', '..image'), 'registry.example/web:v1');
+};
+
+const haltedAgain = async (app: App): Promise<void> => {
+  await app.install('worker=v1');
+  for (const attempt of ['the first attempt', 'the re-run']) {
+    const run = await app.upgrade('--reuse-values --set tag=v2,worker=v2-never', { 'ready-timeout': '15s' });
+    app.expectOutcome(`${attempt} with a broken worker`, run, 'halted, release-incomplete');
+  }
+};
+
+/** The canary of the rollback needs a ConfigMap that the last release removed, and Helm 3 does not expect it to exist. */
+const restoredObject = async (app: App): Promise<void> => {
+  await app.install('flags=10');
+  await app.helm('upgrade', 'shop', app.chart, '--set', 'tag=v2', '--wait');
+  const back = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
+  app.expectOutcome('a rollback that restores a ConfigMap', back, PROMOTED);
+  await expectPlainUpgrade(app, 'it', '20', 'v1');
+};
+
+export const TEAM_HELM_CASES: readonly Case[] = [
+  { name: 'managers', short: [4], only: 4, play: newObject },
+  { name: 'conflict', short: [4], only: 4, play: conflict },
+  { name: 'halted', short: [], play: haltedAgain },
+  { name: 'restored', short: [], play: restoredObject },
+];
