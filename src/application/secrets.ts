@@ -32,8 +32,9 @@ const MAX_MESSAGE_LENGTH = 1_000;
 /** Words such as `production`, `IfNotPresent` and `TCP`, ports, and quantities such as `256Mi`. */
 const ORDINARY_WORD = /^(?:[A-Za-z][a-z]{0,14}(?:[A-Z][a-z]{2,9}){0,3}[A-Z]{0,3}|[A-Z]{1,10}|[\d.]{1,5}[A-Za-z]{0,2})$/;
 const IMAGE_KEY = /(?:image|tag|repository|registry|digest|version)$/i;
-/** `secretName` and `existingSecret` name an object, and `topologyKey` a label. */
-const REFERENCE_KEY = /(?:name|ref|path|topologykey)$|^existing/i;
+/** `secretName` and `existingSecret` name an object, and `topologyKey` or the `key` of a toleration a label. */
+const REFERENCE_KEY = /(?:name|ref|path|topologykey)$|^existing|^key$/i;
+const SWITCH = /^(?:true|false|null|none)$/i;
 /** A tool may quote, cut or split a value. Its runs of letters with digits are still recognised. */
 const FRAGMENT = /[A-Za-z0-9]{6,}/g;
 /** For an immutable or unknown field, the API server quotes the whole object. Helm 3 quotes its patch. */
@@ -74,7 +75,7 @@ export const createSecrets = (): Secrets => {
 
   /** An ordinary word is a secret only if its key says so. */
   const addValue = (key: string, value: string, collection: Collection): void => {
-    if (isCredentialKey(key)) {
+    if (isCredentialKey(key) && !SWITCH.test(value)) {
       // Helm splits `--set` at commas, and quotes the piece that it cannot parse.
       for (const piece of value.length < 200 ? [value, ...value.split(/[,=]/)] : [value]) collect(credentials, piece);
       return;

@@ -55,7 +55,9 @@ test('a plain word is hidden if its key names a credential, and only where it st
 test('names, images and ordinary settings stay readable', () => {
   const secrets = createSecrets();
   const containers = [{ name: 'app', image: 'ghcr.io/acme/chatwoot:3f9a1c7e5b2d' }];
-  addLine(secrets, 'upgrade chatwoot . --set image.tag=$SHA,pullPolicy=IfNotPresent', { SHA: '3f9a1c7e5b2d' });
+  addLine(secrets, 'upgrade chatwoot . --set image.tag=$SHA,pullPolicy=IfNotPresent,mountToken=true', {
+    SHA: '3f9a1c7e5b2d',
+  });
   secrets.addObjects([
     secretWith({ POSTGRES_PASSWORD: 'chatwoot', RAILS_ENV: 'production', PORT: '5432' }),
     {
@@ -65,7 +67,7 @@ test('names, images and ordinary settings stay readable', () => {
       spec: { template: { spec: { containers } } },
     },
   ]);
-  const text = 'chatwoot4/chatwoot-web: IfNotPresent ghcr.io/acme/chatwoot:3f9a1c7e5b2d in production on 5432';
+  const text = 'chatwoot4/chatwoot-web: IfNotPresent ghcr.io/acme/chatwoot:3f9a1c7e5b2d in production on 5432 is true';
 
   expect(secrets.hideInToolError(text)).toBe(text);
 });

@@ -21,7 +21,6 @@ import { imagesOf, podTemplateOf, withPodAnnotation } from '../objects/workloads
 import { objectText } from '../plan/compare.ts';
 import { listManifestObjects, type Source } from '../source.ts';
 import { clearConflicts } from './hand-over.ts';
-import { readRunState, runsPods } from './job-state.ts';
 import { type LiveObject, whileKept, withLiveObjectsNotIn } from './keep.ts';
 import { findHelm, withSource } from './release-files.ts';
 import { DONE, failed, type Task, type TaskResult, update, type Work, withObject } from './task.ts';
@@ -139,21 +138,9 @@ const renderWithGenerated = async (work: Work, helm: Helm, { chart }: Source): H
   return ok({ manifest: release.manifest, hookManifests: release.hooks.map(({ manifest }) => textOf(manifest) ?? '') });
 };
 
-/** Helm would delete a hook that is still running from an earlier release. */
-const awaitEarlierHooks = (work: Work, { chart }: Source): Promise<TaskResult> =>
-  withLiveObjectsNotIn(work, (chart?.helmHooks ?? []).filter(runsPods), [], async (hooks) => {
-    for (const { ref, live } of hooks) {
-      const { isRunning } = await readRunState(work.application, live);
-      if (isRunning) return { kind: 'waiting', why: `the earlier ${objectText(ref)}, which is still running` };
-    }
-    return DONE;
-  });
-
 const upgrade = (work: Work, helm: Helm, history: readonly Revision[]): Promise<TaskResult> =>
   withSource(work, async (source) => {
     const runsHooks = !work.plan.migrations.some(({ isHook }) => isHook);
-    const hooksEnded = runsHooks ? await awaitEarlierHooks(work, source) : DONE;
-    if (hooksEnded.kind !== 'done') return hooksEnded;
     const objects = listManifestObjects(source);
     const cleared = await clearConflicts(work, helm, objects);
     if (cleared.kind !== 'done') return cleared;

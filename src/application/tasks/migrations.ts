@@ -15,6 +15,7 @@ import type { SourceMigration } from '../source.ts';
 import { deleteObject, findReasonToKeep } from './delete.ts';
 import { withReleaseOwnership } from './early-objects.ts';
 import { type RunState, readRunState, runsPods } from './job-state.ts';
+import { type LiveObject, withLiveObjectsNotIn } from './keep.ts';
 import { withSource } from './release-files.ts';
 import { DONE, failed, keyOf, type Task, type TaskResult, update, type Work, withObject } from './task.ts';
 
@@ -45,10 +46,8 @@ const buildWrite = (work: Work, { ref }: Migration, manifest: KubeObject, live: 
     ? createRequest(ref, manifest)
     : buildWriteAsHelm(ref, manifest, live, work.plan.helm?.isServerSide === true);
 
-const waitUpToLimit = (work: Work, migration: Migration, elapsedMs: Ms, why: string): TaskResult =>
-  elapsedMs < (migration.timeoutMs ?? work.readyMs)
-    ? { kind: 'waiting', why }
-    : failed('migration-failed', `Timed out waiting for ${why}`);
+const waitUpTo = (limitMs: Ms, elapsedMs: Ms, why: string): TaskResult =>
+  elapsedMs < limitMs ? { kind: 'waiting', why } : failed('migration-failed', `Timed out waiting for ${why}`);
 
 const hasJustEnded = (job: KubeObject, now: Ms): boolean =>
   ['Complete', 'Failed', 'FailureTarget'].some((type) => {
@@ -71,7 +70,11 @@ const checkExistingRun = async (
   const isThisRollout = annotationOf(live, CREATED_BY) === work.rolloutId;
   if (isMarkedAs(live, migration) && (isThisRollout || run.state === 'passed' || run.isRunning)) return DONE;
   if (run.isRunning)
-    return waitUpToLimit(work, migration, elapsedMs, `the earlier ${objectText(ref)}, which is still running`);
+    return waitUpTo(
+      migration.timeoutMs ?? work.readyMs,
+      elapsedMs,
+      `the earlier ${objectText(ref)}, which is still running`,
+    );
   if (!isThisRollout && hasJustEnded(live, work.application.clock.now()))
     return { kind: 'waiting', why: `the earlier ${objectText(ref)}, which has just ended` };
   if (replaces || isDeletedByPolicy(migration, run)) return null;
@@ -86,7 +89,7 @@ const start = (work: Work, migration: Migration, elapsedMs: Ms): Promise<TaskRes
   const { ref, index, replaces } = migration;
   const name = objectText(ref);
   const awaitDeletion = (): TaskResult =>
-    waitUpToLimit(work, migration, elapsedMs, `the deletion of the earlier ${name}`);
+    waitUpTo(migration.timeoutMs ?? work.readyMs, elapsedMs, `the deletion of the earlier ${name}`);
   const withManifest = (use: (manifest: KubeObject) => Promise<TaskResult>): Promise<TaskResult> =>
     withSource(work, ({ migrations }) => {
       const source = migrations[index];
@@ -156,6 +159,24 @@ const awaitEnd = (work: Work, migration: Migration, elapsedMs: Ms): Promise<Task
       );
     return { kind: 'waiting', why: `${name}${cause}` };
   });
+};
+
+/** If Helm runs the hooks itself, it would delete one that is still running from an earlier release. */
+export const awaitEarlierHooks = (work: Work, timeoutMs: Ms): Task => {
+  const check = async (hooks: readonly LiveObject[], elapsedMs: Ms): Promise<TaskResult> => {
+    for (const { ref, live } of hooks) {
+      const { isRunning } = await readRunState(work.application, live);
+      if (isRunning) return waitUpTo(timeoutMs, elapsedMs, `the earlier ${objectText(ref)}, which is still running`);
+    }
+    return DONE;
+  };
+  return {
+    key: 'await-earlier-hooks',
+    run: (elapsedMs) =>
+      withSource(work, ({ chart }) =>
+        withLiveObjectsNotIn(work, chart?.helmHooks.filter(runsPods) ?? [], [], (hooks) => check(hooks, elapsedMs)),
+      ),
+  };
 };
 
 export const startKey = ({ ref, when }: Migration): string => keyOf(`start-${when}`, ref);

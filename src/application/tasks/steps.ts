@@ -14,7 +14,7 @@ import { handOverTask } from './hand-over.ts';
 import { revertTask, upgradeTasks } from './helm.ts';
 import { runsPods } from './job-state.ts';
 import { unkeep } from './keep.ts';
-import { runMigration, startKey, tidyMigration } from './migrations.ts';
+import { awaitEarlierHooks, runMigration, startKey, tidyMigration } from './migrations.ts';
 import {
   applyTask,
   awaitReady,
@@ -60,11 +60,18 @@ const handOverAll = (work: Work, step: string): readonly Task[] => {
   return [work.stable, ...created, ...routes].map((ref) => handOverTask(work, ref, step));
 };
 
+const awaitHelmHooks = (work: Work): readonly Task[] => {
+  const { helm, migrations } = work.plan;
+  if (helm === undefined || helm.rollbackTo !== undefined || migrations.some(({ isHook }) => isHook)) return [];
+  return [awaitEarlierHooks(work, helm.timeoutMs ?? work.readyMs)];
+};
+
 const prepare = (work: Work): readonly Task[] => [
   ...(keepsGenerated(work) ? [saveGenerated(work)] : []),
   ...changesAt(work, 'before').map((change) => createEarly(work, change)),
   ...work.plan.copies.map((copy) => createCopy(work, copy)),
   ...awaited(changesAt(work, 'before')).map((ref) => awaitReady(work, ref, 'canary-not-ready')),
+  ...awaitHelmHooks(work),
   ...migrate(work, 'before'),
 ];
 
