@@ -44,6 +44,7 @@ import { sweep } from './sweep.ts';
 import { two } from './two.ts';
 import { watchdog } from './watchdog.ts';
 import { waves } from './waves/index.ts';
+import { whole } from './whole/index.ts';
 import { worker } from './worker.ts';
 
 /** Those that need most room first: the others fit in beside them. */
@@ -94,6 +95,7 @@ export const SUITES: readonly Suite[] = [
   stores,
   examples,
   manifests,
+  whole,
 ];
 
 /**
@@ -120,4 +122,5 @@ export const SHORT: readonly Suite[] = [
   prometheus,
   examples,
   manifests,
+  whole,
 ];

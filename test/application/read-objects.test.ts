@@ -62,10 +62,12 @@ describe('readObjects', () => {
       run,
       writeFile,
       writeSecret: () => 'private/secret',
-      readFileEndingWith: () => null,
+      readFile: () => null,
     };
     const tools: Tools = {
       environment: {},
+      node: 'node',
+      readPath: () => null,
       run,
       withFolder: (use) => use(folder),
       manifests: () => ({ kind: 'files', files: [] }),
