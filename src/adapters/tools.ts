@@ -80,7 +80,7 @@ const runProgram = (
   if (program !== 'helm') return execute(program, args, { ...launch, env: { ...options.environment, ...environment } });
   // `readHelmCommand` has refused every `HELM_KUBE*` variable that differs from this kubeconfig.
   const kept = Object.entries(options.environment).filter(([name]) => !/^(?:HELM_KUBE|INPUT_)/.test(name));
-  const kubeconfig = folder.writeSecret(options.kubeconfig());
+  const kubeconfig = environment?.['KUBECONFIG'] ?? folder.writeSecret(options.kubeconfig());
   const env = { ...Object.fromEntries(kept), ...environment, KUBECONFIG: kubeconfig };
   // If it cannot read the file that the variable names, Helm uses the cluster that it runs in. With the flag it fails.
   return execute(program, args.toSpliced(1, 0, `--kubeconfig=${kubeconfig}`), { ...launch, env });

@@ -4,23 +4,21 @@ import type { KubeObject } from '../kube/objects/objects.ts';
 import type { Tools } from '../ports/application.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { ApplicationSpec } from '../rollout/model/application.ts';
-import { ok, problem } from '../util/units.ts';
+import type { ApplicationSpec, GeneratedDocument } from '../rollout/model/application.ts';
+import { type Ms, ok, problem } from '../util/units.ts';
 import { loadChart, loadChartAgain, withGeneratedValues } from './chart.ts';
-import { createHelm, type Helm, type HelmRelease } from './helm/client.ts';
+import { createHelm, type Helm } from './helm/client.ts';
 import { readHelmCommand } from './helm/command.ts';
-import type { GeneratedDocument } from './helm/generated.ts';
-import type { PendingWatch } from './helm/recover.ts';
+import type { HelmRelease } from './helm/release.ts';
 import { createSecrets, type Secrets } from './secrets.ts';
-import {
-  digestOf,
-  type Loaded,
-  loadManifests,
-  objectsIn,
-  type Source,
-  type SourceReader,
-  withMigrations,
-} from './source.ts';
+import { digestOf, type Loaded, loadManifests, objectsIn, type Source, withMigrations } from './source.ts';
+import type { SourceReader } from './source-reader.ts';
+
+/** When this process first saw a revision pending, and last saw Helm with something to wait for. */
+export interface PendingWatch {
+  readonly firstSeenAt: Ms;
+  readonly lastBusyAt: Ms;
+}
 
 export interface InstalledRevision {
   readonly release: HelmRelease;

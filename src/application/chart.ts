@@ -1,12 +1,9 @@
-// Renders a chart into the objects and hooks of a release.
-import type { KubeObject } from '../kube/objects/objects.ts';
-import type { ApplicationSpec, Migration } from '../rollout/model/application.ts';
-import type { ContainerImage } from '../rollout/model/plan.ts';
+import type { ApplicationSpec, GeneratedDocument, Migration } from '../rollout/model/application.ts';
 import { type Fields, listOf, textOf } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
-import type { Helm, HelmRelease } from './helm/client.ts';
+import type { Helm } from './helm/client.ts';
 import { invalidArguments } from './helm/command.ts';
-import { findGenerated, type GeneratedDocument, withGenerated } from './helm/generated.ts';
+import { findGenerated, withGenerated } from './helm/generated.ts';
 import { mayHoldClaims } from './objects/retention.ts';
 import { imagesOf } from './objects/workloads.ts';
 import {
@@ -14,22 +11,12 @@ import {
   digestOf,
   type Loaded,
   objectsIn,
+  type RenderedChart,
   type Source,
   type SourceMigration,
-  type SourceReader,
   withMigrations,
 } from './source.ts';
-
-/** A rendering, and how the user's command asks Helm to use it. */
-export interface RenderedChart {
-  readonly release: HelmRelease;
-  readonly isInstall: boolean;
-  readonly skipsHooks: boolean;
-  /** The hooks that Helm runs itself. */
-  readonly helmHooks: readonly KubeObject[];
-  readonly generated: readonly GeneratedDocument[];
-  readonly images: readonly ContainerImage[];
-}
+import type { SourceReader } from './source-reader.ts';
 
 type UnparsedChart = Omit<RenderedChart, 'helmHooks' | 'images'>;
 

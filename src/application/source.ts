@@ -2,27 +2,32 @@
 import { createHash } from 'node:crypto';
 import { type Finding, finding } from '../findings/finding.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
-import type { Tools } from '../ports/application.ts';
-import type { ApplicationSpec, Migration } from '../rollout/model/application.ts';
+import type { ApplicationSpec, GeneratedDocument, Migration } from '../rollout/model/application.ts';
+import type { ContainerImage } from '../rollout/model/plan.ts';
+import { inBatches } from '../util/batches.ts';
 import { canonical } from '../util/shape.ts';
 import { ok, problem, type Result } from '../util/units.ts';
-import type { RenderedChart } from './chart.ts';
+import type { HelmRelease } from './helm/release.ts';
 import { annotationOf } from './objects/apply.ts';
 import { readObjects } from './objects/convert.ts';
 import { isJob, matchingImages, withImages } from './objects/workloads.ts';
-import type { Secrets } from './secrets.ts';
-
-export interface SourceReader {
-  readonly tools: Tools;
-  readonly secrets: Secrets;
-  /** Writes to the job's log, and to no report. */
-  readonly logToolError: (tool: string, error: string) => void;
-}
+import type { SourceReader } from './source-reader.ts';
 
 /** A migration with its content. */
 export interface SourceMigration extends Pick<Migration, 'when' | 'replaces' | 'deleteOn'> {
   readonly object: KubeObject;
   readonly origin: 'hook' | 'release' | 'file';
+}
+
+/** A rendering, and how the user's command asks Helm to use it. */
+export interface RenderedChart {
+  readonly release: HelmRelease;
+  readonly isInstall: boolean;
+  readonly skipsHooks: boolean;
+  /** The hooks that Helm runs itself. */
+  readonly helmHooks: readonly KubeObject[];
+  readonly generated: readonly GeneratedDocument[];
+  readonly images: readonly ContainerImage[];
 }
 
 export interface Source {
@@ -105,7 +110,8 @@ const readPaths = async (
     const found = reader.tools.manifests(path);
     if (found.kind === 'refused') return problem([finding('apply-unreadable', input, `${path} ${found.why}`)]);
     if (found.kind === 'kustomization') return build(reader, input, path, found.folder);
-    return concatLoaded(await Promise.all(found.files.map((file) => objectsIn(reader, input, file.path, file.text))));
+    // A file that only kubectl can read starts a process.
+    return concatLoaded(await inBatches(found.files, (file) => objectsIn(reader, input, file.path, file.text)));
   };
   return concatLoaded(await Promise.all(paths.map(read)));
 };

@@ -6,7 +6,7 @@ import { createRequest } from '../application/objects/apply.ts';
 import { imagesOf } from '../application/objects/workloads.ts';
 import { canarySpec, withApplication, withPlannedObjects } from '../application/plan/canary.ts';
 import { type ApplicationPlan, planApplication, withoutCanary } from '../application/plan/plan.ts';
-import type { Planning } from '../application/plan/wanted.ts';
+import type { Planning } from '../application/plan/planning.ts';
 import { createEarly } from '../application/tasks/early-objects.ts';
 import { repairObjects } from '../application/tasks/hand-over.ts';
 import { deadline, type Work } from '../application/tasks/task.ts';

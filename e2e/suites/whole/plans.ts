@@ -1,13 +1,10 @@
 // A plan writes nothing, and the release is the one that was planned.
+import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { createTools } from '../../../src/adapters/tools.ts';
-import { createHelm, type Helm } from '../../../src/application/helm/client.ts';
-import { readHelmCommand } from '../../../src/application/helm/command.ts';
-import { takesValue } from '../../../src/application/helm/flags.ts';
-import { createSecrets } from '../../../src/application/secrets.ts';
+import { promisify } from 'node:util';
 import { auditOf, writesOf } from '../../harness/audit.ts';
 import { randomOf } from '../../stack/random.ts';
 import { type App, type Case, helmFolder, PROMOTED, waitUntil } from './app.ts';
@@ -24,19 +21,23 @@ const readHelpFlags = async (app: App): Promise<readonly HelpFlag[]> => {
   return [...lines].map(([, name = '', type]) => ({ name, takesValue: type !== undefined && !type.includes('[=') }));
 };
 
-/** The action's own Helm client, without the rest of a run. Returns null if the line is refused. */
-const openHelm = (app: App, line: string): Helm | null => {
-  const environment = { PATH: helmFolder(app.major), HOME: app.folder, EMPTY: '' };
-  const command = readHelmCommand(line, environment);
-  if (!command.ok) return null;
-  const tools = createTools({
-    workspace: app.folder,
-    temporary: app.folder,
-    environment,
-    kubeconfig: () => app.kubeconfig,
-  });
-  const reader = { tools, secrets: createSecrets(), logToolError: () => undefined };
-  return createHelm({ ...reader, command: command.value, namespace: app.namespace });
+interface Renderings {
+  /** Has null for a line that the action or Helm refuses. */
+  readonly manifests: readonly (string | null)[];
+  readonly valueFlags: readonly string[];
+}
+
+/** Runs the action's own Helm client, without the rest of a plan. */
+const renderLines = async (app: App, lines: readonly string[], flags: readonly string[] = []): Promise<Renderings> => {
+  const args = [
+    join(import.meta.dirname, '../../../scripts/render-chart.ts'),
+    helmFolder(app.major),
+    app.folder,
+    app.namespace,
+  ];
+  const running = promisify(execFile)(process.execPath, args, { maxBuffer: 64 * 2 ** 20 });
+  running.child.stdin?.end(JSON.stringify({ kubeconfig: app.kubeconfig, lines, flags }));
+  return JSON.parse((await running).stdout) as Renderings;
 };
 
 /** Words that could turn a dry run off, or make a flag consume its neighbour. */
@@ -87,12 +88,6 @@ const generatedLines = async (app: App): Promise<void> => {
   const { seed, full, stack } = app.context;
   await app.install();
   const flags = await readHelpFlags(app);
-  const misread = flags.filter((flag) => flag.takesValue !== takesValue(flag.name));
-  app.same(
-    `the action knows which of Helm's ${flags.length} flags take a value`,
-    [flags.length > 50, misread],
-    [true, []],
-  );
 
   // These would reach for a program or a host, and say nothing about the dry run.
   const local = flags.filter(({ name }) => !['--repo', '--post-renderer', '--enable-dns'].includes(name));
@@ -101,8 +96,18 @@ const generatedLines = async (app: App): Promise<void> => {
     .filter((flag) => flag.takesValue)
     .map(({ name }) => `upgrade shop ./chart --set tag=v2 ${name}`);
   const lines = [...lastFlags, ...Array.from({ length: full ? 600 : 50 }, () => drawLine(random, local))];
-  let rendered = 0;
-  for (const line of lines) if ((await openHelm(app, line)?.render(false))?.ok) rendered += 1;
+  const { manifests, valueFlags } = await renderLines(
+    app,
+    lines,
+    flags.map(({ name }) => name),
+  );
+  const misread = flags.filter(({ name, takesValue }) => takesValue !== valueFlags.includes(name));
+  app.same(
+    `the action knows which of Helm's ${flags.length} flags take a value`,
+    [flags.length > 50, misread],
+    [true, []],
+  );
+  const rendered = manifests.filter((manifest) => manifest !== null).length;
   const plan = await app.upgrade(
     '--install --create-namespace --atomic --set tag=v2,database=true,jobHook=pre-upgrade',
     { command: 'plan' },
@@ -146,11 +151,14 @@ const sameValues = async (app: App): Promise<void> => {
     '-f b.yaml --reuse-values --set note=null',
     '-f empty.yaml',
   ];
-  for (const line of lines) {
+  const { manifests } = await renderLines(
+    app,
+    lines.map((line) => `upgrade shop ./chart ${line}`),
+  );
+  for (const [index, line] of lines.entries()) {
     const plain = await app.helm('upgrade', 'shop', './chart', ...line.split(' '), '--dry-run=server', '-o', 'json');
-    const ours = await openHelm(app, `upgrade shop ./chart ${line}`)?.render(false);
     const expected = plain.ok ? (JSON.parse(plain.output) as { manifest: string }).manifest : plain.output;
-    app.same(`\`${line}\` renders as with plain Helm`, ours?.ok && ours.value?.manifest === expected, true);
+    app.same(`\`${line}\` renders as with plain Helm`, manifests[index] === expected, true);
   }
 };
 

@@ -1,5 +1,5 @@
 // The Helm commands of a release. Each takes the copy of the chart and the values that the first one fetched.
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { fieldsOf, listOf } from '../../util/shape.ts';
 import { ok } from '../../util/units.ts';
 import type { HelmCommand } from './command.ts';
 import { formatFlags, omitFlags, selectFlags } from './flags.ts';
@@ -7,16 +7,7 @@ import { parseRevision, type Revision } from './history.ts';
 import { fetchInputs, type HelmInputs, writeInputs } from './inputs.ts';
 import { POST_RENDERER_FLAGS, type Rendering, writePostRenderer } from './post-renderer.ts';
 import { type HelmAnswer, type HelmContext, parseOutput, reportFailure, runHelm } from './program.ts';
-
-export interface HelmRelease {
-  readonly manifest: string;
-  readonly hooks: readonly Fields[];
-  /** The values that Helm stores with the revision. */
-  readonly config: Fields;
-  /** The parts of the chart that Helm prints. Rollouts of the third released version are identified by them. */
-  readonly sources: Fields;
-  readonly isServerSide: boolean;
-}
+import { type HelmRelease, parseRelease } from './release.ts';
 
 export interface Helm {
   readonly command: HelmCommand;
@@ -33,20 +24,6 @@ export interface Helm {
 
 /** The flags of `helm upgrade` without which `helm rollback` would fail where the upgrade succeeds. */
 const ROLLBACK_FLAGS = ['--force', '--force-replace', '--force-conflicts', '--history-max', '--timeout'];
-
-const parseRelease = (stdout: string): HelmRelease => {
-  const { manifest, hooks, chart, config, apply_method } = fieldsOf(parseOutput(stdout));
-  const { metadata, values, templates, files } = fieldsOf(chart);
-  // Helm 4 adds the modification time of each file, which differs between checkouts.
-  const contents = [...listOf(templates), ...listOf(files)].map(fieldsOf).map(({ name, data }) => [name, data]);
-  return {
-    manifest: textOf(manifest) ?? '',
-    hooks: listOf(hooks).map(fieldsOf),
-    config: fieldsOf(config),
-    sources: { metadata, values, contents, config },
-    isServerSide: apply_method === 'ssa',
-  };
-};
 
 export const createHelm = (context: HelmContext): Helm => {
   const { tools, command, secrets } = context;

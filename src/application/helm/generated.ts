@@ -1,22 +1,12 @@
 // A chart that calls `randAlphaNum` or `genCA` renders other values each time. The database that starts before the
 // canary and the app that Helm upgrades after it must get the same ones, so the first rendering of such objects is kept.
-import { z } from 'zod';
+
 import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { GeneratedDocument } from '../../rollout/model/application.ts';
 import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
 import { parseObjects } from '../objects/documents.ts';
-import type { HelmRelease } from './client.ts';
 import { toYaml } from './inputs.ts';
-
-export const generatedDocumentsSchema = z.array(
-  z.object({
-    /** Kind, namespace and name, and whether the object is a hook. */
-    id: z.string(),
-    text: z.string(),
-    /** For a Secret, the keys whose values are generated. */
-    keys: z.array(z.string()),
-  }),
-);
-export type GeneratedDocument = z.infer<typeof generatedDocumentsSchema>[number];
+import type { HelmRelease } from './release.ts';
 
 /** Helm puts this line between the documents of a manifest. Splitting keeps it. */
 const SEPARATOR = /(^---[ \t]*\r?\n)/m;

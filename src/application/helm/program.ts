@@ -3,7 +3,7 @@ import { type Finding, finding } from '../../findings/finding.ts';
 import type { PrivateFolder, RunOptions } from '../../ports/application.ts';
 import { parseJson } from '../../util/shape.ts';
 import { problem, type Result } from '../../util/units.ts';
-import type { SourceReader } from '../source.ts';
+import type { SourceReader } from '../source-reader.ts';
 import type { HelmCommand } from './command.ts';
 import { formatFlags, GLOBAL_FLAGS, selectFlags } from './flags.ts';
 

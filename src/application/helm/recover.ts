@@ -19,12 +19,6 @@ export interface RevisionPlace {
   readonly revision: number;
 }
 
-/** When this process first saw a revision pending, and last saw Helm with something to wait for. */
-export interface PendingWatch {
-  readonly firstSeenAt: Ms;
-  readonly lastBusyAt: Ms;
-}
-
 export type Settlement =
   | { readonly kind: 'settled'; readonly revision: Revision | null }
   | { readonly kind: 'waiting'; readonly why: string }

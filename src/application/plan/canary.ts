@@ -12,7 +12,7 @@ import { writable } from '../objects/merge.ts';
 import { CONFIG_VERSION } from '../objects/record.ts';
 import { imagesOf, matchingImages, withPodAnnotation } from '../objects/workloads.ts';
 import type { ApplicationPlan } from './plan.ts';
-import type { Planning } from './wanted.ts';
+import type { Planning } from './planning.ts';
 
 /** Every container of stable that runs a released repository gets its image. An image for followers only is left out. */
 const stableImages = ({ spec, stable }: Planning, { items }: ApplicationPlan): readonly ImageChange[] => {

@@ -1,23 +1,25 @@
 // The objects that a Helm release wants: those of the rendered chart, or for `command: rollback` of an earlier revision.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { type KubeObject, type ObjectRef, objectRef, SECRET } from '../../kube/objects/objects.ts';
+import type { GeneratedDocument } from '../../rollout/model/application.ts';
 import { inBatches } from '../../util/batches.ts';
 import { canonical } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
-import type { Helm, HelmRelease } from '../helm/client.ts';
+import type { Helm } from '../helm/client.ts';
 import { describeConflict, findConflicts } from '../helm/conflicts.ts';
-import { type GeneratedDocument, parseDocument, withLiveValues } from '../helm/generated.ts';
+import { parseDocument, withLiveValues } from '../helm/generated.ts';
 import { findRollbackTarget, isPending, type Revision } from '../helm/history.ts';
 import { selectLastingConflicts } from '../helm/ownership.ts';
 import { describeUnblocking } from '../helm/recover.ts';
+import type { HelmRelease } from '../helm/release.ts';
 import { annotationOf, CREATED_BY } from '../objects/apply.ts';
 import { threeWayMerge } from '../objects/merge.ts';
 import { isMarkedKeep, selectRetained } from '../objects/retention.ts';
 import { digestOf, type Loaded, type Source } from '../source.ts';
 import { formatDeleteCommands, formatNames } from '../tasks/early-objects.ts';
 import { type Item, isSameObject, type Locate, placed } from './compare.ts';
+import type { Planning, Wanted } from './planning.ts';
 import type { Deletions } from './prune.ts';
-import type { Planning, Wanted } from './wanted.ts';
 
 export const pendingFinding = (
   { command: { release } }: Helm,

@@ -17,7 +17,7 @@ import { createRequest, patchRequest, withLastApplied } from '../objects/apply.t
 import { writable } from '../objects/merge.ts';
 import { isJob } from '../objects/workloads.ts';
 import type { Loaded } from '../source.ts';
-import type { Planning, Wanted } from './wanted.ts';
+import type { Planning, Wanted } from './planning.ts';
 
 export interface Item {
   readonly ref: ObjectRef;

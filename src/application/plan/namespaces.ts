@@ -1,7 +1,7 @@
 // Keeps a release inside the namespace that the workflow gives it.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { type Locate, objectText } from './compare.ts';
-import type { Planning, Wanted } from './wanted.ts';
+import type { Planning, Wanted } from './planning.ts';
 
 /** As `kubectl apply --namespace` does, this refuses a file's object that names another namespace. Helm honours those of a chart. */
 export const checkNamespaces = (

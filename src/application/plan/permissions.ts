@@ -17,8 +17,8 @@ import { mayHoldClaims } from '../objects/retention.ts';
 import { FOLLOWER_KINDS, isJob } from '../objects/workloads.ts';
 import { VOLUME_CLAIM } from '../tasks/delete.ts';
 import { type Item, locator, permissionOn } from './compare.ts';
+import type { Planning, Wanted } from './planning.ts';
 import { PRUNED_KINDS } from './prune.ts';
-import type { Planning, Wanted } from './wanted.ts';
 
 type Kind = ResourceKind & { readonly namespace?: string };
 

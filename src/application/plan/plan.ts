@@ -35,8 +35,9 @@ import {
 import { checkNamespaces } from './namespaces.ts';
 import { orderChanges } from './order.ts';
 import { listPlanPermissions } from './permissions.ts';
+import type { Planning, Wanted } from './planning.ts';
 import { type Deletions, planPruning } from './prune.ts';
-import { notUndone, type Planning, type Wanted, wantedOf } from './wanted.ts';
+import { notUndone, wantedOf } from './wanted.ts';
 
 export interface ApplicationPlan {
   readonly plan: PlannedApplication;

@@ -21,7 +21,7 @@ import { FOLLOWER_KINDS } from '../objects/workloads.ts';
 import type { Loaded } from '../source.ts';
 import { findReasonToKeep } from '../tasks/delete.ts';
 import { formatDeleteCommands, formatNames } from '../tasks/early-objects.ts';
-import type { Planning } from './wanted.ts';
+import type { Planning } from './planning.ts';
 
 export interface Deletions {
   readonly deleted: readonly ObjectRef[];

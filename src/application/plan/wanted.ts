@@ -9,13 +9,10 @@ import {
   type ResourceKind,
   refText,
 } from '../../kube/objects/objects.ts';
-import type { PlannedApplication, ReleaseRecord } from '../../rollout/model/application.ts';
-import type { Spec } from '../../rollout/model/spec.ts';
+import type { ReleaseRecord } from '../../rollout/model/application.ts';
 import { problemFinding } from '../../rules/cluster/api-errors.ts';
 import { inBatches } from '../../util/batches.ts';
 import { ok, problem } from '../../util/units.ts';
-import type { Application } from '../application.ts';
-import type { HelmRelease } from '../helm/client.ts';
 import { annotationOf, applied, CREATED_BY, lastAppliedOf } from '../objects/apply.ts';
 import { readPrevious } from '../objects/previous.ts';
 import { recordOf } from '../objects/record.ts';
@@ -24,31 +21,7 @@ import { digestOf, type Loaded, type Source } from '../source.ts';
 import { readRollbackKey } from '../tasks/rollback-key.ts';
 import { readWantedChart } from './chart.ts';
 import { isSameObject } from './compare.ts';
-
-export interface Planning {
-  readonly application: Application;
-  readonly spec: Spec;
-  readonly namespace: string;
-  readonly rolloutId: string;
-  /** null: it does not exist. */
-  readonly stable: KubeObject | null;
-  readonly signal: AbortSignal;
-}
-
-export interface Wanted extends Source, Pick<PlannedApplication, 'via' | 'undoes' | 'helm' | 'isFirst'> {
-  /** The object as it will be, before the API server fills in defaults. */
-  readonly merge: (desired: KubeObject, live: KubeObject) => KubeObject;
-  /** The objects of the current Helm revision. Helm deletes those that the new one lacks. */
-  readonly installed?: readonly KubeObject[];
-  /** The rendered chart, or the revision that a rollback restores. */
-  readonly rendered?: HelmRelease;
-  readonly wasServerSide?: boolean;
-  /** Whether a release that was rolled back created this object. */
-  readonly isLeftOver?: (live: KubeObject) => boolean;
-  /** It is a release even if no object changes. */
-  readonly isDue?: boolean;
-  readonly warnings?: readonly Finding[];
-}
+import type { Planning, Wanted } from './planning.ts';
 
 // --- followers ----------------------------------------------------------------
 

@@ -114,6 +114,18 @@ export const NO_PROGRESS: ApplicationProgress = { started: {}, done: [] };
 /** `promote` and `revert` precede the write of stable's pod template. */
 export type ApplicationStep = 'prepare' | 'promote' | 'revert' | 'finish' | 'clean-up';
 
+/** The first rendering of the objects in which a chart generates values. It is kept in a Secret, not in the state. */
+export const generatedDocumentsSchema = z.array(
+  z.object({
+    /** Kind, namespace and name, and whether the object is a hook. */
+    id: z.string(),
+    text: z.string(),
+    /** For a Secret, the keys whose values are generated. */
+    keys: z.array(z.string()),
+  }),
+);
+export type GeneratedDocument = Infer<typeof generatedDocumentsSchema>[number];
+
 export const releaseRecordSchema = z.object({
   ...applicationSchema.pick({ via: true, digest: true, isFirst: true }).shape,
   /** Of stable's pod template; absent: stable is only being created. */

@@ -1,0 +1,32 @@
+// Renders a chart as a plan does, for the `whole` end-to-end suite, which cannot import src/.
+// Standard input is a JSON object with `lines` of the input `helm`. Standard output has, for each line, its manifest or
+// null, and which of the given `flags` the action takes to have a value.
+//
+//   node scripts/render-chart.ts HELM_FOLDER WORKSPACE NAMESPACE
+import { json } from 'node:stream/consumers';
+import { createTools } from '../src/adapters/tools.ts';
+import { createHelm } from '../src/application/helm/client.ts';
+import { readHelmCommand } from '../src/application/helm/command.ts';
+import { takesValue } from '../src/application/helm/flags.ts';
+import { createSecrets } from '../src/application/secrets.ts';
+
+const [helmFolder = '', workspace = '', namespace = ''] = process.argv.slice(2);
+const { kubeconfig, lines, flags } = (await json(process.stdin)) as {
+  kubeconfig: string;
+  lines: string[];
+  flags: string[];
+};
+const environment = { PATH: helmFolder, HOME: workspace, EMPTY: '' };
+const tools = createTools({ workspace, temporary: workspace, environment, kubeconfig: () => kubeconfig });
+
+const render = async (line: string): Promise<string | null> => {
+  const command = readHelmCommand(line, environment);
+  if (!command.ok) return null;
+  const reader = { tools, secrets: createSecrets(), logToolError: () => undefined };
+  const rendered = await createHelm({ ...reader, command: command.value, namespace }).render(false);
+  return rendered.ok ? (rendered.value?.manifest ?? null) : null;
+};
+
+const manifests: (string | null)[] = [];
+for (const line of lines) manifests.push(await render(line));
+process.stdout.write(JSON.stringify({ manifests, valueFlags: flags.filter(takesValue) }));
