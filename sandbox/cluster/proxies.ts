@@ -40,10 +40,14 @@ const pathsOf = (ingress: KubeObject): readonly (Path & { readonly host: string 
 
 const isCanary = ({ metadata }: KubeObject): boolean => metadata.annotations?.[`${NGINX}/canary`] === 'true';
 
-/** Of a path, what ingress-nginx makes of it: a canary's Ingress counts where host and path are the same, and while it has endpoints. */
+/**
+ * Builds the rules as ingress-nginx does. A canary Ingress counts where host and path are the same, and only while both
+ * Services have endpoints. Without stable's, every request gets 503 (balancer.lua, `get_balancer`).
+ */
 const ingressRules = (plane: DataPlane, ingresses: readonly KubeObject[], ingress: KubeObject): readonly Rule[] => {
   const { namespace = '', name } = ingress.metadata;
   const beside = ingresses.filter((one) => isCanary(one) && one.metadata.namespace === namespace);
+  const hasEndpoints = (service: string): boolean => (plane.endpoints.get(service) ?? []).length > 0;
   return pathsOf(ingress).map(({ host, path, backend }, index) => {
     const stable: Backend = { service: `${namespace}/${backend.service.name}`, weight: 1 };
     const found = beside.flatMap((one) =>
@@ -51,7 +55,7 @@ const ingressRules = (plane: DataPlane, ingresses: readonly KubeObject[], ingres
         .filter((its) => its.host === host && its.path === path)
         .map((its) => ({ service: `${namespace}/${its.backend.service.name}`, notes: one.metadata.annotations ?? {} })),
     )[0];
-    const isServed = found !== undefined && (plane.endpoints.get(found.service) ?? []).length > 0;
+    const isServed = found !== undefined && hasEndpoints(found.service) && hasEndpoints(stable.service);
     const weight = Number(found?.notes[`${NGINX}/canary-weight`] ?? 0);
     const total = Number(found?.notes[`${NGINX}/canary-weight-total`] ?? 100);
     const backends = isServed

@@ -136,6 +136,8 @@ export interface TrafficRouter {
   verify(seen: ObjectCache, target: Target, want: Traffic, original?: Json): Verification;
   /** How long after a write the data plane of these routes may need, where their status names the implementation. Absent: `abilities.settleMs`. */
   settleMs?(seen: ObjectCache, target: Target): Ms;
+  /** Adjusts the capabilities to the controller that these routes' status names. Absent if all controllers behave alike. */
+  readonly narrowAbilities?: (abilities: Capabilities, seen: ObjectCache, target: Target) => Capabilities;
   /** Objects that `coarser` would like to have seen, and that few may read. */
   readonly hints?: (seen: ObjectCache, target: Target) => readonly ObjectRef[];
   /** Before the start: where it is not known that the routes' controller takes weights as fine as `abilities` says. null: it does. */

@@ -36,6 +36,7 @@ import { unlikelyImages } from '../rules/cluster/manifest-pods.ts';
 import { noMetrics } from '../rules/metrics/no-metrics.ts';
 import { formatWeight } from '../util/format.ts';
 import type { BasisPoints, Ms } from '../util/units.ts';
+import { isRouteInChart } from './chart.ts';
 import { missingRoutes, routeOf, routerNamed, withInferredService, withRoutes } from './choose-route.ts';
 import { DRY_TOKEN, dryRun, withSamplePod } from './dry-run.ts';
 import type { Chosen } from './find-route.ts';
@@ -417,7 +418,8 @@ const planOf = (
   const planned = makePlan(spec, {
     target,
     run,
-    abilities: router.abilities,
+    abilities: router.narrowAbilities?.(router.abilities, cache, target) ?? router.abilities,
+    yieldsToHelm: isRouteInChart({ spec, target, fields: router.fields(cache, target) }),
     settleMs: router.settleMs?.(cache, target) ?? router.abilities.settleMs,
     revertMs: settleTime(routeOwners(cache, target.routes, router.fields(cache, target)).map(({ owner }) => owner)),
     // What it grew by since the autoscaler's minimum was read may go again.

@@ -1,17 +1,19 @@
 import { groupOf, type ObjectRef } from '../kube/objects/objects.ts';
 import { stateName } from '../kube/objects/state-name.ts';
 import { isIncomplete } from '../rollout/machine/phases/application.ts';
-import { isDeployedByUser, updatesUnderTraffic } from '../rollout/machine/phases/in-place.ts';
+import { isDeployedByUser } from '../rollout/machine/phases/in-place.ts';
 import { isStableGone } from '../rollout/machine/transitions.ts';
 import type { CommandName } from '../rollout/model/command.ts';
 import type { Autoscaler, ContainerImage, Pair, RevisionStrategy, Target } from '../rollout/model/plan.ts';
 import type { ArmStatus, Rollout } from '../rollout/model/rollout.ts';
+import { updatesUnderTraffic } from '../rollout/model/serving.ts';
 import { formatTime, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type Json } from '../util/units.ts';
 import { INCOMPLETE_ADVICE } from './application.ts';
 import { accepts, annotateLine, canaryEnds, isPlainName, kubectlLine } from './commands.ts';
 import { markdownFence } from './escape.ts';
 import { code, type Inline, joined, prose, say, toMarkdown } from './inline.ts';
+import { adviseKeepingStable, explainOutage } from './outage.ts';
 import { isOldStable, knownWeight, versionOf, versions } from './subject.ts';
 
 type Field = Autoscaler['fields'][number];
@@ -94,16 +96,18 @@ export const haltedState = (rollout: Rollout): Inline | null => {
   return succeeds === undefined ? deploymentsState(rollout) : (stateOf(rollout, succeeds)[0] ?? null);
 };
 
-const deploymentsState = (rollout: Rollout): Inline =>
-  rollout.committedAt === null && isStableGone(rollout, rollout.observation)
-    ? say`Stable has no pods, so the canary keeps its traffic. Restore stable first.`
-    : rollout.committedAt === null
-      ? say`Stable still runs the old version and is safe to use.`
-      : knownWeight(rollout) === 0
-        ? say`Stable has all traffic.`
-        : isShared(rollout)
-          ? say`The canary has ${formatWeight(knownWeight(rollout) ?? 0)} of the traffic. Stable serves the rest${isOldStable(rollout) ? '' : ' with the pods of its unfinished rolling update'}. Do not delete the canary's Deployment, Service or route backend.`
-          : say`The canary is serving users. Do not delete its Deployment, Service or route backend until stable is ready and has the traffic.`;
+const deploymentsState = (rollout: Rollout): Inline => {
+  const outage = explainOutage(rollout);
+  if (outage !== null) return say`${outage} Do not delete the canary's Deployment, Service or route backend.`;
+  if (rollout.committedAt === null)
+    return isStableGone(rollout, rollout.observation)
+      ? say`Stable has no pods, so the canary keeps its traffic. Restore stable first.`
+      : say`Stable still runs the old version and is safe to use.`;
+  if (knownWeight(rollout) === 0) return say`Stable has all traffic.`;
+  if (isShared(rollout))
+    return say`The canary has ${formatWeight(knownWeight(rollout) ?? 0)} of the traffic. Stable serves the rest${isOldStable(rollout) ? '' : ' with the pods of its unfinished rolling update'}. Do not delete the canary's Deployment, Service or route backend.`;
+  return say`The canary is serving users. Do not delete its Deployment, Service or route backend until stable is ready and has the traffic.${adviseKeepingStable(rollout)}`;
+};
 
 /** Stable was to be updated in place, and still has users. */
 const isShared = (rollout: Rollout): boolean => {

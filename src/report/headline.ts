@@ -3,7 +3,7 @@ import { hasPosition } from '../findings/position.ts';
 import { rollbackRiskOf } from '../findings/rollback-risk.ts';
 import { allTrafficOf } from '../rollout/machine/bypass-traffic.ts';
 import { startTrouble } from '../rollout/machine/describe-pods.ts';
-import { updatesUnderTraffic } from '../rollout/machine/phases/in-place.ts';
+import { isYieldingToHelm } from '../rollout/machine/phases/application.ts';
 import { isKeeping } from '../rollout/machine/phases/promoting.ts';
 import { countsCohort } from '../rollout/model/cohort.ts';
 import type { FirstRelease, Outcome, PlanDetails } from '../rollout/model/outcome.ts';
@@ -11,6 +11,7 @@ import type { Plan } from '../rollout/model/plan.ts';
 import { PODS } from '../rollout/model/pod-health.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import type { Rollout, StageName, StepMetric, Wait } from '../rollout/model/rollout.ts';
+import { updatesUnderTraffic } from '../rollout/model/serving.ts';
 import type { Cause } from '../rollout/model/signals.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import { formatDuration as duration, formatDuration, formatWeight, formatWeight as share } from '../util/format.ts';
@@ -20,6 +21,7 @@ import { releaseStatusText } from './external/describe.ts';
 import { code, type Inline, linkedRuns, prose, say, toMarkdown, toPlain } from './inline.ts';
 import { loadFailureText } from './load.ts';
 import { instant } from './numbers.ts';
+import { summariseOutage } from './outage.ts';
 import { acceptedLine, unchangedLine } from './overview.ts';
 import {
   approvalEnd,
@@ -195,6 +197,8 @@ const startingLine = (rollout: Rollout): Inline => {
 const progressingLine = (rollout: Rollout, now: Ms): Inline => {
   const deployment = deploymentOf(rollout.plan);
   const { to } = versions(rollout.plan);
+  const outage = summariseOutage(rollout);
+  if (outage !== null) return say`🟠 ${deployment}: ${outage} · ${stepCount(rollout)}`;
   const wait = mostPressing(rollout.waits);
   const weight = rollout.traffic.verified?.canary ?? 0;
   if (wait !== null) return say`🟠 ${deployment}: ${held(rollout, wait, weight, now)}`;
@@ -243,10 +247,17 @@ const RETURN_STAGES: ReadonlySet<StageName> = new Set(['return-some', 'return-al
 
 const WAITING_STAGES: ReadonlySet<StageName> = new Set(['read-stable', 'await-stable']);
 
-const promoting = (rollout: Rollout): Inline => {
+const describeCanaryShare = (rollout: Rollout): Inline => {
+  const outage = summariseOutage(rollout);
+  if (outage !== null) return say`${outage}; `;
   const weight = knownWeight(rollout);
-  const where = weight === null ? say`` : say`${share(weight)} of traffic on the canary, `;
+  return weight === null ? say`` : say`${share(weight)} of traffic on the canary, `;
+};
+
+const promoting = (rollout: Rollout): Inline => {
+  const where = describeCanaryShare(rollout);
   const { name } = rollout.stage;
+  if (isYieldingToHelm(name)) return say`${where}returning traffic to stable before Helm runs`;
   if (WAITING_STAGES.has(name)) return say`${where}waiting for stable to run the analysed image`;
   if (STABLE_STAGES.has(name)) return say`${where}updating stable`;
   if (isKeeping(name)) return say`${where}halting; the canary keeps the traffic that it can serve`;
@@ -264,14 +275,25 @@ const because = ({ reason, plan }: Pick<Rollout, 'reason' | 'plan'>, now: Ms): I
 };
 
 const returning = (rollout: Rollout, from: Inline): Inline => {
+  const outage = summariseOutage(rollout);
+  if (outage !== null) return say` · ${outage}`;
   if (rollout.traffic.firstAt === null) return say` · it never had traffic`;
   if (isReturned(rollout)) return say` · all traffic is on ${from} again`;
   return say` · shifting traffic back to ${from}`;
 };
 
+const rolledBackLine = (rollout: Rollout, at: Inline, now: Ms): Inline => {
+  const subject = say`${deploymentOf(rollout.plan)}: ${versions(rollout.plan).to}`;
+  const outage = summariseOutage(rollout);
+  const impact = outage === null ? say`` : say` · ${outage}`;
+  if (!wasAborted(rollout)) return say`🔴 ${subject} rolled back ${at}${because(rollout, now)}${impact}`;
+  const traffic = outage === null && isReturned(rollout) ? say` · all traffic is on ${returnedTo(rollout)}` : impact;
+  return say`⏹️ ${subject} aborted ${at}${because(rollout, now)}${traffic}`;
+};
+
 const finishedLine = (rollout: Rollout, now: Ms): Inline => {
   const deployment = deploymentOf(rollout.plan);
-  const [from, { to }] = [returnedTo(rollout), versions(rollout.plan)];
+  const { to } = versions(rollout.plan);
   const took = duration(elapsed(rollout, now));
   const weight = rollout.committedAt === null ? (currentStep(rollout)?.weight ?? null) : ALL_TRAFFIC;
   const at =
@@ -282,10 +304,7 @@ const finishedLine = (rollout: Rollout, now: Ms): Inline => {
     case 'promoted':
       return say`🟢 ${deployment}: ${to} serves ${allTrafficOf(rollout)} · ${took}${skipped(rollout)}${unanalysed(rollout)}`;
     case 'rolled-back':
-      if (wasAborted(rollout)) {
-        return say`⏹️ ${deployment}: ${to} aborted ${at}${because(rollout, now)}${isReturned(rollout) ? say` · all traffic is on ${from}` : say``}`;
-      }
-      return say`🔴 ${deployment}: ${to} rolled back ${at}${because(rollout, now)}`;
+      return rolledBackLine(rollout, at, now);
     case 'left':
       return leftLine(rollout, now);
     default:
@@ -326,6 +345,8 @@ const leftLine = (rollout: Rollout, now: Ms): Inline => {
 
 /** Where users are, by the last confirmed weight; unknown stays unsaid. */
 const whereTraffic = (rollout: Rollout): Inline => {
+  const outage = summariseOutage(rollout);
+  if (outage !== null) return outage;
   const { to } = versions(rollout.plan);
   const weight = knownWeight(rollout);
   if (weight === null) return say`the traffic split could not be confirmed`;

@@ -19,6 +19,7 @@ import type { Peak, PlanDetails } from '../rollout/model/outcome.ts';
 import { namesOf } from '../rollout/model/placeholder-names.ts';
 import { placeholdersIn } from '../rollout/model/placeholders.ts';
 import type { Plan, Target } from '../rollout/model/plan.ts';
+import { findStableTrafficCause } from '../rollout/model/serving.ts';
 import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../rollout/model/spec.ts';
 import { kindOf } from '../rollout/model/workload-kind.ts';
 import { formatAmount, formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../util/format.ts';
@@ -442,6 +443,8 @@ const smokeLine = ({ smoke = [], abilities }: Plan): Inline | null => {
 
 const inPlaceLine = (plan: Plan): Inline | null => {
   const last = plan.steps.at(-1);
+  if (findStableTrafficCause(plan) === 'helm')
+    return say`The chart has the route or the autoscaler, so all traffic returns to stable before Helm runs. Users get the old version until stable's rolling update has replaced it.`;
   if (!isInPlace(plan) || last === undefined) return null;
   return say`After the last step stable is updated in place, by its own rolling update, while the canary keeps ${formatWeight(last.weight)} (${code('promote-at: last-step')}).`;
 };

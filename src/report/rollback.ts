@@ -7,6 +7,7 @@ import { formatTime } from '../util/format.ts';
 import { harmLine } from './harm.ts';
 import { code, type Inline, prose, say, strong, toMarkdown } from './inline.ts';
 import { exactDuration } from './numbers.ts';
+import { explainOutage } from './outage.ts';
 import { affectedRoutes } from './responses.ts';
 import { currentStep, isReturned, metricOf, returnedTo, VERIFICATION_LEVELS, wasAborted } from './subject.ts';
 
@@ -26,6 +27,8 @@ export const whatFailed = (rollout: Rollout): Inline | null => {
 };
 
 const trafficLine = (rollout: Rollout): Inline | null => {
+  const outage = explainOutage(rollout);
+  if (outage !== null) return outage;
   const { traffic } = rollout;
   const from = returnedTo(rollout);
   if (traffic.firstAt === null) return say`All traffic is on ${from}. The canary never had traffic.`;

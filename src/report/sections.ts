@@ -12,6 +12,7 @@ import { canaryEnds, ways } from './commands.ts';
 import { code, type Inline, joined, link, prose, say, strong, toMarkdown } from './inline.ts';
 import { loadLines } from './load.ts';
 import { clockMinute, clockTime, instant, instantOfDay } from './numbers.ts';
+import { adviseKeepingStable } from './outage.ts';
 import { rollbackList, whatFailed } from './rollback.ts';
 import {
   approvalEnd,
@@ -114,7 +115,7 @@ const deployLine = (rollout: Rollout): Inline => {
   const analysed = target.template === null ? images : say`the whole pod template, with ${images}`;
   if (isNewStable(rollout)) return say`Stable already runs the analysed image. ${code('resume')} finishes the rollout.`;
   const meanwhile = rollout.plan.abilities.allTraffic
-    ? say`Stable gets no traffic meanwhile. The canary serves all users, so keep its Deployment, its Service and its backend in the route. Then ${code('resume')} waits for stable, shifts traffic back to it in analysed steps`
+    ? say`Stable gets no traffic meanwhile. The canary serves all users, so keep its Deployment, its Service and its backend in the route.${adviseKeepingStable(rollout)} Then ${code('resume')} waits for stable, shifts traffic back to it in analysed steps`
     : say`The canary's pods keep their share of the traffic during stable's rolling update. Then ${code('resume')} waits for stable`;
   return say`${strong(say`Now update the Deployment ${target.deployment} with your own deploy step`)} (Helm, Kustomize, a GitOps commit) to exactly what was analysed: ${analysed}. ${meanwhile} and ${canaryEnds(target, 'one')}.`;
 };

@@ -2,10 +2,17 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { repositoryOf } from '../../kube/objects/image-name.ts';
-import { type KubeObject, type ObjectRef, type Request, refKey } from '../../kube/objects/objects.ts';
+import {
+  DEPLOYMENT,
+  type KubeObject,
+  type ObjectRef,
+  objectRef,
+  type Request,
+  refKey,
+} from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Preflight } from '../../preflight/preflight.ts';
-import type { ImageChange, Manifest, Spec } from '../../rollout/model/spec.ts';
+import type { ImageChange, Manifest, PlannedChart, Spec } from '../../rollout/model/spec.ts';
 import { fieldsOf } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import { writable } from '../objects/merge.ts';
@@ -28,9 +35,24 @@ const stableImages = ({ spec, stable }: Planning, { items }: ApplicationPlan): r
   return [...kept, ...matched.filter((one) => !kept.some(({ container }) => container === one.container))];
 };
 
+/** Pre-flight needs the chart to know who serves users during promotion, and under which strategy. */
+const withChart = ({ application, namespace, spec }: Planning, { plan, items }: ApplicationPlan): Spec => {
+  if (plan.helm === undefined) return spec;
+  const helm = application.helm(namespace);
+  const stableKey = refKey(objectRef(DEPLOYMENT, namespace, spec.deployment));
+  const deployment = items.find(({ ref }) => refKey(ref) === stableKey)?.next;
+  const chart: PlannedChart = {
+    objects: items.map(({ ref }) => ref),
+    ...(deployment !== undefined && { deployment }),
+    replacesObjects: helm?.ok === true && helm.value.command.has('--force', '--force-replace'),
+  };
+  return { ...spec, chart };
+};
+
 /** null: stable does not change, so there is nothing for a canary to test. */
 export const canarySpec = (planning: Planning, planned: ApplicationPlan): Spec | null => {
-  const { spec, rolloutId, namespace } = planning;
+  const { rolloutId, namespace } = planning;
+  const spec = withChart(planning, planned);
   const { plan, main } = planned;
   if (plan.isFirst === true || !plan.changes.some(({ when }) => when === 'canary')) return null;
   if (plan.undoes !== undefined) return spec;
@@ -100,29 +122,15 @@ export const withPlannedObjects = (cluster: Cluster, { items, plan }: Applicatio
 /** They warn of what a release of the pod template alone leaves out. */
 const COVERED: readonly RuleId[] = ['manifest-unreleased-fields', 'manifest-drops-fields', 'helm-managed'];
 
-export const withApplication = (
-  checked: Preflight,
-  { application, namespace, spec }: Planning,
-  planned: ApplicationPlan,
-): Preflight => {
+export const withApplication = (checked: Preflight, { spec }: Planning, planned: ApplicationPlan): Preflight => {
   if (checked.kind === 'unchanged') return checked;
-  const { plan, items, warnings, permissions } = planned;
+  const { plan, warnings, permissions } = planned;
   const isCovered = ({ rule }: Finding): boolean =>
     COVERED.includes(rule) && (plan.via === 'helm' || rule !== 'helm-managed');
   const findings = [...warnings, ...checked.findings.filter((one) => !isCovered(one))];
   if (checked.kind !== 'ready') return { ...checked, findings };
-  const { manifest, ...target } = checked.plan.target;
-  const helm = application.helm(namespace);
-  // `--force` replaces each object, and with it the fencing tokens that the return of the traffic needs.
-  const replaces = helm?.ok === true && helm.value.command.has('--force', '--force-replace');
-  const fields = checked.router.fields(checked.seen, checked.plan.target);
-  const written = [
-    ...target.routes.filter((ref) => replaces || fields[refKey(ref)]?.length),
-    ...[target.autoscaler, target.hpa].flatMap((one) => one?.ref ?? []),
-  ];
-  const ownsRoute = written.some((ref) =>
-    items.some((item) => item.ref.kind === ref.kind && item.ref.name === ref.name),
-  );
+  const { yieldsToHelm: ownsRoute, ...rolloutPlan } = checked.plan;
+  const { manifest, ...target } = rolloutPlan.target;
   const whole = plan.helm !== undefined && ownsRoute ? { ...plan, helm: { ...plan.helm, ownsRoute } } : plan;
   // A template without a manifest is what marks a rollback.
   const version = manifest === undefined || spec.command === 'rollback' ? {} : { manifest };
@@ -130,6 +138,6 @@ export const withApplication = (
     ...checked,
     findings,
     permissions: [...checked.permissions, ...permissions],
-    plan: { ...checked.plan, target: { ...target, ...version, application: whole } },
+    plan: { ...rolloutPlan, target: { ...target, ...version, application: whole } },
   };
 };

@@ -1,4 +1,5 @@
 // A chat message is the headline, at most two lines of facts, and a link to the report.
+
 import { nextStep, nextStepAfter } from '../../findings/advice-by-reason.ts';
 import type { FirstRelease } from '../../rollout/model/outcome.ts';
 import type { Run } from '../../rollout/model/plan.ts';
@@ -8,6 +9,7 @@ import { ways } from '../commands.ts';
 import { haltedState } from '../halted.ts';
 import { harmLine } from '../harm.ts';
 import { code, type Inline, joined, link, prose, say } from '../inline.ts';
+import { explainOutage } from '../outage.ts';
 import { whatFailed } from '../rollback.ts';
 import { wouldHaveLines } from '../sections.ts';
 import { currentStep, isReturned, returnedTo, versions } from '../subject.ts';
@@ -47,9 +49,10 @@ const rollbackLines = (rollout: Rollout): readonly (Inline | null)[] => {
   const isFollowed = plan.engine !== undefined;
   const isCounted = !isFollowed || metrics.some(({ sampledAt }) => sampledAt !== null);
   const isBack = isFollowed ? reason?.code !== 'superseded' : isReturned(rollout) || rollout.traffic.firstAt === null;
+  const traffic = explainOutage(rollout) ?? (isBack ? say`All traffic is on ${returnedTo(rollout)}.` : null);
   return [
     whatFailed(rollout) ?? advice(reason && nextStepAfter(reason)),
-    sentences([isCounted ? harmLine(rollout) : null, isBack ? say`All traffic is on ${returnedTo(rollout)}.` : null]),
+    sentences([isCounted ? harmLine(rollout) : null, traffic]),
   ];
 };
 

@@ -3,6 +3,7 @@ import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Event, Observation, Rollout, StageName } from '../model/rollout.ts';
+import { describeStableRequirement, findUnmetRequirement } from '../model/serving.ts';
 import { allTrafficOf, outsideText } from './bypass-traffic.ts';
 import { leavesAfterStep, obey, requestApproval, skipRest } from './commands.ts';
 import { withEffects } from './effects.ts';
@@ -47,10 +48,18 @@ const decide = (recorded: Rollout, event: Event): Rollout => {
     return end(recorded, 'halted', { code: 'lock-lost', text, metric: null }, now);
   }
   // The time up to now counts by what was so until now: a pause that ends with this event was one.
-  const ticked = tickClock(recorded, now);
+  const ticked = tickClock(withOutageWarning(recorded), now);
   let current = refreshRecord(asked(ticked, event), now);
   for (let next = advance(current, now); next !== current; next = advance(current, now)) current = next;
   return withEffects({ ...current, waits: waitsOf(current, now) }, now);
+};
+
+/** An outage that ends before the rollout does would otherwise leave no trace in a green report. */
+const withOutageWarning = (rollout: Rollout): Rollout => {
+  const requirement = findUnmetRequirement(rollout);
+  if (requirement === null) return rollout;
+  const warning = `Stable lost all ready pods. ${describeStableRequirement(requirement)}`;
+  return rollout.warnings.includes(warning) ? rollout : { ...rollout, warnings: [...rollout.warnings, warning] };
 };
 
 const asked = (rollout: Rollout, event: Event): Rollout => {

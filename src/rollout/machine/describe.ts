@@ -10,6 +10,7 @@ import type { Entry } from '../model/journal.ts';
 import { requestText } from '../model/load.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Event, MetricState, Rollout, StageName } from '../model/rollout.ts';
+import { findStableRequirement } from '../model/serving.ts';
 import type { VerificationLevel } from '../model/traffic.ts';
 import { startingText } from '../model/workload-kind.ts';
 import { allTrafficOf } from './bypass-traffic.ts';
@@ -363,7 +364,8 @@ const VERIFIED: Readonly<Record<VerificationLevel, string>> = {
 };
 
 const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => string>>> = {
-  'yield-traffic': () => 'The chart has the route or the autoscaler, so traffic returns to stable before Helm runs',
+  'yield-traffic': () =>
+    'The chart has the route or the autoscaler, so all traffic returns to stable before Helm runs. Users get the old version until its pods are replaced',
   claim: ({ plan }) => `Annotating the objects of ${plan.target.namespace}/${plan.target.deployment} for this rollout`,
   'canary-service': ({ plan }) => `Creating Service ${plan.target.canaryService}`,
   pin: ({ plan }) => `Pinning traffic to ${plan.target.succeeds?.stable}`,
@@ -412,7 +414,10 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
     `Updating stable Deployment ${plan.target.deployment}${isInPlace(plan) ? ` in place, with the canary at ${formatWeight(traffic.wanted.canary)}` : ''}`,
   'stable-ready': () => 'Waiting for stable to roll out',
   'without-canary': () => 'The canary has no ready pods. Shifting all traffic back to stable',
-  'without-stable': () => 'Stable has no ready pods. Shifting all traffic to the canary',
+  'without-stable': ({ plan }) =>
+    findStableRequirement(plan) === null
+      ? 'Stable has no ready pods. Shifting all traffic to the canary'
+      : 'Stable has no ready pods. Setting canary weight to 100%, which takes effect once a stable pod is ready',
   'revert-stable': ({ observation, plan }) =>
     observation?.stable?.isReleased === true
       ? `Reverting Deployment ${plan.target.deployment} to the old version`

@@ -2,8 +2,9 @@
 
 import { formatWeight } from '../../util/format.ts';
 import type { Rollout } from '../model/rollout.ts';
+import { updatesUnderTraffic } from '../model/serving.ts';
 import type { Until } from '../model/spec.ts';
-import { isDeployedByUser, isInPlace, updatesUnderTraffic } from './phases/in-place.ts';
+import { isDeployedByUser, isInPlace } from './phases/in-place.ts';
 
 export const untilText = (until: Until): string =>
   `until: ${until.kind === 'promotion' ? 'promotion' : formatWeight(until.weight)}`;

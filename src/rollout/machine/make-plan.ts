@@ -16,6 +16,7 @@ import type {
   Timings,
 } from '../model/plan.ts';
 import { expressibleSteps, POD_WEIGHTS } from '../model/pod-share.ts';
+import { helmOwnsRoute } from '../model/serving.ts';
 import { type AnalysisSpec, isRelative, type MetricSpec, type Spec, type Step } from '../model/spec.ts';
 import type { Capabilities } from '../model/traffic.ts';
 import { loadStageMs } from './phases/load.ts';
@@ -25,6 +26,8 @@ export interface Facts {
   readonly target: Target;
   readonly run: Run;
   readonly abilities: Capabilities;
+  /** True if Helm will overwrite the route or the autoscaler. */
+  readonly yieldsToHelm?: boolean;
   readonly settleMs: Ms;
   /** How long somebody who owns a route may need to revert it; 0: nobody is known to. */
   readonly revertMs: Ms;
@@ -90,6 +93,7 @@ export const makePlan = (spec: Spec, facts: Facts): Result<Planned, Finding> => 
     watchdog: spec.watchdog,
     promoteAt: spec.surroundings.promoteAt,
     beside: [],
+    ...(facts.yieldsToHelm === true && { yieldsToHelm: true }),
     ...(facts.ahead === undefined ? {} : { ahead: facts.ahead }),
     ...(facts.load === undefined ? {} : { load: facts.load }),
     ...(facts.smoke.length === 0 ? {} : { smoke: facts.smoke }),
@@ -271,5 +275,6 @@ const timingsOf = (spec: Spec, facts: Facts): Timings => {
 /** Shortest time a plan takes when all is well: what is held, and what is known to be waited for. */
 export const shortestDuration = (plan: Plan): Ms => {
   const held = plan.steps.reduce((total, _, index) => total + heldAtLeast(plan, index), loadStageMs(plan));
-  return held + plan.timings.standMs + (plan.abilities.allTraffic ? 2 * heldAtLeast(plan, 'return') : 0);
+  const returnsTraffic = plan.abilities.allTraffic && !helmOwnsRoute(plan);
+  return held + plan.timings.standMs + (returnsTraffic ? 2 * heldAtLeast(plan, 'return') : 0);
 };

@@ -3,6 +3,7 @@ import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { PODS } from '../model/pod-health.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Observation, Rollout } from '../model/rollout.ts';
+import { updatesUnderTraffic } from '../model/serving.ts';
 
 /** Restart counts add up, so none is lost between two polls. Most also show immediately as a pod that is not ready. */
 const EVERY_MS = { calm: 60_000, troubled: 10_000 } as const;
@@ -28,7 +29,7 @@ export const missesPods = (rollout: Rollout): boolean => {
   const { pods, plan, step, stage } = rollout;
   if (pods === undefined || stage.name !== 'bake' || stage.trouble !== null || !areAnalysed(rollout)) return false;
   const isOver = step === plan.steps.length - 1 && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0);
-  return isOver && pods.at < stage.countedUntil && (plan.promoteAt === 'last-step' || !plan.abilities.allTraffic);
+  return isOver && pods.at < stage.countedUntil && updatesUnderTraffic(plan);
 };
 
 /** Whether the next look at a weight that is held reads the pods too. */

@@ -1,6 +1,7 @@
 import type { Ms } from '../../util/units.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Effect, Observation, Rollout, TerminalPhase } from '../model/rollout.ts';
+import { findStableRequirement } from '../model/serving.ts';
 import { isIncomplete, isUpgrading } from './phases/application.ts';
 import { isCleaning } from './phases/cleaning.ts';
 import { type Failover, failoverWarning, isFailover } from './phases/failover.ts';
@@ -32,12 +33,16 @@ export const rollBack = (rollout: Rollout, reason: Reason, now: Ms): Rollout => 
   return enterPhase(onlySent({ ...closed, reason, paused: null, approval: null }), 'rolling-back', now);
 };
 
-/** Stable was deleted, scaled to nothing or lost its Service: going back would take users from the last pods that answer. */
+/**
+ * Stable was deleted, scaled to nothing or lost its Service: going back would take users from the last pods that answer.
+ * Behind a router that needs a ready stable the canary answers nobody, so it must not keep its weight for stable's return.
+ */
 export const isStableGone = (
-  { traffic }: Rollout,
+  { plan, traffic }: Rollout,
   observation: Pick<Observation, 'stable' | 'canary'> | null,
 ): boolean =>
   observation !== null &&
+  findStableRequirement(plan) === null &&
   ((observation.stable?.replicas ?? 0) === 0 || observation.stable?.endpoints === 0) &&
   traffic.wanted.canary > 0 &&
   (observation.canary?.ready ?? 0) > 0;
@@ -54,7 +59,7 @@ export const failOver = (
   arms: Pick<Observation, 'stable' | 'canary'> | null,
   now: Ms,
 ): Rollout =>
-  enterNamed({ ...rollout, warnings: [...rollout.warnings, failoverWarning(failover, arms)] }, failover, now);
+  enterNamed({ ...rollout, warnings: [...rollout.warnings, failoverWarning(rollout, failover, arms)] }, failover, now);
 
 /** Past the point of no return, or when a rollback cannot continue: traffic stays on the healthy version until someone intervenes. */
 export const halt = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {

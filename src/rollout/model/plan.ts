@@ -353,4 +353,6 @@ export const planSchema = z.object({
 export interface Plan extends Infer<typeof planSchema> {
   /** The external controller that carries it out; absent: this action. Not saved. */
   readonly engine?: PlannedController;
+  /** Set during pre-flight, before the plan has its application. Saved as the application's `helm.ownsRoute`. */
+  readonly yieldsToHelm?: true;
 }

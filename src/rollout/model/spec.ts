@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { ATTACHED_KINDS } from '../../kube/objects/attached-kinds.ts';
+import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
 import type { BasisPoints, Json, Ms } from '../../util/units.ts';
 import type { ApplicationSpec } from './application.ts';
 import { providerSchema } from './buckets.ts';
@@ -22,6 +23,8 @@ export interface Spec extends FollowedSpec {
   readonly manifest: Manifest | null;
   /** Absent: only the Deployment is released. */
   readonly application?: ApplicationSpec;
+  /** Set once a Helm release is planned, for the pre-flight of its Deployment. */
+  readonly chart?: PlannedChart;
   readonly deployment: string;
   /** The adapter for what is released, by its name; absent: a Deployment. */
   readonly workload?: string;
@@ -129,6 +132,15 @@ export interface ManifestObject {
   readonly line: number;
   /** The parts that can be compared with the cluster, of a ConfigMap or a Service; null: of all others. */
   readonly content: { readonly [member: string]: Json } | null;
+}
+
+/** The objects that Helm writes at promotion. */
+export interface PlannedChart {
+  readonly objects: readonly ObjectRef[];
+  /** Stable as Helm will leave it. Absent if that is unknown. */
+  readonly deployment?: KubeObject;
+  /** True with `--force`, which replaces each object instead of patching it. */
+  readonly replacesObjects: boolean;
 }
 
 const until = z.discriminatedUnion('kind', [

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { BasisPoints } from '../../util/units.ts';
 import { cohortSchema } from './cohort-text.ts';
 import { reasonCode } from './reason.ts';
-import { basisPoints, duration, flag, type Infer, text } from './schema.ts';
+import { basisPoints, count, duration, flag, type Infer, text } from './schema.ts';
 
 export type { Cohort } from './cohort-text.ts';
 
@@ -45,6 +45,17 @@ export const verificationSchema = z.discriminatedUnion('kind', [
 ]);
 export type Verification = Infer<typeof verificationSchema>;
 
+const stableRequirementSchema = z.object({
+  /** The controller's name, for messages. */
+  controller: text,
+  /** The HTTP status that every request gets. */
+  status: count,
+  /** A clause about a controller setting that lifts the requirement, and that the action cannot read. */
+  unless: text.exactOptional(),
+});
+/** How a controller fails while stable has no ready pod. */
+export type StableRequirement = Infer<typeof stableRequirementSchema>;
+
 export const capabilitiesSchema = z.object({
   /** `requests` are split by the proxy, `pods` by how many there are. */
   unit: z.enum(['requests', 'pods']),
@@ -58,6 +69,11 @@ export const capabilitiesSchema = z.object({
   zeroWeightEntry: z.boolean(),
   /** Whether a rollout can end with all traffic on the canary while stable is updated; else stable is updated in place. */
   allTraffic: z.boolean(),
+  /**
+   * Set if the controller cannot reach the canary while stable has no ready pod, even at weight 100. It is null if the router
+   * has such controllers, and the route's status names another.
+   */
+  needsReadyStable: stableRequirementSchema.nullable().exactOptional(),
   header: z.boolean(),
   cookie: z.boolean(),
   mirror: z.boolean(),

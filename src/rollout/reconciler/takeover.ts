@@ -92,7 +92,7 @@ export const takeOver = async <Input extends TakeOver>(
     await release('keep');
     return { kind: 'failed', why: `The state of an earlier rollout is unusable: ${saved.why}`, canRetry: false };
   }
-  const { rollout } = saved;
+  const rollout = withStableRequirement(saved.rollout, input.routers);
   const how = opening(rollout);
   if ('declined' in how) {
     await release('keep');
@@ -112,6 +112,16 @@ export const takeOver = async <Input extends TakeOver>(
   // The next one must not have to wait for this run's lease.
   await release('keep');
   return { kind: 'failed', why: `Could not take over an earlier rollout: ${taken}`, canRetry: true };
+};
+
+/**
+ * A state that an earlier release saved does not say whether its router needs a ready stable. The router's default applies.
+ */
+const withStableRequirement = (saved: Rollout, routers: TakeOver['routers']): Rollout => {
+  const { plan } = saved;
+  const needsReadyStable = routers.find(({ name }) => name === plan.target.router)?.abilities.needsReadyStable;
+  if (needsReadyStable === undefined || plan.abilities.needsReadyStable !== undefined) return saved;
+  return { ...saved, plan: { ...plan, abilities: { ...plan.abilities, needsReadyStable } } };
 };
 
 /**

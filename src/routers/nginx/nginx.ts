@@ -3,14 +3,16 @@ import { annotationsOf, classOf, isCanary, isOn, nginxValue, PREFIX } from '../.
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { copiedLabels } from '../../kube/objects/tracking.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
+import type { StableRequirement } from '../../rollout/model/traffic.ts';
 import { canonical } from '../../util/shape.ts';
 import { ingressKind } from '../base/ingress.ts';
+import { existingRoutes } from '../base/kinds.ts';
 import { type PreviewFields, withPreviewFields } from '../base/preview/fields.ts';
 import type { Held, SiblingDialect } from '../base/sibling/dialect.ts';
 import { siblingRouter } from '../base/sibling/router.ts';
 import { checkIngress, hintedBy, isOfF5, isOfNginx, othersOf } from './check.ts';
 import { classFields, classTies, defaultService, pathsTo, placesOf, quoted, rulesFor, servicesOf } from './ingress.ts';
-import { ingressClasses, wholePercents } from './version.ts';
+import { ingressClasses, isOfTraefik, wholePercents } from './version.ts';
 
 const at = (key: string): string => annotationPath(`${PREFIX}${key}`);
 
@@ -210,9 +212,25 @@ const router = siblingRouter({
   ],
 });
 
+/**
+ * The controller looks up stable's upstream first, and answers 503 before it considers the canary if that has no endpoints
+ * (rootfs/etc/nginx/lua/balancer.lua, `get_balancer`; https://github.com/kubernetes/ingress-nginx/issues/9635).
+ */
+const NEEDS_READY_STABLE: StableRequirement = { controller: 'ingress-nginx', status: 503 };
+
+/** Traefik's provider makes a weighted service of both backends (3.7: pkg/provider/kubernetes/ingress-nginx/translator.go). */
+const narrowAbilities: NonNullable<TrafficRouter['narrowAbilities']> = (abilities, cache, target) => {
+  const isTraefik = existingRoutes(cache, target).every(({ object }) => isOfTraefik(object));
+  return isTraefik ? { ...abilities, needsReadyStable: null } : abilities;
+};
+
+const routerWithPreview = withPreviewFields(router, previewFields);
+
 /** Ingresses with the canary annotations of ingress-nginx: its own, Traefik's provider for them, and forks. */
 export const nginx: TrafficRouter = {
-  ...withPreviewFields(router, previewFields),
+  ...routerWithPreview,
+  abilities: { ...routerWithPreview.abilities, needsReadyStable: NEEDS_READY_STABLE },
+  narrowAbilities,
   hints: ingressClasses,
   coarser: wholePercents,
   joined,

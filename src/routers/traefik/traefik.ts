@@ -7,7 +7,7 @@ import { copiedLabels } from '../../kube/objects/tracking.ts';
 import { APART, differingSettings, isSamePort } from '../../kube/objects/traefik-balancers.ts';
 import type { RouteKind, TrafficRouter, UnsplitKind } from '../../ports/traffic-router.ts';
 import { cookiePattern } from '../../rollout/model/cohort-text.ts';
-import type { Cohort } from '../../rollout/model/traffic.ts';
+import type { Cohort, StableRequirement } from '../../rollout/model/traffic.ts';
 import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
 import { routeFinding, splitsConnections } from '../base/findings.ts';
@@ -468,8 +468,18 @@ const router = weightedRouter({
   ],
 });
 
+/** Stable stays in the list at weight 0 (pkg/provider/kubernetes/crd/kubernetes_http.go, "no servers found"). */
+const NEEDS_READY_STABLE: StableRequirement = {
+  controller: 'Traefik',
+  status: 404,
+  unless: '`providers.kubernetesCRD.allowEmptyServices` is enabled',
+};
+
+const fullRouter = withSticky(withPreview(router, [previewRoute]), stickyTraefikService(serviceRules));
+
 /** Traefik's own kinds. None has a status. */
 export const traefik: TrafficRouter = {
-  ...withSticky(withPreview(router, [previewRoute]), stickyTraefikService(serviceRules)),
+  ...fullRouter,
+  abilities: { ...fullRouter.abilities, needsReadyStable: NEEDS_READY_STABLE },
   others: otherForm,
 };

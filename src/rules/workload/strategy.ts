@@ -3,15 +3,15 @@ import { asKind, type PodSpec } from '../../kube/objects/built-in.ts';
 import { listIn, listRef, type ObjectCache, POD, REPLICA_SET, refText } from '../../kube/objects/objects.ts';
 import { entriesOf, podSpecOf } from '../../kube/objects/pods.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
-import type { Plan, Target } from '../../rollout/model/plan.ts';
+import type { Target } from '../../rollout/model/plan.ts';
 import { kindOf } from '../../rollout/model/workload-kind.ts';
 import { formatDuration } from '../../util/format.ts';
 import { textOf } from '../../util/shape.ts';
-import { ALL_TRAFFIC } from '../../util/units.ts';
 import { deploymentIn, deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { newPodSpec } from '../../workloads/deployment/capacity.ts';
 import { podsOf } from '../../workloads/deployment/read/discovery.ts';
-import { type Deployment, fenceposts, isRecreate, plain } from '../../workloads/deployment/read/shape.ts';
+import { type Deployment, plain } from '../../workloads/deployment/read/shape.ts';
+import { findUpdateGap } from './update-gap.ts';
 
 /**
  * The controller sets such a condition only on the pods of that one target group
@@ -40,53 +40,6 @@ export const gateFindings = (cache: ObjectCache, target: Target, stable: Deploym
 };
 
 type Context = Situation & { readonly stable: Deployment; readonly where: string };
-
-/**
- * Whether stable is updated while the canary has all traffic, so that only clients that bypass the route are affected.
- */
-const isAside = ({ plan }: Situation): boolean =>
-  plan?.abilities.allTraffic === true && plan.promoteAt === 'all-traffic';
-
-const REST = 'requests that bypass the route or reuse an open connection to stable would fail';
-
-const allowable = (context: Context, allow: string): Pick<Finding, 'allow'> => (isAside(context) ? { allow } : {});
-const consequence = (context: Context): string =>
-  isAside(context) ? ` The canary has all routed traffic by then, but ${REST}.` : '';
-
-/** What gives the Deployment a strategy that leaves no gap. */
-const command = ({ target }: Situation): string => {
-  const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
-  return `\`kubectl -n ${target.namespace} patch deployment ${target.deployment} -p '${JSON.stringify({ spec: { strategy } })}'\`, and make the same change in your chart or manifest`;
-};
-
-/** Whether it may be allowed depends on the plan. */
-const mayBeAllowed = ({ plan, spec }: Context): boolean =>
-  plan === null && spec.surroundings.allow.some((one) => one.toLowerCase() === 'recreate');
-
-const recreate = (context: Context): readonly Finding[] => {
-  if (!isRecreate(context.stable) || mayBeAllowed(context)) return [];
-  const message = `${context.where} uses the Recreate strategy, so promotion would stop every stable pod before a new one starts.${consequence(context)}`;
-  const advice = `Use RollingUpdate: ${command(context)}.`;
-  return [finding('strategy-recreate', context.where, message, advice, allowable(context, 'Recreate'))];
-};
-
-/** Where pods are the weight, the canary's stay until stable is updated: from half of the traffic on they are as many. */
-const isCovered = ({ abilities, steps }: Plan): boolean =>
-  abilities.unit === 'pods' && (steps.at(-1)?.weight ?? 0) >= ALL_TRAFFIC / 2;
-
-const unavailable = (context: Context): readonly Finding[] => {
-  const { stable, plan } = context;
-  const { unavailable: missing, surge } = fenceposts(stable);
-  if (plan === null || isRecreate(stable) || stable.replicas === 0 || missing < stable.replicas) return [];
-  const pods = stable.replicas === 1 ? 'its only pod' : `all ${stable.replicas} pods`;
-  const allows = `allows ${pods} to be unavailable during an update (maxUnavailable and maxSurge)`;
-  const advice = `Set maxUnavailable: 0 and maxSurge: 1: ${command(context)}.`;
-  // Without a surge it says what Recreate says: two versions must not run together.
-  const alone = `${context.where} ${allows}, so the canary's pods may be the only ones serving during promotion.`;
-  if (surge > 0 && isCovered(plan)) return [finding('strategy-canary-serves-alone', context.where, alone, advice)];
-  const message = `${context.where} ${allows}, so promotion could leave stable without a ready pod.${consequence(context)}`;
-  return [finding('strategy-max-unavailable', context.where, message, advice, allowable(context, 'maxUnavailable'))];
-};
 
 /** Pods count once they are available, and `ready-timeout` ends the wait for that. */
 const minReady = (context: Context): readonly Finding[] => {
@@ -133,7 +86,8 @@ export const strategy: ClusterRule = {
     if (stable === null) return [];
     const context: Context = { ...situation, stable, where: refText(deploymentRef(situation.target, 'stable')) };
     return [
-      ...[recreate, unavailable, minReady, progressDeadline, history].flatMap((check) => check(context)),
+      ...findUpdateGap(situation, stable, context.where),
+      ...[minReady, progressDeadline, history].flatMap((check) => check(context)),
       ...gateFindings(cache, situation.target, stable),
     ];
   },

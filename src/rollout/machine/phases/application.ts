@@ -1,8 +1,10 @@
 // The stages that a whole application adds to a rollout. Its `promote` and `revert` steps run inside stable's own stages.
+
 import type { Ms } from '../../../util/units.ts';
 import type { ApplicationStep } from '../../model/application.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Intent, Rollout, StageName } from '../../model/rollout.ts';
+import { helmOwnsRoute } from '../../model/serving.ts';
 import {
   freshObservation,
   notWritten,
@@ -54,12 +56,6 @@ export const cleanUpApplication = step('clean-up-application', 'clean-up', {
   onFailure: 'go-on',
 });
 
-/**
- * Helm writes all its objects at once, and would overwrite the weights or fail on them. So traffic returns to stable and the
- * route and autoscaler are restored first, and stable takes an ordinary rolling update. The canary stays as a fallback.
- */
-export const helmOwnsRoute = ({ target }: Plan): boolean => target.application?.helm?.ownsRoute === true;
-
 const yieldsRoute = (rollout: Rollout): boolean => helmOwnsRoute(rollout.plan) && splitsRequests(rollout);
 
 export const yieldingToHelm: readonly StageRule[] = [
@@ -85,10 +81,11 @@ export const yieldingToHelm: readonly StageRule[] = [
   }),
 ];
 
+export const isYieldingToHelm = (name: StageName): boolean => yieldingToHelm.some((rule) => rule.name === name);
+
 /** Helm is not interrupted, and neither is the way to it: that would leave the release pending or failed. */
 export const isUpgrading = ({ plan, stage }: Rollout): boolean =>
-  plan.target.application?.helm !== undefined &&
-  (stage.name === 'update-stable' || yieldingToHelm.some(({ name }) => name === stage.name));
+  plan.target.application?.helm !== undefined && (stage.name === 'update-stable' || isYieldingToHelm(stage.name));
 
 /** Stable has the new version and all traffic, and the rest of the release failed. No state is kept: the next run starts afresh. */
 export const isIncomplete = ({ phase, stage, application }: Rollout): boolean =>

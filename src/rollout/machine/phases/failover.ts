@@ -2,7 +2,8 @@
 
 import { ALL_TRAFFIC } from '../../../util/units.ts';
 import type { ArmStatus, Rollout, StageName } from '../../model/rollout.ts';
-import { isInPlace, servingPods } from './in-place.ts';
+import { findStableRequirement, servingPods } from '../../model/serving.ts';
+import { isInPlace } from './in-place.ts';
 import { canaryBecomesStable, type StageRule, stage, trafficWith, unverified } from './rule.ts';
 
 export type Failover = 'without-canary' | 'without-stable';
@@ -29,11 +30,14 @@ export const failoverNow = (rollout: Rollout): Failover | null => {
 
 export const isFailover = (name: StageName): name is Failover => name === 'without-canary' || name === 'without-stable';
 
-export const failoverWarning = (failover: Failover, arms: Arms | null): string => {
+export const failoverWarning = ({ plan }: Rollout, failover: Failover, arms: Arms | null): string => {
   const [lost, other] =
     failover === 'without-canary' ? (['canary', 'stable'] as const) : (['stable', 'canary'] as const);
   const problem = arms?.[lost]?.problem ?? null;
-  return `The ${lost} Deployment had no ready pods${problem === null ? '' : ` (${problem})`}. All traffic was moved to the ${other} Deployment`;
+  const state = `The ${lost} Deployment had no ready pods${problem === null ? '' : ` (${problem})`}`;
+  if (lost === 'stable' && findStableRequirement(plan) !== null)
+    return `${state}. The canary's weight was set to 100%, which takes effect once a stable pod is ready`;
+  return `${state}. All traffic was moved to the ${other} Deployment`;
 };
 
 const to = (name: Failover, weight: number): StageRule =>

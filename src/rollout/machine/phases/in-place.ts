@@ -2,13 +2,11 @@ import { ALL_TRAFFIC, type BasisPoints } from '../../../util/units.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { ArmStatus, Rollout } from '../../model/rollout.ts';
+import { servingPods } from '../../model/serving.ts';
 import { loadReplicas } from '../sizing.ts';
 
 /** `promote-at: last-step` with a router: stable is updated while both arms have users. */
 export const isInPlace = ({ abilities, promoteAt }: Plan): boolean => abilities.allTraffic && promoteAt === 'last-step';
-
-/** Stable serves users during its rolling update: with `promote-at: last-step`, and always with `route: replicas`. */
-export const updatesUnderTraffic = (plan: Plan): boolean => !plan.abilities.allTraffic || isInPlace(plan);
 
 /** `until: promotion`: the canary has all traffic (with `route: replicas`, its last share), and stable is the user's to update. */
 export const leavesAtPromotion = ({ plan, untilReached, stage }: Rollout): boolean =>
@@ -25,10 +23,6 @@ export const isOldVersion = ({ stableTemplate }: Plan, stable: ArmStatus | null 
 /** Enough canary pods for the whole load. */
 export const fullReplicas = ({ plan, observation }: Rollout): number =>
   Math.max(loadReplicas(plan), observation?.stable?.ready ?? 0);
-
-/** Ready pods that a request can reach: without endpoints there are none. */
-export const servingPods = (arm: ArmStatus | null | undefined): number =>
-  arm == null || arm.endpoints === 0 ? 0 : arm.ready;
 
 const canaryReady = ({ observation }: Rollout): number => servingPods(observation?.canary);
 const stableReady = ({ observation }: Rollout): number => observation?.stable?.ready ?? 0;

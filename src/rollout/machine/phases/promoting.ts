@@ -3,14 +3,15 @@ import { heldAtLeast } from '../../../analysis/query-windows.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Rollout, StageName, WorkloadStage } from '../../model/rollout.ts';
+import { helmOwnsRoute, updatesUnderTraffic } from '../../model/serving.ts';
 import type { Traffic } from '../../model/traffic.ts';
 import { isDrained } from '../drain.ts';
 import { stableTooSmall } from '../sizing.ts';
 import { bakeWaits, uncountedStable, unreportedByProvider } from '../step-gate.ts';
-import { applicationDeadline, helmOwnsRoute, yieldingToHelm } from './application.ts';
+import { applicationDeadline, yieldingToHelm } from './application.ts';
 import { cleaning } from './cleaning.ts';
 import { failovers } from './failover.ts';
-import { canaryGone, fullReplicas, isDeployedByUser, isInPlace, keptWeight } from './in-place.ts';
+import { canaryGone, fullReplicas, isDeployedByUser, keptWeight } from './in-place.ts';
 import {
   canaryBecomesStable,
   canaryScalesItself,
@@ -24,8 +25,7 @@ import {
 } from './rule.ts';
 
 /** Everything goes to the canary before stable is updated. */
-const takesAllOf = (plan: Plan): boolean => plan.abilities.allTraffic && !isInPlace(plan) && !helmOwnsRoute(plan);
-const takesAll = ({ plan }: Rollout): boolean => takesAllOf(plan);
+const takesAll = ({ plan }: Rollout): boolean => !updatesUnderTraffic(plan);
 /** Stable is a Deployment of its own. Else the canary, which has all traffic, is stable from the point of no return on. */
 const isUpdated = (rollout: Rollout): boolean => !canaryBecomesStable(rollout);
 /** The updated stable is analysed before it gets all traffic back. */
@@ -92,7 +92,7 @@ const returnDeadline = (plan: Plan): Ms =>
 
 /** The user's own deploy step put the route back as it was: our entry is gone, and the traffic with it. */
 const wasReset = ({ plan, observation }: Rollout): boolean =>
-  plan.conduct.until?.kind === 'promotion' && takesAllOf(plan) && observation?.restored === true;
+  plan.conduct.until?.kind === 'promotion' && !updatesUnderTraffic(plan) && observation?.restored === true;
 
 /** Stable got all traffic back before Helm ran. */
 const wasYielded = ({ plan, traffic }: Rollout): boolean => helmOwnsRoute(plan) && traffic.wanted.canary === 0;
