@@ -1,3 +1,4 @@
+import { isRevert } from './revert.ts';
 import type { Finding } from '../findings/finding.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
@@ -56,18 +57,7 @@ export const repeatedRollback = ({ spec, run }: Arriving, last: LastRelease, sub
 };
 
 export interface Recovery extends Dependencies {
-  readonly spec: Pick<
-    Spec,
-    | 'application'
-    | 'command'
-    | 'images'
-    | 'manifest'
-    | 'deployment'
-    | 'workload'
-    | 'lockWaitMs'
-    | 'onExpired'
-    | 'conduct'
-  >;
+  readonly spec: Spec;
   readonly store: StateStore;
   readonly run: Run;
   /** Tells this run's request to go on from every other. */
@@ -135,7 +125,9 @@ const settleOnce = async (
   const refusal = found.kind === 'open' ? refusalBy(input, found.saved, subject) : null;
   if (refusal !== null) return ended(refusal);
   if (found.lock !== null && input.spec.lockWaitMs === 0) sayWatching(input, found.lock);
-  const taken = await takeOver(input, (saved) => openingFor(input, saved), reconnect);
+  const open = found.kind === 'open' && found.saved.kind === 'rollout' ? found.saved.rollout : null;
+  const reverts = open !== null && !isSame(input.spec, open) && (await isRevert(input, open));
+  const taken = await takeOver(input, (saved) => openingFor(input, saved, reverts), reconnect);
   if (taken.kind === 'none') return FREE;
   if (taken.kind === 'held') return { kind: 'held', held: taken };
   if (taken.kind === 'declined') return ended(rejection('stable-not-healthy', taken.why, subject));
@@ -156,10 +148,10 @@ const refusalBy = (input: Recovery, saved: SavedRollout, subject: Subject): Outc
 };
 
 /** The same release goes on, unless `on-expired` says otherwise; any other is ended for the one that is to come. */
-const openingFor = (input: Recovery, saved: Rollout): Opening => {
+const openingFor = (input: Recovery, saved: Rollout, reverts: boolean): Opening => {
   if (!isSame(input.spec, saved)) {
     const text = `Replaced by a release of ${requestedImages(input.spec).join(', ') || 'an earlier version'}`;
-    return { why: { code: 'superseded', text, metric: null } };
+    return { why: { code: 'superseded', text, metric: null, ...(reverts && { isRevert: true }) } };
   }
   const { until } = input.spec.conduct;
   const isAhead = until !== null && saved.untilReached && cannotEndThere(until, saved) === null;

@@ -79,6 +79,8 @@ export interface Workload {
   scrapedCopies?(seen: ObjectCache, request: WorkloadRequest, target: Target): readonly CopiedResource[];
   /** Whether stable already runs these images, or this template, and is ready; never so for the previous version. */
   isUnchanged(seen: ObjectCache, request: WorkloadRequest): boolean;
+  /** Whether stable's pod template is the requested version, ready or not. Absent where stable is never updated. */
+  runsVersion?(seen: ObjectCache, request: WorkloadRequest): boolean;
   /** Everything the methods below need to have been read. `pods`: also the pods, for their problems and imageIDs. */
   reads(target: Target, pods: boolean): readonly ReadRef[];
   /** Requests that bring the stage about; [] when it is so already. Never touches what is not ours. */

@@ -327,16 +327,18 @@ const afterHalt = (rollout: Rollout, observed: Observation, now: Ms): Rollout =>
 
 /**
  * After `until: promotion` the user's deploy step or GitOps controller updates stable, and the action never writes it. The
- * commit may be in Git already, so a newer release waits for the sync. Only `abort`, `hold` or a halt give that up.
+ * commit may be in Git already, so a newer release waits for the sync. Only a revert, `abort`, `hold` or a halt give
+ * that up.
  */
 const afterDeployStep = (rollout: Rollout, observed: Observation, now: Ms): Rollout => {
   const { reason, haltedBy } = rollout;
   if (observed.progress?.kind === 'done' && (reason === null || !wasRejected(rollout))) return finish(rollout, now);
+  const { stable } = observed;
+  const isOther = stable !== null && stable.isReleased !== true;
+  if (reason?.isRevert === true && isOther) return undo(rollout, reason, now);
   const waitsForSync = reason?.code === 'superseded' && haltedBy === undefined;
   const why = (waitsForSync ? null : reason) ?? holdOver(rollout, now);
   if (why === null) return wait(rollout, now);
-  const { stable } = observed;
-  const isOther = stable !== null && stable.isReleased !== true;
   // A version that nobody analysed gets traffic only when a person has seen the halt, and asks again.
   if (isOther && (isOldVersion(rollout.plan, stable) || haltedBy !== undefined)) return undo(rollout, why, now);
   if (why.code === 'hold-expired' && stable?.isReleased === true && !rollout.checks) return wait(rollout, now);

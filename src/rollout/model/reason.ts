@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Infer, text } from './schema.ts';
+import { flag, type Infer, text } from './schema.ts';
 import { CAUSES } from './signals.ts';
 
 /** Why a rollout ended as it did. Closed and documented: users write `if:` conditions against these words. */
@@ -81,6 +81,8 @@ export const reasonSchema = z.object({
   metric: text.nullable(),
   /** Which of a preset's signals it was. */
   cause: z.enum(CAUSES).exactOptional(),
+  /** With `superseded`: the newer release asks for the version that stable runs. */
+  isRevert: flag,
 });
 /** A reason with the sentence that the reader sees. */
 export type Reason = Infer<typeof reasonSchema>;

@@ -12,7 +12,7 @@ import { progress } from './progress.ts';
 import { discoveryReads } from './read/discovery.ts';
 import { deploymentOf } from './read/shape.ts';
 import { isNewVersion, templateOf, withTemplate } from './read/template.ts';
-import { isUnchanged, resolve } from './resolve.ts';
+import { isUnchanged, resolve, runsVersion } from './resolve.ts';
 import { releaseNotes } from './scaling.ts';
 import { sameNameWorkloads } from './validate-stable.ts';
 import { offer } from './version/manifest.ts';
@@ -85,6 +85,7 @@ export const deploymentWorkload: Workload = {
   resolve,
   scrapedCopies,
   isUnchanged,
+  runsVersion,
   reads,
   plan,
   samplePod: (cache, target) =>

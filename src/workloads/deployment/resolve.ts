@@ -292,8 +292,13 @@ export const resolve = (cache: ObjectCache, request: WorkloadRequest): Resolved 
 /** Whether all of stable runs this version already and is ready. The version before is never the one that runs. */
 export const isUnchanged = (cache: ObjectCache, request: WorkloadRequest): boolean => {
   const { stable } = discoveryOf(cache, request);
-  if (request.version.kind === 'previous') return false;
   if (stable === null || stable.paused || stable.replicas === 0 || !isRolledOut(stable)) return false;
+  return runsVersion(cache, request);
+};
+
+export const runsVersion = (cache: ObjectCache, request: WorkloadRequest): boolean => {
+  const { stable } = discoveryOf(cache, request);
+  if (stable === null || request.version.kind === 'previous') return false;
   if (request.version.kind === 'manifest') return isSameTemplate(stable.template, templateOfManifest(request.version));
   const { images, findings } = chooseImages(stable, request.version.images);
   return findings.length === 0 && images.length > 0 && runsImages(stable.containers, images);
