@@ -22,6 +22,8 @@ export interface PodReply {
   readonly body: string;
   /** Infinity: it hangs. */
   readonly afterMs: number;
+  /** The pod closes the connection in the middle of a body with this framing. */
+  readonly cutOff?: 'content-length' | 'chunked';
 }
 
 /** The pod refuses the connection, whatever later pages would answer. */
@@ -82,9 +84,22 @@ const portOf = (pod: KubeObject, text: string): number => {
   return text === '' ? (first ?? 80) : Number(text);
 };
 
-const sendReply = (response: ServerResponse, { status, body, afterMs }: PodReply): ServerResponse => {
+/**
+ * The API server flushes a chunked response at once. It holds one with Content-Length for 200ms, so that its client sees no
+ * header before the reset (k8s.io/apimachinery v0.36.1, pkg/util/proxy/upgradeaware.go).
+ */
+const breakOff = (response: ServerResponse, { status, body, cutOff }: PodReply): void => {
+  if (cutOff === 'chunked') {
+    response.writeHead(status);
+    response.write(body.slice(0, 1));
+  }
+  setTimeout(() => response.destroy(), 1);
+};
+
+const sendReply = (response: ServerResponse, reply: PodReply): ServerResponse => {
+  const { status, body, afterMs, cutOff } = reply;
   if (!Number.isFinite(afterMs)) return response;
-  const timer = setTimeout(() => sendText(response, status, body), afterMs);
+  const timer = setTimeout(() => (cutOff ? breakOff(response, reply) : sendText(response, status, body)), afterMs);
   return response.on('close', () => clearTimeout(timer));
 };
 

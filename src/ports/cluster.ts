@@ -79,7 +79,7 @@ export interface Cluster {
     path: string,
     signal: AbortSignal,
   ): Promise<CallResult<{ readonly status: number; readonly body: string }>>;
-  /** Any request to a pod, sent once, of whose response only the status and size are kept. null: the pod was not reached. */
+  /** Any request to a pod, sent once, of whose response only the status and size are kept. null: the pod was not reached, or broke off. */
   podRequest(
     pod: Parameters<Cluster['podProxy']>[0],
     request: {

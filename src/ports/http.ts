@@ -27,4 +27,4 @@ export type HttpAnswer =
   | { readonly kind: 'unreachable'; readonly message: string; readonly cause?: HttpFailure };
 
 /** The failures that callers treat differently from a failed connection. */
-export type HttpFailure = 'timeout' | 'too-large' | 'certificate';
+export type HttpFailure = 'timeout' | 'too-large' | 'certificate' | 'cut-off';

@@ -8,7 +8,7 @@ import type { ObjectCache, Permission } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { LoadSender } from '../ports/load-sender.ts';
 import type { Workload } from '../ports/workload.ts';
-import { isSafeMethod, type LoadMethod, type PlannedLoad, ROUND_MS, requestText } from '../rollout/model/load.ts';
+import { isSafeMethod, type LoadMethod, type LoadResponse, type PlannedLoad, type PlannedRequest, ROUND_MS, requestText, type Unsent } from '../rollout/model/load.ts';
 import type { Plan, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { loadTargetOf } from '../rollout/reconciler/load.ts';
@@ -59,26 +59,51 @@ interface Input {
   readonly signal: AbortSignal;
 }
 
+interface Trial {
+  readonly request: PlannedRequest;
+  readonly response: LoadResponse | Unsent;
+}
+
 /** Only GET and HEAD are tried, because a plan changes nothing. */
-const failuresOnStable = async (
+const tryOnStable = async (
   { cluster, workload, load: sender, signal }: Input,
   target: Target,
   load: PlannedLoad,
   cache: ObjectCache,
-): Promise<readonly string[]> => {
+): Promise<readonly Trial[]> => {
   const listed = load.hasUrl ? null : await cluster.list(workload.podsOf(cache, target, 'stable'), signal);
   const pod =
     listed?.kind === 'ok' ? listed.value.find((one) => isReady(one) && !one.metadata.deletionTimestamp) : undefined;
   if (sender === undefined || (pod === undefined && !load.hasUrl)) return [];
-  const failures = load.requests.map(async (request, index) => {
+  const trials = load.requests.map(async (request, index): Promise<readonly Trial[]> => {
     if (!isSafeMethod(request.method)) return [];
     const to = loadTargetOf(target, request.port, 'stable', pod);
-    if (to === null) return [`${requestText(request)}: the pods have no port named ${request.port}`];
-    const response = await sender.send(load, index, to, signal);
-    const error = response.kind === 'unsent' ? response.why : errorOf(request, response);
-    return error === null ? [] : [`${requestText(request)}: ${error}`];
+    if (to === null) return [{ request, response: { kind: 'unsent', why: `the pods have no port named ${request.port}` } }];
+    return [{ request, response: await sender.send(load, index, to, signal) }];
   });
-  return (await Promise.all(failures)).flat();
+  return (await Promise.all(trials)).flat();
+};
+
+const describeFailure = ({ request, response }: Trial): readonly string[] => {
+  const error = response.kind === 'unsent' ? response.why : errorOf(request, response);
+  return error === null ? [] : [`${requestText(request)}: ${error}`];
+};
+
+/** https://www.rfc-editor.org/rfc/rfc9110#name-redirection-3xx */
+const REDIRECTS = [301, 302, 303, 307, 308];
+
+/** A request with `status` expects its redirect, or fails on it. */
+const findRedirects = (trials: readonly Trial[], { hasUrl }: PlannedLoad): readonly Finding[] => {
+  const redirects = trials.flatMap(({ request, response }) =>
+    request.status === null && response.kind === 'response' && REDIRECTS.includes(response.status)
+      ? [`${requestText(request)}: status ${response.status}`]
+      : [],
+  );
+  if (redirects.length === 0) return [];
+  const message = `Stable answers requests in \`load\` with a redirect: ${redirects.join('; ')}. Redirects count as successes and are not followed, so the page behind them is not tested.`;
+  const login = hasUrl ? '' : ' The API server does not forward `Authorization`, so use a cookie or `load-url`.';
+  const advice = `Request the redirect's target, or pass credentials in \`load-headers\`.${login} If the redirect is what you test, set \`status\`.`;
+  return [finding('load-redirected', 'load', message, advice)];
 };
 
 export const tryLoad = async (
@@ -91,7 +116,8 @@ export const tryLoad = async (
     const message = 'A request has no port. There is no Service, and the containers do not declare a port.';
     return [finding('load-no-port', 'load', message, 'Set `port` next to `path`.')];
   }
-  const failures = await failuresOnStable(input, target, load, cache);
+  const trials = await tryOnStable(input, target, load, cache);
+  const failures = trials.flatMap(describeFailure);
   const failing = finding(
     'load-fails-on-stable',
     'load',
@@ -106,6 +132,7 @@ export const tryLoad = async (
   );
   return [
     ...(failures.length === 0 ? [] : [predictingRollback(failing, 'check')]),
+    ...findRedirects(trials, load),
     ...(abilities.unit === 'pods' && target.service !== null ? [late] : []),
   ];
 };

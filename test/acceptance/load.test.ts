@@ -1,4 +1,6 @@
-import { describe, expect, test } from 'vitest';
+import { startServer } from '../adapters/http/server.ts';
+import { LONG, pass } from './lifecycle.ts';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { rightsIn } from '../../e2e/harness/roles.ts';
 import { type AppOptions, type Served, serveApp } from '../../sandbox/pod-app.ts';
@@ -15,6 +17,7 @@ import {
   type Inputs,
   inShop,
   type Release,
+  releaseWithoutCluster,
   type Shop,
   STABLE,
 } from './shop.ts';
@@ -177,7 +180,6 @@ describe.concurrent('`load` without metrics', () => {
   test.each([
     { kind: 'status', code: 429, reason: 'TooManyRequests', message: 'by order of the test' },
     { kind: 'status', code: 503, reason: 'ServiceUnavailable', message: 'by order of the test' },
-    { kind: 'reset' },
   ] as const)("waits out the API server's own $kind $code, which says nothing about the canary", (answer) =>
     inShop({}, async (shop) => {
       serveApp(shop);
@@ -195,7 +197,7 @@ describe.concurrent('`load` without metrics', () => {
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(firstWeightAt(shop)).toBeGreaterThan(fault.until + 9_000);
-      expect(fault.hits).toBeLessThanOrEqual('code' in answer && answer.code === 429 ? 21 : 101);
+      expect(fault.hits).toBeLessThanOrEqual(answer.code === 429 ? 21 : 101);
     })(),
   );
 
@@ -301,6 +303,95 @@ describe.concurrent('`load` with writes and headers', () => {
       expectFailed(await give(shop, 'resume'), 'load: size');
     }),
   );
+});
+
+describe.concurrent('`load` and broken connections', () => {
+  const everyThird = (): (() => boolean) => {
+    let count = 0;
+    return () => ++count % 3 === 0;
+  };
+
+  test.each(['content-length', 'chunked'] as const)('rolls back a canary that cuts off a third of its %s responses', (cutOff) =>
+    inShop({}, async (shop) => {
+      const isDue = everyThird();
+      serveApp(shop, { change: onCanary((reply) => (isDue() ? { ...reply, cutOff } : reply)) });
+
+      expectFailed(await shop.release(LOAD), 'load: errors');
+      expect(firstWeightAt(shop)).toBe(Number.POSITIVE_INFINITY);
+    })(),
+  );
+
+  test.each([{ 'Content-Length': '200' }, {}])('counts a response of `load-url` that is cut off, with %j', (framing) =>
+    inShop({}, async (shop) => {
+      const isDue = everyThird();
+      const server = await startServer(({ headers }, response) => {
+        response.writeHead(200, framing);
+        response.write('x');
+        if (headers['x-canary'] === 'always' && isDue()) setTimeout(() => response.destroy(), 1);
+        else response.end('x'.repeat(199));
+      });
+      onTestFinished(server.close);
+
+      expectFailed(await shop.release({ ...LOAD, ...PUBLIC, 'load-headers': '', 'load-url': server.origin }), 'load: errors');
+    })(),
+  );
+
+  test.each<[string, (path: string, nth: number) => boolean, number]>([
+    ['every request for 300ms', () => true, 300],
+    ['every request for 8s', () => true, 8_000],
+    ['every proxied request for 20s', (path) => path.includes('/proxy'), 20_000],
+    ['every third proxied request for a minute', (path, nth) => path.includes('/proxy') && nth % 3 === 0, 60_000],
+  ])('does not blame a slower canary for an API server that resets %s', (_what, isHit, forMs) =>
+    inShop({}, async (shop) => {
+      serveApp(shop, { change: onCanary((reply) => ({ ...reply, afterMs: 80 })) });
+      const run = begin(shop, LOAD);
+      await run.said(UNDER_LOAD);
+      await pass(3_450);
+      const fault = { until: Date.now() + forMs, seen: 0, hits: 0 };
+      const matches = ({ path }: { readonly path: string }): boolean => {
+        const isReset = Date.now() < fault.until && isHit(path, ++fault.seen);
+        fault.hits += Number(isReset);
+        return isReset;
+      };
+      shop.cluster.faults.push({ matches, answer: { kind: 'reset' } });
+
+      expectStatus(await run.ended, 'promoted', 'completed', 0);
+      expect(fault.hits).toBeGreaterThan(1);
+    })(),
+  );
+
+  test(
+    "does not pass a canary while only its requests go missing, and says so",
+    inShop({}, async (shop) => {
+      serveApp(shop);
+      const isDue = everyThird();
+      shop.cluster.faults.push({
+        matches: ({ path }) => /\/pods\/checkout-canary-.*\/proxy/.test(path) && isDue(),
+        answer: { kind: 'status', code: 500, reason: 'InternalError', message: 'by order of the test' },
+      });
+      const release = await shop.release(LOAD, LONG);
+
+      expectStatus(release, 'rolled-back', 'metric-no-data', 1);
+      expect(release.outputs['reason']).toMatch(/only the canary's requests.*by order of the test/);
+      expect(firstWeightAt(shop)).toBe(Number.POSITIVE_INFINITY);
+    }),
+  );
+});
+
+test.each([
+  ['/api/orders', ['load-redirected']],
+  ['{ path: /api/orders, status: 302 }', []],
+  ['{ path: /api/orders, status: 200 }', ['load-fails-on-stable']],
+])('a plan with `load: %s`, which stable redirects, reports %j', (load, rules) =>
+  inShop({}, async (shop) => {
+    serveApp(shop, { change: (reply) => ({ ...reply, status: 302, body: '' }) });
+
+    expect(rulesIn(await shop.release({ ...LOAD, command: 'plan', load }))).toEqual(rules);
+  })(),
+);
+
+test('`rate: 0` is rejected with one error', async () => {
+  expect(rulesIn(await releaseWithoutCluster({ load: '- { path: /, rate: 0 }', interval: '1m' }))).toEqual(['invalid-type']);
 });
 
 test.each([

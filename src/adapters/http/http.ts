@@ -159,6 +159,9 @@ const detailsOf = (error: Error): { code: string; type: string } => ({
 
 const isCertificateProblem = (code: string): boolean => /CERT|SIGNATURE|ERR_TLS/.test(code);
 
+/** An established connection ended before the response did. node-fetch uses the second code for a chunked body. */
+const CUT_OFF_CODES = ['ECONNRESET', 'ERR_STREAM_PREMATURE_CLOSE'];
+
 const reasonOf = (error: unknown, options: HttpOptions, deadline: AbortSignal): readonly [string, HttpFailure?] => {
   if (options.signal.aborted) return ['the request was cancelled'];
   if (deadline.aborted) return [`no response within ${options.timeoutMs / 1000}s`, 'timeout'];
@@ -171,5 +174,6 @@ const reasonOf = (error: unknown, options: HttpOptions, deadline: AbortSignal): 
     ];
   if (isCertificateProblem(code)) return [`the TLS certificate is not trusted (${code})`, 'certificate'];
   // node-fetch repeats the whole URL, query and all, before the reason.
-  return [error.message.replace(/^request to .* failed, reason: */s, '') || code || 'the connection failed'];
+  const message = error.message.replace(/^request to .* failed, reason: */s, '') || code || 'the connection failed';
+  return CUT_OFF_CODES.includes(code) ? [message, 'cut-off'] : [message];
 };

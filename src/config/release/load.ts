@@ -117,7 +117,9 @@ export const readLoad = (reading: Reading): Pick<Spec, 'load'> => {
   if (entries.length > MOST_LOAD_REQUESTS)
     report(tree.place, `Too many requests (${entries.length}). The maximum is ${MOST_LOAD_REQUESTS}`);
   const unrated = entries.filter((one) => entryOf(one, 'rate') === null).length;
-  const requests = entries.map((one) => readRequest(one, Math.max(1, Math.floor(DEFAULT_RATE / unrated)), reading));
+  // An entry whose `rate` is invalid falls back to this too.
+  const defaultRate = unrated === 0 ? 1 : Math.max(1, Math.floor(DEFAULT_RATE / unrated));
+  const requests = entries.map((one) => readRequest(one, defaultRate, reading));
   const url = address === null ? null : readUrl(address, reading);
   const [rate, most] = [totalRate(requests), MOST_LOAD_RATE[url === null ? 'proxy' : 'url']];
   if (rate > most)

@@ -13,6 +13,10 @@ export const LOAD_CATALOG = {
     'metric-no-data',
     'Stable fails a request in `load`. Unless the canary answers it, the release is rolled back. Fix the request.',
   ),
+  'load-redirected': warning(
+    'metric-no-data',
+    'Stable redirects a request in `load`, for example to a login page, so its handler is not tested. Request the target, or pass credentials.',
+  ),
   'load-after-first-user': warning(
     'route-unsupported',
     'Traffic is split by pod count, so users reach the canary before `load` has analysed it. Use a route that splits requests.',

@@ -5,7 +5,7 @@ import { errorText } from '../../util/format.ts';
 import { retryAfterMs } from '../../util/retry-after.ts';
 import { podPath } from './paths.ts';
 import { problemOf, statusIn } from './responses.ts';
-import { type Call, type ClusterOptions, open, type Sender } from './sender.ts';
+import { type Call, type ClusterOptions, isConnectionReset, open, type Sender } from './sender.ts';
 
 /** The rest of a larger body is not read, so that it does not pass through the API server. */
 const LARGEST_BYTES = 1024 * 1024;
@@ -50,6 +50,10 @@ export const podRequester =
       const wait = retryAfterMs(response.headers['retry-after'] ?? null, Date.now());
       return problemOf(call, { status, body: read.start, retryAfterMs: wait }, redact);
     } catch (error) {
+      // The API server holds a response with Content-Length for 200ms, and closes our connection without a header if the pod
+      // breaks off meanwhile (k8s.io/apimachinery v0.36.1, pkg/util/proxy/upgradeaware.go, `defaultFlushInterval`). Its own
+      // outage looks the same, but hits both versions, and the pods cannot be listed afterwards.
+      if (isConnectionReset(error)) return { kind: 'ok', value: null };
       return { kind: 'unreachable', message: redact(`${loaded.server}: ${errorText(error)}`) };
     }
   };

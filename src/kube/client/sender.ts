@@ -243,6 +243,11 @@ class TransportError extends Error {
 
 class TooLargeError extends TransportError {}
 
+class ResetError extends TransportError {}
+
+/** True if the other side closed an established connection before its response was complete. */
+export const isConnectionReset = (error: unknown): boolean => error instanceof ResetError;
+
 /** One request over client-node's TLS, authentication and proxy settings. Throws a TransportError when no answer came. */
 export const exchange = async (
   loaded: LoadedKubeconfig,
@@ -356,5 +361,6 @@ const asTransportError = (error: unknown, signal: AbortSignal): TransportError =
   if (error.message.startsWith('Bad response: ')) {
     return new TransportError(`the proxy refused to connect (${error.message.slice(14)})`, false);
   }
+  if (code === 'ECONNRESET') return new ResetError(error.message || code, true);
   return new TransportError(error.message || code || 'the connection failed', true);
 };

@@ -64,6 +64,8 @@ const toUrl = async (
   if (answer.kind === 'answer')
     return { kind: 'response', status: answer.status, bytes: Buffer.byteLength(answer.body) };
   if (answer.cause === 'timeout') return { kind: 'timeout' };
+  // A router that has begun to forward a response can only pass a break on.
+  if (answer.cause === 'cut-off') return { kind: 'connection-error' };
   // The router reports an unreachable pod with a status. Any other failure is on the way to the router.
   return { kind: 'unsent', why: answer.message };
 };

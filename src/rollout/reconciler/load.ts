@@ -1,9 +1,10 @@
 // Generates the requests of `load` at a fixed rate, whether or not earlier ones were answered.
+import { type Attempt, describeOneSidedLoss, MAX_COMPARED_ROUNDS } from './unsent-load.ts';
 import { isReady } from '../../kube/objects/conditions.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import type { LoadTarget } from '../../ports/load-sender.ts';
 import type { Arm, Ms } from '../../util/units.ts';
-import { type Generated, type LoadResult, type LoadRound, type PlannedLoad, ROUND_MS } from '../model/load.ts';
+import { type Generated, type LoadResult, type LoadRound, type PlannedLoad, ROUND_MS, type Unsent } from '../model/load.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Sample } from '../model/sample.ts';
 import type { ReconcileContext } from './context.ts';
@@ -39,6 +40,8 @@ interface Run {
   /** By request: the fraction of a request that the canary is owed. */
   readonly owed: number[];
   readonly ended: LoadRound[];
+  /** The attempts of the latest rounds, oldest first. */
+  readonly attempts: (readonly Attempt[])[];
   /** Rounds are reported in order. Otherwise those without a hanging request could pass a step by themselves. */
   reported: Promise<unknown>;
   generated: Generated[];
@@ -74,7 +77,10 @@ export const loadTargetOf = (
   return number === null ? null : { kind: 'pod', namespace, name: pod.metadata.name, port: number };
 };
 
-type Sent = (LoadResult & { readonly pod: string | null }) | string;
+type Answered = LoadResult & { readonly pod: string | null };
+type Sent = Answered | (Unsent & { readonly arm: Arm });
+
+const isAnswered = (sent: Sent): sent is Answered => 'response' in sent;
 
 const send = async (run: Run, request: number, arm: Arm, pods: readonly KubeObject[]): Promise<Sent> => {
   const { clock, load: sender } = run.context;
@@ -82,8 +88,8 @@ const send = async (run: Run, request: number, arm: Arm, pods: readonly KubeObje
   const turn = run.turns.get(`${request} ${arm}`) ?? 0;
   run.turns.set(`${request} ${arm}`, turn + 1);
   const to = loadTargetOf(run.target, port, arm, pods[turn % pods.length]);
-  if (to === null) return `the ${arm} pods have no port named ${port}`;
-  if (sender === undefined) return 'this job cannot send requests';
+  if (to === null) return { kind: 'unsent', arm, why: `the ${arm} pods have no port named ${port}` };
+  if (sender === undefined) return { kind: 'unsent', arm, why: 'this job cannot send requests' };
   const [pod, at] = [to.kind === 'pod' ? to.name : null, clock.now()];
   const known = run.pods.get(pod ?? arm) ?? { since: at, answered: 0 };
   run.pods.set(pod ?? arm, known);
@@ -93,7 +99,7 @@ const send = async (run: Run, request: number, arm: Arm, pods: readonly KubeObje
   const now = clock.now();
   if (response.kind === 'unsent') {
     run.pausedUntil = Math.max(run.pausedUntil, now + (response.retryAfterMs ?? 0));
-    return response.why;
+    return { ...response, arm };
   }
   if (response.kind === 'response' && pod !== null) {
     known.answered += 1;
@@ -106,8 +112,8 @@ const send = async (run: Run, request: number, arm: Arm, pods: readonly KubeObje
 
 /** A pod that was evicted or scaled away fails requests that no Service would have sent it. */
 const endRound = async (run: Run, at: Ms, sent: readonly Sent[], seen: ObjectCache): Promise<LoadRound> => {
-  const all = sent.filter((one) => typeof one !== 'string');
-  const isSuspect = ({ pod, request, response }: (typeof all)[number]): boolean =>
+  const all = sent.filter(isAnswered);
+  const isSuspect = ({ pod, request, response }: Answered): boolean =>
     pod !== null &&
     // The API server's own errors cannot be recognised without a body.
     (response.kind !== 'response' || response.status >= (run.load.requests[request]?.method === 'HEAD' ? 400 : 500));
@@ -117,8 +123,18 @@ const endRound = async (run: Run, at: Ms, sent: readonly Sent[], seen: ObjectCac
   const unlisted = lists.find((one) => typeof one === 'string');
   const names = lists.flatMap((pods) => (typeof pods === 'string' ? [] : pods.map(({ metadata }) => metadata.name)));
   const results = all.filter(({ arm, pod }) => !arms.includes(arm) || names.includes(pod ?? ''));
-  const trouble = unlisted ?? sent.find((one) => typeof one === 'string') ?? null;
+  const trouble = unlisted ?? sent.flatMap((one) => (isAnswered(one) ? [] : one.why))[0] ?? null;
   return { at, results: unlisted === undefined ? results : [], trouble };
+};
+
+/** Withholds a round's results while only the canary's requests go missing, so that no step passes on the rest. */
+const withholdIfOneSided = (run: Run, round: LoadRound, sent: readonly Sent[]): LoadRound => {
+  // Throttling pauses the generator, so the version that meets it is not a random one.
+  const compared = sent.filter((one) => isAnswered(one) || one.retryAfterMs === undefined);
+  run.attempts.push(compared.map((one) => ({ arm: one.arm, why: isAnswered(one) ? null : one.why })));
+  if (run.attempts.length > MAX_COMPARED_ROUNDS) run.attempts.shift();
+  const loss = describeOneSidedLoss(run.attempts.flat());
+  return loss === null ? round : { at: round.at, results: [], trouble: loss };
 };
 
 /** Each request's slots are spread evenly over the round, and the requests are staggered. */
@@ -160,7 +176,7 @@ const sendRound = async (run: Run, share: number, seen: ObjectCache, dropped: Ab
       sent.push(send(run, request, arm, pods[arm]));
     }
   if (sent.length > 0) {
-    const round = Promise.all(sent).then((all) => endRound(run, at, all, seen));
+    const round = Promise.all(sent).then(async (all) => withholdIfOneSided(run, await endRound(run, at, all, seen), all));
     run.reported = Promise.all([round, run.reported]).then(([ended]) => run.ended.push(ended));
   }
   await clock.sleepUntil(at + ROUND_MS, dropped);
@@ -175,7 +191,7 @@ export const createLoadGenerator = (
   if (load === undefined) return null;
   const run: Run = {
     ...{ context, target, load, over, lists: new Map(), pods: new Map(), turns: new Map() },
-    ...{ owed: [], ended: [], reported: Promise.resolve(), generated: [], inFlight: 0, pausedUntil: 0 },
+    ...{ owed: [], ended: [], attempts: [], reported: Promise.resolve(), generated: [], inFlight: 0, pausedUntil: 0 },
   };
   return {
     next: async (share, seen, dropped) => {
