@@ -1,4 +1,5 @@
 // `init`, `rbac` and `kubeconfig` as real processes against the sandbox.
+
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -6,6 +7,7 @@ import { parse, parseAllDocuments } from 'yaml';
 import { isAllowed } from '../../sandbox/cluster/access.ts';
 import { grantedRules, objectsIn } from '../../sandbox/examples/folder.ts';
 import { runWorkflow } from '../../sandbox/examples/jobs.ts';
+import { serveApp } from '../../sandbox/pod-app.ts';
 import { shopObjects } from '../../sandbox/shop.ts';
 import type { Shop } from '../acceptance/shop.ts';
 import { CHECKOUT, type Finished, type Laptop, onLaptop, withCluster } from './laptop.ts';
@@ -99,6 +101,26 @@ describe('init', () => {
         ...{ deployment: 'checkout', route: 'replicas', weights: '25, 50', interval: '1s', drain: '1s' },
       });
       expect(await playWorkflow(shop, repository)).toEqual(['promoted']);
+    }),
+  );
+
+  test(
+    'writes references for credentials, and the plan that it prints passes with them in the environment',
+    withCluster({ rps: 100 }, async (laptop, shop) => {
+      const served = serveApp(shop);
+      const { cli, read } = repositoryOf(laptop);
+      const secrets = { PROMETHEUS_CREDENTIALS: 'reader:Zq7password', LOAD_API_KEY: 'Zq7key' };
+      const prometheus = shop.prometheus.url.replace('//', `//${secrets.PROMETHEUS_CREDENTIALS}@`);
+
+      const { code, stdout, stderr } = await cli(`init --prometheus ${prometheus} --load /api/a?api_key=Zq7key`);
+
+      expect(code, stderr).toBe(0);
+      expect([stdout, stderr, read(WORKFLOW), read(CONFIG), read(RBAC)].join('')).not.toContain('Zq7');
+      expect([...stdout.matchAll(/^ {2}gh secret set (\w+)/gm)].map(([, name]) => name)).toEqual(Object.keys(secrets));
+      const [, flags] = /canary-rollout (plan .*) --as /.exec(stdout) ?? [];
+      const plan = await laptop.exec(['sh', '-c', `"$@" ${flags}`, 'sh', process.execPath, BIN], secrets).done;
+      expect(plan.code, plan.stderr).toBe(0);
+      expect(served.map(({ path }) => path)).toEqual(['/api/a?api_key=Zq7key']);
     }),
   );
 

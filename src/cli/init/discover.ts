@@ -18,6 +18,7 @@ import { findPrometheus, tryMetrics } from './find-metrics.ts';
 import { findRoute } from './find-route.ts';
 import { findDeployment, findRepository, withoutTag } from './find-workload.ts';
 import { preflightInput, type Stop } from './release.ts';
+import { replaceSecrets } from './secret-references.ts';
 
 /** Stands for the commit's tag while the configuration is checked. */
 export const NEXT_TAG = 'next';
@@ -48,7 +49,7 @@ export const inputOf = async (
 };
 
 const found = ({ terminal }: Cli, what: string, value: string): void =>
-  terminal.err(`${`${what}:`.padEnd(12)}${value}`);
+  terminal.err(`${`${what}:`.padEnd(12)}${replaceSecrets(value, 'labels', () => '***')}`);
 
 const PROVIDERS = ['prometheus', 'scrape', 'scrape-router', 'store'];
 

@@ -1,7 +1,9 @@
 // The config file and the workflow that `init` writes.
+
 import { parse } from 'yaml';
 import type { ConfigFile } from '../../config/file.ts';
 import { INPUTS } from '../../config/inputs/inputs.ts';
+import { holdsCredentials } from '../../config/providers/prometheus-address.ts';
 import { CONFIG_PATH, yamlOf } from '../../migrate/print/check.ts';
 import { CHECKOUT } from '../../migrate/print/files.ts';
 import { expression } from '../../migrate/row.ts';
@@ -13,22 +15,34 @@ export const DEFAULT_ACTION = 'OWNER/canary-rollout@v1';
 /** They describe this invocation, and not the release. */
 const LOCAL = ['command', 'kubeconfig', 'context', 'config', 'github-token'];
 
+export const isWritten = (name: string): boolean => !LOCAL.includes(name);
+
+/** A repository secret that stands for a credential in a flag. */
+export interface SecretReference {
+  readonly name: string;
+  readonly input: string;
+  /** Says which part of the flag it is, without its value. */
+  readonly label: string;
+}
+
 const FIRST = ['deployment', 'service', 'route', 'weights', 'interval', 'prometheus', 'metrics'];
 
 const inputsOf = (values: Values): typeof INPUTS => {
   const rank = (name: string): number => (FIRST.includes(name) ? FIRST.indexOf(name) : FIRST.length);
-  return INPUTS.filter(({ name }) => name in values && !LOCAL.includes(name)).sort(
-    (a, b) => rank(a.name) - rank(b.name),
-  );
+  return INPUTS.filter(({ name }) => name in values && isWritten(name)).sort((a, b) => rank(a.name) - rank(b.name));
 };
 
-/** The image changes with each commit, so it is in the workflow. */
-const isForConfig = ({ name, inConfigFile }: (typeof INPUTS)[number]): boolean => inConfigFile && name !== 'image';
+/** The image changes with each commit, and only a workflow can read secrets. */
+const isForConfig = ({ name, inConfigFile }: (typeof INPUTS)[number], values: Values): boolean => {
+  const text = values[name] ?? '';
+  const hasSecret = /\$\{\{\s*secrets\./.test(text) || (name === 'prometheus' && holdsCredentials(text));
+  return inConfigFile && name !== 'image' && !hasSecret;
+};
 
 /** Flags are validated before this, so their YAML parses. */
 export const configFile = (values: Values): ConfigFile => {
   const keys = inputsOf(values)
-    .filter(isForConfig)
+    .filter((input) => isForConfig(input, values))
     .map(({ name, type }) => {
       const text = values[name] ?? '';
       return [name, type === 'yaml' || type === 'boolean' || /^[1-9]\d*$/.test(text) ? parse(text) : text];
@@ -47,31 +61,43 @@ export const secretsOf = (values: Values): readonly string[] =>
 /** The inputs that are in the workflow, and so have to be flags on the command line. */
 export const workflowInputs = (values: Values): readonly string[] =>
   inputsOf(values)
-    .filter((input) => !isForConfig(input) && !input.secret && input.name !== 'namespace')
+    .filter((input) => !isForConfig(input, values) && !input.secret && input.name !== 'namespace')
     .map(({ name }) => name);
 
 export interface WorkflowOptions {
   readonly action: string;
   readonly branch: string;
+  readonly references: readonly SecretReference[];
 }
 
-export const workflowFile = (values: Values, { action, branch }: WorkflowOptions): ConfigFile => {
+const indent = (text: string): string => text.replace(/^(?=.)/gm, ' '.repeat(10));
+
+/** Helm's secrets are variables, so that no character in them can change how the line is split. */
+const renderEnv = (references: readonly SecretReference[]): string => {
+  const variables = references
+    .filter(({ input }) => input === 'helm')
+    .map(({ name }) => [name, expression(`secrets.${name}`)]);
+  return variables.length === 0 ? '' : `        env:\n${indent(yamlOf(Object.fromEntries(variables)))}`;
+};
+
+const listExtraPermissions = (values: Values): readonly string[] => [
+  ...(Object.keys(values).some((name) => name.endsWith('-login'))
+    ? ['  id-token: write # cloud authentication\n']
+    : []),
+  ...(/\bworkflow\s*:/.test(values['checks'] ?? '') ? ['  actions: write # workflows in `checks`\n'] : []),
+  ...(values['deployment-record'] === 'true' ? ['  deployments: write # deployment records\n'] : []),
+];
+
+export const workflowFile = (values: Values, { action, branch, references }: WorkflowOptions): ConfigFile => {
   const { deployment, config } = values;
   const inputs = inputsOf(values)
-    .filter((input) => !isForConfig(input))
+    .filter((input) => !isForConfig(input, values))
     .map(({ name, secret }) => [name, secret ? expression(`secrets.${secretOf(name)}`) : values[name]]);
   const given = {
     ...Object.fromEntries(inputs),
     ...(config !== undefined && config !== CONFIG_PATH && { config }),
     kubeconfig: expression('secrets.KUBECONFIG'),
   };
-  const more = [
-    ...(Object.keys(values).some((name) => name.endsWith('-login'))
-      ? ['  id-token: write # cloud authentication\n']
-      : []),
-    ...(/\bworkflow\s*:/.test(values['checks'] ?? '') ? ['  actions: write # workflows in `checks`\n'] : []),
-    ...(values['deployment-record'] === 'true' ? ['  deployments: write # deployment records\n'] : []),
-  ];
   const text = `name: release ${deployment}
 on:
   push:
@@ -82,7 +108,7 @@ permissions:
   contents: read
   pull-requests: write # the report, as a comment
   statuses: write # the commit status
-${more.join('')}
+${listExtraPermissions(values).join('')}
 # One release at a time. A new push waits instead of cancelling the running one.
 concurrency:
   group: release-${deployment}
@@ -97,8 +123,8 @@ jobs:
         with:
           persist-credentials: false
       - uses: ${action}
-        with:
-${yamlOf(given).replace(/^(?=.)/gm, ' '.repeat(10))}`;
+${renderEnv(references)}        with:
+${indent(yamlOf(given))}`;
   return { path: `.github/workflows/release-${deployment}.yml`, text };
 };
 

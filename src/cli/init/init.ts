@@ -1,4 +1,5 @@
 // `init`: writes the workflow, the config file and the RBAC file for one Deployment. It only reads from the cluster.
+
 import { lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { Option } from 'commander';
@@ -15,6 +16,7 @@ import { discover, inputOf, NEXT_TAG, readValues } from './discover.ts';
 import { configFile, DEFAULT_ACTION, rbacPath, secretsOf, type Values, workflowFile, workflowInputs } from './files.ts';
 import { tokenCommand } from './kubeconfig.ts';
 import { INTERRUPTED, reachCluster, type Stop, stopped } from './release.ts';
+import { type Referenced, referenceSecrets } from './secret-references.ts';
 
 const ACTION = /^(\.\/[\w./-]*|[\w.-]+\/[\w./-]+@[\w./-]+)$/;
 
@@ -49,20 +51,22 @@ const flagsError = (cli: Cli): string | null => {
   return wrong === null ? overwriteError(cli, [config, rbacPath(values)]) : `--config: ${wrong}`;
 };
 
-const filesOf = async (cli: Cli): Promise<Result<{ values: Values; files: readonly ConfigFile[] }, Stop>> => {
+const filesOf = async (cli: Cli): Promise<Result<Referenced & { readonly files: readonly ConfigFile[] }, Stop>> => {
   const wrong = flagsError(cli);
   if (wrong !== null) return problem(wrong);
   const cluster = await reachCluster(cli, readValues(cli, cli.run.inputs.values).settings);
   if (!cluster.ok) return cluster;
   const found = await discover(cli, cluster.value);
   if (!found.ok) return found;
-  const values = found.value;
-  const input = await inputOf(cli, values, cluster.value);
+  const input = await inputOf(cli, found.value, cluster.value);
   if (!input.ok) return input;
+  const referenced = referenceSecrets(found.value);
+  if (!referenced.ok) return referenced;
+  const { values, references } = referenced.value;
   const image = values['image']?.replaceAll(new RegExp(`:${NEXT_TAG}(?=,|$)`, 'g'), `:${expression('github.sha')}`);
   const workflow = workflowFile(
     { ...values, ...(image && { image }) },
-    { action: actionOf(cli), branch: branchOf(cli.workspace) },
+    { action: actionOf(cli), branch: branchOf(cli.workspace), references },
   );
   const files = [workflow, configFile(values), { path: rbacPath(values), text: await accountYaml(input.value) }];
   if (cli.run.cancelled.aborted) return problem(INTERRUPTED);
@@ -70,16 +74,32 @@ const filesOf = async (cli: Cli): Promise<Result<{ values: Values; files: readon
     cli,
     files.map(({ path }) => path),
   );
-  return taken === null ? ok({ values, files }) : problem(taken);
+  return taken === null ? ok({ values, references, files }) : problem(taken);
 };
 
 const quoted = (word: string): string => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
+/** A shell reads a repository secret from the variable of the same name. */
+const quoteWithVariables = (text: string): string =>
+  text
+    .split(/\$\{\{ secrets\.(\w+) \}\}/)
+    .map((part, index) => (index % 2 === 1 ? `"$${part}"` : part && quoted(part)))
+    .join('');
+
 const flagsOf = (values: Values, names: readonly string[]): readonly string[] =>
-  names.flatMap((name) => (values[name] === undefined ? [] : `--${name} ${quoted(values[name])}`));
+  names.flatMap((name) => (values[name] === undefined ? [] : `--${name} ${quoteWithVariables(values[name])}`));
 
 /** From the current directory, which may be below the repository root. */
 const shown = ({ workspace }: Cli, path: string): string => relative(process.cwd(), join(workspace, path));
+
+const describeReferences = ({ references }: Referenced): string => {
+  if (references.length === 0) return '';
+  const commands = references.map(({ name, input, label }) => `  gh secret set ${name}  # ${label} in --${input}\n`);
+  return `
+These values look like credentials, so the workflow reads them from repository secrets.
+Set each to the text that the flag had, and export it under the same name for step 2:
+${commands.join('')}`;
+};
 
 const nextSteps = (cli: Cli, values: Values, workflow: string): string => {
   const { namespace = '', kubeconfig = '', image, config } = values;
@@ -123,7 +143,7 @@ const init = async (cli: Cli): Promise<number> => {
     }
     cli.terminal.out(`Wrote ${shown(cli, path)}`, 'green');
   }
-  cli.terminal.out(nextSteps(cli, values, shown(cli, files[0]?.path ?? '')));
+  cli.terminal.out(`${describeReferences(made.value)}${nextSteps(cli, values, shown(cli, files[0]?.path ?? ''))}`);
   return EXIT.ok;
 };
 
@@ -131,7 +151,7 @@ export const INIT: Subcommand = {
   name: 'init',
   summary: 'Write a workflow, a config file and RBAC for a Deployment',
   details:
-    'Finds the Deployment, its Service, its route, Prometheus and a preset, and asks if there are several. Any other input is copied into the files. Nothing is written to the cluster.',
+    'Finds the Deployment, its Service, its route, Prometheus and a preset, and asks if there are several. Any other input is copied into the files, with references to repository secrets in place of credentials. Nothing is written to the cluster.',
   inputs: [
     'deployment',
     'image',
