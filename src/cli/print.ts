@@ -1,4 +1,5 @@
 // Prints an outcome: the action's report as text, or its `result` as JSON.
+
 import { systemClock } from '../adapters/clock.ts';
 import { inputNamed } from '../config/inputs/inputs.ts';
 import type { Finding } from '../findings/finding.ts';
@@ -11,6 +12,7 @@ import { plainText } from '../report/plain-text.ts';
 import { type ResultJson, resultOf } from '../report/result.ts';
 import type { Outcome } from '../rollout/model/outcome.ts';
 import type { Released } from '../rollout/reconciler/run-to-end.ts';
+import { toDefusedJson } from '../util/defuse.ts';
 import type { Cli } from './subcommand.ts';
 import { forTerminal } from './wording.ts';
 
@@ -60,6 +62,6 @@ export const keepReport = async (cli: Cli, ended: Released, reporting: Reporting
 /** A rejection is an error message, so its text goes to stderr. */
 export const printOutcome = (cli: Cli, ended: Released, reporting?: Reporting): void => {
   const { out, err } = cli.terminal;
-  if (isJson(cli)) out(JSON.stringify(resultIn(ended, reporting), null, 2));
+  if (isJson(cli)) out(toDefusedJson(resultIn(ended, reporting), 2));
   else (ended.outcome.kind === 'rejected' ? err : out)(reportText(cli, ended, reporting));
 };

@@ -1,6 +1,8 @@
 // Parses the command line and runs one subcommand.
+
 import { Command, CommanderError } from 'commander';
 import { secretsOf } from '../config/secrets/secrets.ts';
+import { defuseCommands } from '../util/defuse.ts';
 import { errorText } from '../util/format.ts';
 import { EXIT } from './exit-codes.ts';
 import { globalOptions, inputOptions, type Parsed, readFlags } from './flags.ts';
@@ -68,7 +70,7 @@ export const commandLine = (
     .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => command.name() })
     // Commander quotes an unknown option whole, and its value may be a secret.
     .configureOutput({
-      outputError: (text, write) => write(text.replace(/^(error: unknown option '[^=']*)=.*'/s, "$1'")),
+      outputError: (text, write) => write(defuseCommands(text.replace(/^(error: unknown option '[^=']*)=.*'/s, "$1'"))),
     })
     .showHelpAfterError(`Run \`${name} --help\` for usage.`)
     .addHelpText('after', examplesText(FIRST_STEPS, name))

@@ -1,10 +1,12 @@
 // `status`, once or with `--watch`.
+
 import { systemClock } from '../adapters/clock.ts';
 import { type Executed, execute, newIds } from '../frontend/execute.ts';
 import { clockTime } from '../report/numbers.ts';
 import { reasonOf } from '../report/result.ts';
 import { metricsText } from '../rollout/machine/describe-metrics.ts';
 import type { RolloutEntry } from '../rollout/model/outcome.ts';
+import { toDefusedJson } from '../util/defuse.ts';
 import type { Ms } from '../util/units.ts';
 import { EXIT, exitCodeOf } from './exit-codes.ts';
 import { captureKeys } from './live.ts';
@@ -47,7 +49,7 @@ const presenter = (cli: Cli): ((polled: Executed, entries: readonly RolloutEntry
       const views = entries.length === 0 ? [NONE] : entries.map((entry) => entryView(entry, now, paint));
       return draw(`\n${[...views, paint('dim', 'Ctrl-C stops watching, and changes nothing')].join('\n\n')}`);
     }
-    const lines = isJson(cli) ? [JSON.stringify(resultIn(ended, reporting))] : linesOf(entries, now);
+    const lines = isJson(cli) ? [toDefusedJson(resultIn(ended, reporting))] : linesOf(entries, now);
     for (const line of lines) if (!printed.includes(line)) out(isJson(cli) ? line : `${clockTime(now)}  ${line}`);
     printed = lines;
   };

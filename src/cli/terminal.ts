@@ -1,9 +1,11 @@
 // Results go to stdout. Progress, warnings and questions go to stderr.
+
 import { styleText } from 'node:util';
 import { createLogUpdate } from 'log-update';
 import { inPieces } from '../config/secrets/secrets.ts';
 import type { Environment } from '../ports/host.ts';
 import { visible } from '../report/escape.ts';
+import { defuseCommands } from '../util/defuse.ts';
 import { pieceRedactor } from '../util/redact.ts';
 
 export type Style = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
@@ -14,7 +16,7 @@ export interface Terminal {
   readonly isInteractive: boolean;
   /** stdout and stderr are terminals that can redraw. */
   readonly isLive: boolean;
-  /** Writes a line to stdout, without secrets or control characters. */
+  /** Writes a line to stdout, without secrets, control characters or workflow commands. */
   readonly out: (text: string, style?: Style) => void;
   /** The same for stderr. It appears above the live view. */
   readonly err: (text: string, style?: Style) => void;
@@ -49,7 +51,7 @@ export const createTerminal = (environment: Environment): Terminal => {
   const writer = (stream: NodeJS.WriteStream): Terminal['out'] => {
     const paint = paintFor(stream, environment);
     return (text, style) => {
-      const clean = visible(hide(text));
+      const clean = defuseCommands(visible(hide(text)));
       if (shown !== null) view.clear();
       stream.write(`${style === undefined ? clean : paint(style, clean)}\n`);
       if (shown !== null) view(shown);

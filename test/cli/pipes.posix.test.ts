@@ -33,6 +33,23 @@ describe.concurrent('without a terminal', () => {
   );
 
   test(
+    "the API server's text cannot issue workflow commands, and JSON still parses to that text",
+    withCluster({}, async (laptop, shop) => {
+      const message = 'denied ##[error]forged\n::stop-commands::x';
+      shop.cluster.faults.push({
+        matches: ({ verb, resource }) => verb === 'create' && resource === 'deployments',
+        answer: { kind: 'status', code: 422, reason: 'Invalid', message },
+      });
+      const text = await laptop.run(['plan', ...RELEASE]);
+      const json = await laptop.run(['plan', ...RELEASE, ...JSON_OUTPUT]);
+
+      expect(text.stderr).toContain('forged');
+      for (const { stdout, stderr } of [text, json]) expect(`${stdout}\n${stderr}`).not.toMatch(/##\[|^\s*::/m);
+      expect(resultOf(json).reason).toContain('##[error]forged');
+    }),
+  );
+
+  test(
     'a bad version exits with 1',
     withCluster({ rps: 50 }, async (laptop, shop) => {
       const metrics = ['--prometheus', shop.prometheus.url, '--metrics-file', laptop.write('m.yml', ERRORS_METRIC)];

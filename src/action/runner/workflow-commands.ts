@@ -1,3 +1,5 @@
+import { defuseCommands } from '../../util/defuse.ts';
+
 /**
  * Workflow commands (`::name key=value::data`), escaped as @actions/core does. A separate sink keeps them in order with
  * the log lines, and testable.
@@ -18,12 +20,5 @@ export const command = (
   return `::${name}${pairs.length === 0 ? '' : ` ${pairs.join(',')}`}::${data(text)}`;
 };
 
-/**
- * The runner takes a line that begins with `::` (after white space) for a command, and the older `##[` anywhere in a
- * line (runner: ActionCommand.cs). Hostile text must do neither.
- */
-export const neutralised = (line: string): string =>
-  line
-    .replace(/[\r\n]+/g, ' ')
-    .replace(/##(?=\[)/g, '# #')
-    .replace(/^(\s*):(?=:)/, '$1: ');
+/** Makes one line that the runner does not take for a command. */
+export const neutralised = (line: string): string => defuseCommands(line.replace(/[\r\n]+/g, ' '));
