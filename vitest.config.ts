@@ -15,7 +15,7 @@ const SLOW = [
   'test/acceptance/application-{cases,kill-points}.test.ts',
   'test/acceptance/{load,one-round,selector,selector-crash-points,sticky}.test.ts',
   'test/acceptance/{realistic-app,github-rate-limit,waits,log-volume}.test.ts',
-  'test/acceptance/{after-a-halt,promotion-safety,run-order,trouble-by-phase}.test.ts',
+  'test/acceptance/{after-a-halt,outage,promotion-safety,run-order,trouble-by-phase}.test.ts',
   'test/acceptance/{engines-outcomes,examples,examples-whole,monorepo,provider-examples,vendors}.test.ts',
 ];
 /** They need a real process: its post step, its signals, its proxy, code that is loaded late. The others have the same text and a clock that jumps. */

@@ -106,6 +106,7 @@ const prepare = (suites: readonly Suite[]): void => {
   keepBundle();
   const groups = new Set(['tier1', ...suites.flatMap(({ components = [] }) => components)]);
   execFileSync(join(import.meta.dirname, 'stack/build.sh'), [...groups], { stdio: ['ignore', 'ignore', 'inherit'] });
+  for (const suite of suites) suite.prepare?.();
 };
 
 try {

@@ -10,6 +10,8 @@ export interface Suite {
   readonly releases?: number;
   /** What `build.sh` has to build for it beside tier 1. */
   readonly components?: readonly string[];
+  /** Fetches anything else that it needs, before the stack loses the network. */
+  readonly prepare?: () => void;
   /** Needs a larger machine than the nightly run has: it is no part of the full form. */
   readonly isOnlyByName?: true;
   run(context: Context): Promise<void>;

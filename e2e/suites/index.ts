@@ -14,6 +14,7 @@ import { fitness } from './fitness.ts';
 import { gitops } from './gitops.ts';
 import { good } from './good.ts';
 import { grpc } from './grpc.ts';
+import { harm } from './harm.ts';
 import { hundred } from './hundred.ts';
 import { jobs } from './jobs.ts';
 import { judgement } from './judgement.ts';
@@ -66,6 +67,7 @@ export const SUITES: readonly Suite[] = [
   measures,
   receivers,
   rollback,
+  harm,
   good,
   routes,
   bad,
@@ -104,6 +106,7 @@ export const SHORT: readonly Suite[] = [
   race,
   rollback,
   watchdog,
+  harm,
   good,
   commands,
   conformance,

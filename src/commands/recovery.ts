@@ -1,4 +1,3 @@
-import { isRevert } from './revert.ts';
 import type { Finding } from '../findings/finding.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
@@ -24,6 +23,7 @@ import { type Held, type Opening, reconnect, takeOver } from '../rollout/reconci
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { runOrderFinding } from '../rules/run-order.ts';
 import type { Ms } from '../util/units.ts';
+import { isRevert } from './revert.ts';
 
 // Releases that must not start, by the order of workflow runs: a push that was overtaken, and a rollback that is re-run.
 

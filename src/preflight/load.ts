@@ -8,7 +8,16 @@ import type { ObjectCache, Permission } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { LoadSender } from '../ports/load-sender.ts';
 import type { Workload } from '../ports/workload.ts';
-import { isSafeMethod, type LoadMethod, type LoadResponse, type PlannedLoad, type PlannedRequest, ROUND_MS, requestText, type Unsent } from '../rollout/model/load.ts';
+import {
+  isSafeMethod,
+  type LoadMethod,
+  type LoadResponse,
+  type PlannedLoad,
+  type PlannedRequest,
+  ROUND_MS,
+  requestText,
+  type Unsent,
+} from '../rollout/model/load.ts';
 import type { Plan, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { loadTargetOf } from '../rollout/reconciler/load.ts';
@@ -78,7 +87,8 @@ const tryOnStable = async (
   const trials = load.requests.map(async (request, index): Promise<readonly Trial[]> => {
     if (!isSafeMethod(request.method)) return [];
     const to = loadTargetOf(target, request.port, 'stable', pod);
-    if (to === null) return [{ request, response: { kind: 'unsent', why: `the pods have no port named ${request.port}` } }];
+    if (to === null)
+      return [{ request, response: { kind: 'unsent', why: `the pods have no port named ${request.port}` } }];
     return [{ request, response: await sender.send(load, index, to, signal) }];
   });
   return (await Promise.all(trials)).flat();

@@ -1,12 +1,12 @@
-import { startServer } from '../adapters/http/server.ts';
-import { LONG, pass } from './lifecycle.ts';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { rightsIn } from '../../e2e/harness/roles.ts';
 import { type AppOptions, type Served, serveApp } from '../../sandbox/pod-app.ts';
 import { blocksOn } from '../../sandbox/runner/workflow.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { startServer } from '../adapters/http/server.ts';
 import { expectFinding, rulesIn } from './findings.ts';
+import { LONG, pass } from './lifecycle.ts';
 import { HOLDING } from './log-lines.ts';
 import { serve } from './serve.ts';
 import {
@@ -311,14 +311,16 @@ describe.concurrent('`load` and broken connections', () => {
     return () => ++count % 3 === 0;
   };
 
-  test.each(['content-length', 'chunked'] as const)('rolls back a canary that cuts off a third of its %s responses', (cutOff) =>
-    inShop({}, async (shop) => {
-      const isDue = everyThird();
-      serveApp(shop, { change: onCanary((reply) => (isDue() ? { ...reply, cutOff } : reply)) });
+  test.each(['content-length', 'chunked'] as const)(
+    'rolls back a canary that cuts off a third of its %s responses',
+    (cutOff) =>
+      inShop({}, async (shop) => {
+        const isDue = everyThird();
+        serveApp(shop, { change: onCanary((reply) => (isDue() ? { ...reply, cutOff } : reply)) });
 
-      expectFailed(await shop.release(LOAD), 'load: errors');
-      expect(firstWeightAt(shop)).toBe(Number.POSITIVE_INFINITY);
-    })(),
+        expectFailed(await shop.release(LOAD), 'load: errors');
+        expect(firstWeightAt(shop)).toBe(Number.POSITIVE_INFINITY);
+      })(),
   );
 
   test.each([{ 'Content-Length': '200' }, {}])('counts a response of `load-url` that is cut off, with %j', (framing) =>
@@ -332,7 +334,10 @@ describe.concurrent('`load` and broken connections', () => {
       });
       onTestFinished(server.close);
 
-      expectFailed(await shop.release({ ...LOAD, ...PUBLIC, 'load-headers': '', 'load-url': server.origin }), 'load: errors');
+      expectFailed(
+        await shop.release({ ...LOAD, ...PUBLIC, 'load-headers': '', 'load-url': server.origin }),
+        'load: errors',
+      );
     })(),
   );
 
@@ -361,7 +366,7 @@ describe.concurrent('`load` and broken connections', () => {
   );
 
   test(
-    "does not pass a canary while only its requests go missing, and says so",
+    'does not pass a canary while only its requests go missing, and says so',
     inShop({}, async (shop) => {
       serveApp(shop);
       const isDue = everyThird();
@@ -391,7 +396,9 @@ test.each([
 );
 
 test('`rate: 0` is rejected with one error', async () => {
-  expect(rulesIn(await releaseWithoutCluster({ load: '- { path: /, rate: 0 }', interval: '1m' }))).toEqual(['invalid-type']);
+  expect(rulesIn(await releaseWithoutCluster({ load: '- { path: /, rate: 0 }', interval: '1m' }))).toEqual([
+    'invalid-type',
+  ]);
 });
 
 test.each([

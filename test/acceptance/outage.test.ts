@@ -98,7 +98,9 @@ const withUsers = (setup: Setup, body: (shop: Shop, deploy: Deploy) => Promise<v
     shop.traffic.start({ rps: 10, target: users });
     const planInputs = app?.inputs(GOOD) ?? (setup.plan === 'last-step' ? { 'promote-at': 'last-step' } : {});
     try {
-      await body(shop, (inputs) => shop.release({ ...routeInputs, ...planInputs, ...inputs }, { ...app?.run, ...LONG }));
+      await body(shop, (inputs) =>
+        shop.release({ ...routeInputs, ...planInputs, ...inputs }, { ...app?.run, ...LONG }),
+      );
     } finally {
       app?.close();
     }

@@ -110,7 +110,11 @@ describe('a revert after `until: promotion`', () => {
 test(
   'a revert ends a rollout whose job died while it waited for approval',
   inShop({ rps: 20 }, async (shop) => {
-    const inputs = { weights: '', interval: '', steps: '[{ weight: 20, interval: 1s, approval: true }, { weight: 60 }]' };
+    const inputs = {
+      weights: '',
+      interval: '',
+      steps: '[{ weight: 20, interval: 1s, approval: true }, { weight: 60 }]',
+    };
     const run = begin(shop, inputs, LONG);
     await run.said(/aiting for approval/);
     await run.die();

@@ -2,6 +2,8 @@
 export interface Behaviour {
   /** Share of requests that fail, 0 to 1, while all is well around the pod. */
   readonly errorRate: number;
+  /** True if a failing request is cut off in its body, instead of being answered with 500. */
+  readonly cutsOff: boolean;
   readonly latencyMs: number;
   /** Time to answer for 2 % of requests, so that it is the p99. */
   readonly latencyP99Ms: number;
@@ -27,6 +29,7 @@ export const behaviourOf = (annotations: Readonly<Record<string, string>>, tag: 
   return {
     // A release adds its own failures to those that the app has always had.
     errorRate: Number(annotations['farm/error-rate'] ?? 0) + (ofTag(tag, 'bad', 50) ?? 0) / 100,
+    cutsOff: tag.includes('cutoff'),
     latencyMs,
     latencyP99Ms: Number(annotations['farm/latency-p99-ms'] ?? latencyMs),
     drainMs: drain === undefined ? null : durationMs(drain),

@@ -10,6 +10,12 @@ interface Open extends Connection {
   busy: number;
 }
 
+/** As a worker does that crashes after its headers. */
+const cutOff = (response: http.ServerResponse): void => {
+  response.writeHead(200, { 'content-type': 'application/json', 'content-length': 200 });
+  response.write('{', () => response.destroy());
+};
+
 const answer = (open: Open, response: http.ServerResponse): void => {
   const { pod } = open;
   const { fails, ms } = nextOutcome(pod);
@@ -24,7 +30,7 @@ const answer = (open: Open, response: http.ServerResponse): void => {
     response.end(JSON.stringify(pod.identity));
     record(pod.http, String(code), ms);
   };
-  setTimeout(send, ms);
+  setTimeout(fails && pod.behaviour.cutsOff ? () => cutOff(response) : send, ms);
 };
 
 /** As nobody answers for a pod that is gone. Under TLS there is no way to reset. */

@@ -1,14 +1,22 @@
 // Generates the requests of `load` at a fixed rate, whether or not earlier ones were answered.
-import { type Attempt, describeOneSidedLoss, MAX_COMPARED_ROUNDS } from './unsent-load.ts';
+
 import { isReady } from '../../kube/objects/conditions.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import type { LoadTarget } from '../../ports/load-sender.ts';
 import type { Arm, Ms } from '../../util/units.ts';
-import { type Generated, type LoadResult, type LoadRound, type PlannedLoad, ROUND_MS, type Unsent } from '../model/load.ts';
+import {
+  type Generated,
+  type LoadResult,
+  type LoadRound,
+  type PlannedLoad,
+  ROUND_MS,
+  type Unsent,
+} from '../model/load.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Sample } from '../model/sample.ts';
 import type { ReconcileContext } from './context.ts';
 import { portOn } from './smoke.ts';
+import { type Attempt, describeOneSidedLoss, MAX_COMPARED_ROUNDS } from './unsent-load.ts';
 
 const LIST_EVERY_MS: Ms = 10_000;
 const LIST_DEADLINE_MS: Ms = 5_000;
@@ -176,7 +184,9 @@ const sendRound = async (run: Run, share: number, seen: ObjectCache, dropped: Ab
       sent.push(send(run, request, arm, pods[arm]));
     }
   if (sent.length > 0) {
-    const round = Promise.all(sent).then(async (all) => withholdIfOneSided(run, await endRound(run, at, all, seen), all));
+    const round = Promise.all(sent).then(async (all) =>
+      withholdIfOneSided(run, await endRound(run, at, all, seen), all),
+    );
     run.reported = Promise.all([round, run.reported]).then(([ended]) => run.ended.push(ended));
   }
   await clock.sleepUntil(at + ROUND_MS, dropped);
