@@ -6,6 +6,7 @@ import { waitsForApproval } from '../rollout/machine/waiting.ts';
 import { countsCohort } from '../rollout/model/cohort.ts';
 import type { ContainerImage } from '../rollout/model/plan.ts';
 import type { Rollout, Unwatched, Wait } from '../rollout/model/rollout.ts';
+import { findStableRequirement } from '../rollout/model/serving.ts';
 import { formatCount, formatDuration, formatTime, formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import { canaryEnds, ways } from './commands.ts';
@@ -121,7 +122,7 @@ const deployLine = (rollout: Rollout): Inline => {
 };
 
 const stableFirstLine = (rollout: Rollout, since: Ms, now: Ms): Inline =>
-  say`The pause expires at ${instant(holdEnd(rollout, since), now)} (${code('hold')}: ${formatDuration(rollout.plan.conduct.holdMs)}). After that, a sweep or the next run checks stable. If stable is ready with the new image, the rollout finishes. If it is ready with the old image, all traffic returns to it. Otherwise the rollout halts and the canary keeps serving.`;
+  say`The pause expires at ${instant(holdEnd(rollout, since), now)} (${code('hold')}: ${formatDuration(rollout.plan.conduct.holdMs)}). After that, a sweep or the next run checks stable. If stable is ready with the new image, the rollout finishes. If it is ready with the old image, all traffic returns to it. Otherwise the rollout halts and the canary keeps ${findStableRequirement(rollout.plan) === null ? 'serving' : 'its weight'}.`;
 
 const SPANS = 5;
 

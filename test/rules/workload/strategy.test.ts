@@ -1,7 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { refKey } from '../../../src/kube/objects/objects.ts';
 import type { RolloutPolicy, Until } from '../../../src/rollout/model/spec.ts';
+import { routers } from '../../../src/routers/index.ts';
+import { nginx } from '../../../src/routers/nginx/nginx.ts';
 import { strategy } from '../../../src/rules/workload/strategy.ts';
-import { PODS } from '../../rollout/plan.ts';
+import { aSpec } from '../../fakes/spec.ts';
+import { aPlan, PODS } from '../../rollout/plan.ts';
 import { deployment, ofRule } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
 
@@ -88,4 +92,44 @@ describe('the time that pods have to become available', () => {
 test('a history of no earlier version is told, since a rollback needs one', () => {
   expect(marksOf(found(seconds({ revisionHistoryLimit: 0 })))).toEqual(['warning unsafe-strategy']);
   expect(found(seconds({ revisionHistoryLimit: 1 }))).toEqual([]);
+});
+
+describe('`allow: Recreate` on each router', () => {
+  const planOn = (name: string) => ({ abilities: routers.find((router) => router.name === name)?.abilities ?? PODS });
+  const ALLOWED = { surroundings: { ...aSpec().surroundings, allow: ['Recreate'] } };
+
+  test('is offered wherever the canary serves alone', () => {
+    const offers = (name: string): boolean => found(RECREATE, { plan: planOn(name) })[0]?.allow === 'Recreate';
+
+    expect(routers.flatMap(({ name }) => (offers(name) ? [] : [name])).sort()).toEqual([
+      'nginx',
+      'replicas',
+      'traefik',
+    ]);
+  });
+
+  test('is accepted on Traefik, with the setting that it depends on', () => {
+    expect(found(RECREATE, { plan: planOn('traefik'), spec: ALLOWED })).toMatchObject([
+      { ...ofRule('strategy-recreate', 'allowEmptyServices'), allow: 'Recreate' },
+    ]);
+  });
+
+  test.each([
+    ['traefik', 'Recreate'],
+    ['nginx-ingress-controller', undefined],
+  ])('on an Ingress whose status is written by %s is %s', (manager, allow) => {
+    const ref = {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'Ingress',
+      plural: 'ingresses',
+      namespace: 'shop',
+      name: 'web',
+    };
+    const managedFields = [{ manager, operation: 'Update', fieldsV1: { 'f:status': { 'f:loadBalancer': {} } } }];
+    const ingress = { apiVersion: ref.apiVersion, kind: ref.kind, metadata: { name: 'web', managedFields } };
+    const cache = { objects: new Map([[refKey(ref), ingress]]), lists: new Map() };
+    const abilities = nginx.narrowAbilities?.(nginx.abilities, cache, { ...aPlan().target, routes: [ref] }) ?? PODS;
+
+    expect(found(RECREATE, { plan: { abilities }, spec: ALLOWED })[0]?.allow).toBe(allow);
+  });
 });

@@ -6,7 +6,8 @@ with:
   route: nginx/web
 ends: rejected unsafe-strategy
 rules: [strategy-recreate]
-shows: ["allow: Recreate", RollingUpdate]
+shows: [RollingUpdate, "503"]
+hides: ["allow: Recreate"]
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -6,7 +6,8 @@ with:
 users: ingress/logs-kibana
 ends: rejected unsafe-strategy
 rules: [strategy-recreate]
-shows: ["allow: Recreate"]
+shows: [RollingUpdate, "503"]
+hides: ["allow: Recreate"]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -3,7 +3,8 @@ source: 5stackgg/5stack-example-plugin, k8s/base/deployment.yaml
 base: [deployment, service, ingress]
 ends: rejected unsafe-strategy
 rules: [strategy-recreate]
-shows: [Recreate, RollingUpdate, "allow: Recreate"]
+shows: [Recreate, RollingUpdate, "503"]
+hides: ["allow: Recreate"]
 ---
 kind: Deployment
 spec:
