@@ -135,7 +135,7 @@ describe('`allow` for a strategy is offered and accepted only where no request i
       expect(listOffers(rejected)).toEqual(isSafe ? [entry] : []);
       if (isSafe) return expectNoneLost(shop, allowed);
       expectStatus(allowed, 'rejected', 'unsafe-strategy', 1);
-      expect(allowed.summary).toContain(`\`allow: ${entry}\` does not apply`);
+      expect(allowed.summary).toContain(`\`${entry}\` does not apply`);
       expect(shop.cluster.writes()).toEqual([]);
     }),
   );

@@ -100,7 +100,7 @@ const assessConsequence = (plan: Plan, gap: Gap, allow: readonly string[]): Cons
     if (acceptsDowntime) return { text, allow: DOWNTIME };
     if (given === undefined) return { text };
     const advice = canAcceptDowntime(plan) && `To accept an outage in every release, set \`allow: ${DOWNTIME}\`.`;
-    return { text: `${text} \`allow: ${given}\` does not apply here.`, ...(advice && { advice }) };
+    return { text: `${text} The \`allow\` entry \`${given}\` does not apply here.`, ...(advice && { advice }) };
   }
   const entry = given === undefined && acceptsDowntime ? DOWNTIME : gap.allow;
   const doubt = plan.abilities.needsReadyStable;
