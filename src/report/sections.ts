@@ -6,12 +6,14 @@ import { waitsForApproval } from '../rollout/machine/waiting.ts';
 import { countsCohort } from '../rollout/model/cohort.ts';
 import type { ContainerImage } from '../rollout/model/plan.ts';
 import type { Rollout, Unwatched, Wait } from '../rollout/model/rollout.ts';
+import { findStableRequirement } from '../rollout/model/serving.ts';
 import { formatCount, formatDuration, formatTime, formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import { canaryEnds, ways } from './commands.ts';
 import { code, type Inline, joined, link, prose, say, strong, toMarkdown } from './inline.ts';
 import { loadLines } from './load.ts';
 import { clockMinute, clockTime, instant, instantOfDay } from './numbers.ts';
+import { adviseKeepingStable } from './outage.ts';
 import { rollbackList, whatFailed } from './rollback.ts';
 import {
   approvalEnd,
@@ -114,13 +116,13 @@ const deployLine = (rollout: Rollout): Inline => {
   const analysed = target.template === null ? images : say`the whole pod template, with ${images}`;
   if (isNewStable(rollout)) return say`Stable already runs the analysed image. ${code('resume')} finishes the rollout.`;
   const meanwhile = rollout.plan.abilities.allTraffic
-    ? say`Stable gets no traffic meanwhile. The canary serves all users, so keep its Deployment, its Service and its backend in the route. Then ${code('resume')} waits for stable, shifts traffic back to it in analysed steps`
+    ? say`Stable gets no traffic meanwhile. The canary serves all users, so keep its Deployment, its Service and its backend in the route.${adviseKeepingStable(rollout)} Then ${code('resume')} waits for stable, shifts traffic back to it in analysed steps`
     : say`The canary's pods keep their share of the traffic during stable's rolling update. Then ${code('resume')} waits for stable`;
   return say`${strong(say`Now update the Deployment ${target.deployment} with your own deploy step`)} (Helm, Kustomize, a GitOps commit) to exactly what was analysed: ${analysed}. ${meanwhile} and ${canaryEnds(target, 'one')}.`;
 };
 
 const stableFirstLine = (rollout: Rollout, since: Ms, now: Ms): Inline =>
-  say`The pause expires at ${instant(holdEnd(rollout, since), now)} (${code('hold')}: ${formatDuration(rollout.plan.conduct.holdMs)}). After that, a sweep or the next run checks stable. If stable is ready with the new image, the rollout finishes. If it is ready with the old image, all traffic returns to it. Otherwise the rollout halts and the canary keeps serving.`;
+  say`The pause expires at ${instant(holdEnd(rollout, since), now)} (${code('hold')}: ${formatDuration(rollout.plan.conduct.holdMs)}). After that, a sweep or the next run checks stable. If stable is ready with the new image, the rollout finishes. If it is ready with the old image, all traffic returns to it. Otherwise the rollout halts and the canary keeps ${findStableRequirement(rollout.plan) === null ? 'serving' : 'its weight'}.`;
 
 const SPANS = 5;
 

@@ -3,6 +3,7 @@ import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Event, Observation, Rollout, StageName } from '../model/rollout.ts';
+import { describeStableRequirement, findUnmetRequirement } from '../model/serving.ts';
 import { allTrafficOf, outsideText } from './bypass-traffic.ts';
 import { leavesAfterStep, obey, requestApproval, skipRest } from './commands.ts';
 import { withEffects } from './effects.ts';
@@ -47,10 +48,18 @@ const decide = (recorded: Rollout, event: Event): Rollout => {
     return end(recorded, 'halted', { code: 'lock-lost', text, metric: null }, now);
   }
   // The time up to now counts by what was so until now: a pause that ends with this event was one.
-  const ticked = tickClock(recorded, now);
+  const ticked = tickClock(withOutageWarning(recorded), now);
   let current = refreshRecord(asked(ticked, event), now);
   for (let next = advance(current, now); next !== current; next = advance(current, now)) current = next;
   return withEffects({ ...current, waits: waitsOf(current, now) }, now);
+};
+
+/** An outage that ends before the rollout does would otherwise leave no trace in a green report. */
+const withOutageWarning = (rollout: Rollout): Rollout => {
+  const requirement = findUnmetRequirement(rollout);
+  if (requirement === null) return rollout;
+  const warning = `Stable lost all ready pods. ${describeStableRequirement(requirement)}`;
+  return rollout.warnings.includes(warning) ? rollout : { ...rollout, warnings: [...rollout.warnings, warning] };
 };
 
 const asked = (rollout: Rollout, event: Event): Rollout => {
@@ -318,16 +327,18 @@ const afterHalt = (rollout: Rollout, observed: Observation, now: Ms): Rollout =>
 
 /**
  * After `until: promotion` the user's deploy step or GitOps controller updates stable, and the action never writes it. The
- * commit may be in Git already, so a newer release waits for the sync. Only `abort`, `hold` or a halt give that up.
+ * commit may be in Git already, so a newer release waits for the sync. Only a revert, `abort`, `hold` or a halt give
+ * that up.
  */
 const afterDeployStep = (rollout: Rollout, observed: Observation, now: Ms): Rollout => {
   const { reason, haltedBy } = rollout;
   if (observed.progress?.kind === 'done' && (reason === null || !wasRejected(rollout))) return finish(rollout, now);
+  const { stable } = observed;
+  const isOther = stable !== null && stable.isReleased !== true;
+  if (reason?.isRevert === true && isOther) return undo(rollout, reason, now);
   const waitsForSync = reason?.code === 'superseded' && haltedBy === undefined;
   const why = (waitsForSync ? null : reason) ?? holdOver(rollout, now);
   if (why === null) return wait(rollout, now);
-  const { stable } = observed;
-  const isOther = stable !== null && stable.isReleased !== true;
   // A version that nobody analysed gets traffic only when a person has seen the halt, and asks again.
   if (isOther && (isOldVersion(rollout.plan, stable) || haltedBy !== undefined)) return undo(rollout, why, now);
   if (why.code === 'hold-expired' && stable?.isReleased === true && !rollout.checks) return wait(rollout, now);
