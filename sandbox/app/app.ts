@@ -1,7 +1,7 @@
 // A realistic application and its users: routes, a status mix, probes and scrapes in the counters, and a scrape offset per pod.
 import { append, type Samples } from '../prometheus/samples.ts';
 import { namedStreams } from '../random.ts';
-import { countInPod, countInRouter, newTarget, type Target } from './exporters.ts';
+import { countInPod, countInRouter, deleteService, newTarget, type Target } from './exporters.ts';
 import { HANGS, type Response, ROUTES, type Scenario } from './scenario.ts';
 import { type Visitor, visitorsOf } from './sessions.ts';
 
@@ -52,6 +52,7 @@ interface Pod {
   readonly name: string;
   readonly isNew: boolean;
   readonly nth: number;
+  readonly index: number;
   readonly createdAt: number;
   /** Offset of its probes and scrapes, 0 to 1. */
   readonly phase: number;
@@ -73,6 +74,7 @@ interface State {
   readonly routerPhase: number;
   readonly totals: { users: number; onNew: number; harmed: number };
   inFlight: { readonly at: number; readonly finish: () => void }[];
+  ticks: number;
   newPods: number;
   firstOnNewAt: number | null;
 }
@@ -86,6 +88,7 @@ const syncPods = (state: State, now: number): void => {
   for (const { name, isNew, isReady } of listed) {
     const pod = state.pods.get(name) ?? {
       ...{ name, isNew, nth: isNew ? state.newPods++ : -1, createdAt: now, phase: state.random.phases() },
+      index: state.pods.size,
       ...{ target: newTarget(), isReady, readyAt: null, startedAt: now, firstUserAt: null, served: 0 },
     };
     pod.isReady = isReady;
@@ -170,6 +173,7 @@ const secondsOnNew = ({ firstOnNewAt }: State, now: number): number =>
 const serveUsers = (state: State, backends: readonly Backend[], now: number): void => {
   const { scenario, totals } = state;
   const newShare = shareOfNew(state, backends);
+  const age = (state.ticks * TICK_MS) / 1000;
   for (let left = arrivals(state, scenario.rps ?? 50); left > 0; left -= 1) {
     const visitor = state.visitor(now);
     const to = destination(state, backendsFor(visitor, backends));
@@ -179,8 +183,14 @@ const serveUsers = (state: State, backends: readonly Backend[], now: number): vo
     if (pod.isNew) state.firstOnNewAt ??= now;
     const healthy = healthyResponse(state, visitor);
     const change = scenario.change?.(healthy, {
-      ...{ isNew: pod.isNew, nth: pod.nth, served: pod.served, busySeconds: (now - pod.firstUserAt) / 1000 },
-      ...{ random: state.random.fault, newShare, seconds: secondsOnNew(state, now) },
+      ...{
+        isNew: pod.isNew,
+        nth: pod.nth,
+        pod: pod.index,
+        served: pod.served,
+        busySeconds: (now - pod.firstUserAt) / 1000,
+      },
+      ...{ random: state.random.fault, newShare, seconds: secondsOnNew(state, now), age },
     });
     // The cookie comes with the response.
     if (visitor !== null && pinsClients(backends) && change?.code !== HANGS) visitor.pinned = to.service;
@@ -229,7 +239,18 @@ const probeAndScrape = (state: State, pod: Pod, now: number): void => {
   }
 };
 
+/**
+ * Traefik deletes the series of a Service that has left its configuration, after one last scrape (`Collect` in
+ * pkg/observability/metrics/prometheus.go). The next canary's counters start at 0. The other routers keep counting.
+ */
+const scrapeRouter = (state: State, backends: readonly Backend[], now: number): void => {
+  scrape(state, state.router, now);
+  const hasCanary = backends.some(({ service }) => service === CANARY_SERVICE);
+  if (state.scenario.exporter === 'traefik' && !hasCanary) deleteService(state.router, CANARY_SERVICE);
+};
+
 const tick = (state: State, now: number): void => {
+  state.ticks += 1;
   syncPods(state, now);
   for (const { at, finish } of state.inFlight) if (at <= now) finish();
   state.inFlight = state.inFlight.filter(({ at }) => at > now);
@@ -237,7 +258,7 @@ const tick = (state: State, now: number): void => {
   serveUsers(state, backends, now);
   serveClient(state, backends, now);
   for (const pod of state.pods.values()) probeAndScrape(state, pod, now);
-  if (isDue(now, state.platform.scrapeMs, state.routerPhase)) scrape(state, state.router, now);
+  if (isDue(now, state.platform.scrapeMs, state.routerPhase)) scrapeRouter(state, backends, now);
 };
 
 export const createApp = (scenario: Scenario, platform: Platform, seed: number): App => {
@@ -247,7 +268,7 @@ export const createApp = (scenario: Scenario, platform: Platform, seed: number):
   const state: State = {
     visitor: sessions === undefined ? () => null : visitorsOf(sessions, rps, streams('sessions')),
     ...{ scenario, platform, random, pods: new Map(), router: newTarget(), routerPhase: random.phases() },
-    ...{ totals: { users: 0, onNew: 0, harmed: 0 }, inFlight: [], newPods: 0, firstOnNewAt: null },
+    ...{ totals: { users: 0, onNew: 0, harmed: 0 }, inFlight: [], ticks: 0, newPods: 0, firstOnNewAt: null },
   };
   return { tick: (now) => tick(state, now), totals: () => ({ ...state.totals }) };
 };

@@ -114,6 +114,16 @@ const countInNginx = (target: Target, service: string, { code, ms }: Response): 
   observe(target, `${service} ${code}`, family, labels, ms / 1000);
 };
 
+const traefikName = (service: string): string => `shop-${service}-http-80@kubernetesgateway`;
+
+/** Deletes Traefik's series of a Service. */
+export const deleteService = ({ series, counters, histograms }: Target, service: string): void => {
+  const kept = series.filter(({ labels }) => labels['service'] !== traefikName(service));
+  series.splice(0, series.length, ...kept);
+  for (const family of [counters, histograms])
+    for (const key of family.keys()) if (key.startsWith(`${service} `)) family.delete(key);
+};
+
 /** A router counts a request whose client gave up as 499 (Traefik, nginx) or 0 (Istio), and a dropped connection as 502. */
 export const countInRouter = ({ exporter }: Scenario, target: Target, service: string, response: Response): void => {
   const code = response.code === DROPS ? 502 : response.code;
@@ -122,7 +132,7 @@ export const countInRouter = ({ exporter }: Scenario, target: Target, service: s
     const labels = {
       pod: 'traefik-0',
       namespace: 'traefik',
-      service: `shop-${service}-http-80@kubernetesgateway`,
+      service: traefikName(service),
       protocol: 'http',
       method: 'GET',
       code: String(code === HANGS ? 499 : code),

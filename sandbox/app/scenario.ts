@@ -40,10 +40,14 @@ export interface Request {
   readonly busySeconds: number;
   /** 0 for the first pod of the new version; -1 for pods of the old one. */
   readonly nth: number;
+  /** The pod's position among all pods. */
+  readonly pod: number;
   /** The new version's current share of the traffic. */
   readonly newShare: number;
   /** Seconds since the new version's first request; -1 before it. */
   readonly seconds: number;
+  /** Seconds since the app started. A release begins after 900 to 1,000. */
+  readonly age: number;
 }
 
 /** One more client beside the users. It starts `from` seconds after the new version's first request. */

@@ -11,7 +11,7 @@ import { scrapesIn } from './direct-scrape.ts';
 import { addTallies } from './evidence.ts';
 import type { Gap } from './increments.ts';
 import { type Answers, NONE_UNSHARED, noData, subjectOf, unusable, withoutEvidence } from './metric-state.ts';
-import { byAppPods, newSeriesScope, withoutEarlierCanary } from './new-series.ts';
+import { byAppPods, newSeriesScope } from './new-series.ts';
 import { notCounted } from './no-counter.ts';
 import { type Counts, noOverdispersion, withReference, withSubject } from './overdispersion.ts';
 import { withDegraded } from './overload.ts';
@@ -65,12 +65,10 @@ const answersOf = (rollout: Rollout, metric: MetricState, spec: EvidenceSpec, of
   const [canary, stable] = [of('canary'), of('stable')].map(
     (sample) => sample && byAppPods(scrapedOnce(rollout.plan.target, sample), spec.signals),
   );
-  const { firstAt } = rollout.traffic;
-  const isRaw = canary === undefined || spec.store !== undefined || firstAt === null;
-  const own = isRaw ? canary : withoutEarlierCanary(canary, stable, firstAt, rollout.plan.timings.counterMs);
-  const isEmpty = own?.kind === 'no-data' && own.why === 'empty' && spec.onNoData !== 'fail';
+  // Stale series are those of an earlier canary, as long as this one has had no request.
+  const isEmpty = canary?.kind === 'no-data' && ['empty', 'stale'].includes(canary.why) && spec.onNoData !== 'fail';
   const quiet = isEmpty && mayHaveNoRequest(rollout, metric);
-  return (arm) => (arm === 'stable' ? stable : quiet ? { ...NO_REQUESTS, metric: spec.name } : own);
+  return (arm) => (arm === 'stable' ? stable : quiet ? { ...NO_REQUESTS, metric: spec.name } : canary);
 };
 
 const NO_REQUESTS = { arm: 'canary', kind: 'counters', requests: [], failures: [] } as const;

@@ -110,6 +110,20 @@ export const countArm = (metric: MetricState, answer: Answer, options: CountingS
   };
 };
 
+/** Deletes the cursors that lie at or before their series' end. `ends` is by series id. */
+export const forgetCursors = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
+  if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
+  const kept = { ...cursors };
+  for (const { word, series } of sidesOf(sample)) {
+    for (const { id } of series) {
+      const key = `${word}|${sample.arm}|${id}`;
+      const end = ends.get(word === 'buckets' ? id.slice(id.indexOf(' ') + 1) : id);
+      if (end !== undefined && (kept[key]?.[0] ?? end) <= end) delete kept[key];
+    }
+  }
+  return kept;
+};
+
 /** Of one stream. */
 export const tallyOf = (readings: readonly Pick<Reading, 'requests' | 'failures'>[], stream = 0): Tally => ({
   requests: readings.reduce((total, { requests, failures }) => total + (stream < failures.length ? requests : 0), 0),

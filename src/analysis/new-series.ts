@@ -29,23 +29,9 @@ export const byAppPods = (sample: Sample, signals: Pick<Signals, 'podLabel'> | u
     : mapSeries(sample, (one) => ({ ...one, pod: labelsOf(one.id).get(label) ?? one.pod }));
 };
 
-const isScraped = (stable: Sample | undefined, pod: string | null, from: Ms, to: Ms): boolean =>
-  requestSeries(stable).some((one) => one.pod === pod && one.points.some(([at]) => at > from && at < to));
-
-/**
- * Without an earlier canary's points, where a router dropped its series and began them again at zero: they fell, or the router
- * was scraped without them. Where it kept them, counting starts at their last point.
- */
-export const withoutEarlierCanary = (canary: Sample, stable: Sample | undefined, since: Ms, scrapeMs: Ms): Sample =>
-  mapSeries(canary, (series) => {
-    const index = series.points.findIndex(([at]) => at > since);
-    const [last, first] = [series.points[index - 1], series.points[index]];
-    if (last === undefined || first === undefined) return series;
-    const hasEnded =
-      first[0] - last[0] > 1.5 * scrapeMs &&
-      isScraped(stable, series.pod, last[0] + scrapeMs / 2, first[0] - scrapeMs / 2);
-    return hasEnded || first[1] < last[1] ? { ...series, points: series.points.slice(index) } : series;
-  });
+/** Whether one of the series has a point of this pod between the two times. */
+export const isScraped = (series: readonly Series[], pod: string | null, from: Ms, to: Ms): boolean =>
+  series.some((one) => one.pod === pod && one.points.some(([at]) => at > from && at < to));
 
 /** Before its first user the canary had requests of tests, copies or testers. */
 const wasTested = ({ plan: { smoke, workflows, load, target }, step }: Rollout): boolean =>
@@ -68,7 +54,9 @@ export const newSeriesScope = (
     signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) === true : signals.podLabel !== null;
   return {
     isNew: ({ pod, points }) =>
-      isOfCanary(pod) ? arePodsNew : isScraped(stable, pod, 0, (points[0]?.[0] ?? 0) - timings.counterMs / 2),
+      isOfCanary(pod)
+        ? arePodsNew
+        : isScraped(requestSeries(stable), pod, 0, (points[0]?.[0] ?? 0) - timings.counterMs / 2),
     firstSince: signals === undefined || wasTested(rollout) ? undefined : (rollout.traffic.firstAt ?? since),
   };
 };

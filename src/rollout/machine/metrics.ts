@@ -4,6 +4,7 @@ import { evidenceStep, stepsOf } from '../../analysis/comparing.ts';
 import { type Folded, foldCounted, isQuietStep } from '../../analysis/counted.ts';
 import { countedPods, withLives } from '../../analysis/counting.ts';
 import { aheadPace } from '../../analysis/direct-scrape.ts';
+import { excludeEarlierCanary } from '../../analysis/earlier-canary.ts';
 import { type Answers, noData, other, subjectOf, unusable } from '../../analysis/metric-state.ts';
 import { ofOwnPods } from '../../analysis/pod-filter.ts';
 import { withSignals } from '../../analysis/preset-verdicts.ts';
@@ -31,9 +32,10 @@ export const foldSamples = (
   const folded = rollout.metrics.map((metric): Folded => {
     const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
     if (spec === undefined || !names.includes(metric.name)) return { metric, dropped: [] };
-    const of = (arm: Arm): Sample | undefined =>
-      own.find((sample) => sample.metric === metric.name && sample.arm === arm);
-    const asked: MetricState = { ...metric, nextAt: nextAt(pace(rollout, spec, now), askedAt, now) };
+    const { metric: current, answers: of } = excludeEarlierCanary(rollout, metric, spec, (arm) =>
+      own.find((sample) => sample.metric === metric.name && sample.arm === arm),
+    );
+    const asked: MetricState = { ...current, nextAt: nextAt(pace(rollout, spec, now), askedAt, now) };
     const fold = (of: Answers): Folded =>
       spec.kind === 'measured'
         ? { metric: foldMeasured(rollout, asked, spec, of, now), dropped: [] }

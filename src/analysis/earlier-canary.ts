@@ -1,0 +1,100 @@
+// A router names its series after the canary Service, so the canaries of consecutive releases share them. Between two releases
+// the router may keep counting, or delete the series and start them again at 0. Prometheus returns the old points either way.
+
+import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
+import type { Sample, Series } from '../rollout/model/sample.ts';
+import type { MetricSpec } from '../rollout/model/spec.ts';
+import type { Arm, Ms } from '../util/units.ts';
+import { forgetCursors } from './counting.ts';
+import type { Answers } from './metric-state.ts';
+import { byAppPods, isScraped, mapSeries, requestSeries } from './new-series.ts';
+
+/** A series without a point for this many scrape intervals has missed a scrape. */
+const MAX_SCRAPE_GAP = 1.5;
+
+interface Context {
+  readonly arm: Arm;
+  /** When the rollout's first step began. */
+  readonly start: Ms;
+  readonly scrapeMs: Ms;
+  /** The request series of both versions. They show when each target was scraped. */
+  readonly scraped: readonly Series[];
+}
+
+/**
+ * Removes the points that a series had before the router deleted it, and the cursors that were set on them. The rollout then
+ * sees the same series as a first release does. A series that kept counting is unchanged, and is counted from its last old point.
+ */
+export const excludeEarlierCanary = (
+  { plan, steps, traffic }: Rollout,
+  metric: MetricState,
+  spec: MetricSpec,
+  answers: Answers,
+): { readonly metric: MetricState; readonly answers: Answers } => {
+  const start = steps[0]?.startedAt ?? traffic.firstAt;
+  if (spec.kind === 'measured' || spec.store !== undefined || start === null) return { metric, answers };
+
+  const samples = [answers('canary'), answers('stable')].flatMap((sample) =>
+    sample === undefined ? [] : [byAppPods(sample, spec.signals)],
+  );
+  const scraped = samples.flatMap(requestSeries);
+  const own = new Map<Arm, Sample>();
+  let { cursors } = metric;
+  for (const sample of samples) {
+    const { arm } = sample;
+    const ends = findEnds(sample, { arm, start, scrapeMs: plan.timings.counterMs, scraped });
+    cursors = forgetCursors(cursors, sample, ends);
+    own.set(arm, ends.size === 0 ? sample : removePoints(sample, ends));
+  }
+  return { metric: { ...metric, cursors }, answers: (arm) => own.get(arm) };
+};
+
+/** Returns the time of the last old point of each deleted series, by id. All buckets of a histogram share one id. */
+const findEnds = (sample: Sample, context: Context): ReadonlyMap<string, Ms> => {
+  const newest = context.scraped.reduce((latest, { points }) => Math.max(latest, points.at(-1)?.[0] ?? 0), 0);
+  const ends = new Map<string, Ms>();
+  for (const series of listCounters(sample)) {
+    const end = findEnd(series, newest, context);
+    if (end !== null) ends.set(series.id, end);
+  }
+  return ends;
+};
+
+const listCounters = (sample: Sample): readonly Series[] => {
+  if (sample.kind === 'counters') return [...sample.requests, ...sample.failures];
+  return sample.kind === 'buckets' ? sample.buckets : [];
+};
+
+const findEnd = ({ pod, points }: Series, newest: Ms, { arm, start, scrapeMs, scraped }: Context): Ms | null => {
+  const atStart = points.findLast(([at]) => at <= start);
+  if (atStart === undefined) return null;
+  // Traefik exports a deleted series once more, and that scrape may come just after the start.
+  const repeated = points.find(
+    ([at, value]) => at > start && at - atStart[0] <= MAX_SCRAPE_GAP * scrapeMs && value === atStart[1],
+  );
+  const [lastAt, lastValue] = repeated ?? atStart;
+  const next = points.find(([at]) => at > lastAt);
+  if (next === undefined) return newest - lastAt > MAX_SCRAPE_GAP * scrapeMs ? lastAt : null;
+
+  const hasFallen = next[1] < lastValue;
+  const wasAbsent =
+    next[0] - lastAt > MAX_SCRAPE_GAP * scrapeMs &&
+    isScraped(scraped, pod, lastAt + scrapeMs / 2, next[0] - scrapeMs / 2);
+  // An IngressRoute gives stable another name beside a canary, so its series are deleted too. Stable's counters can be days
+  // old, and counting one from 0 by mistake would distort the comparison.
+  const wasDeleted = arm === 'canary' ? hasFallen || wasAbsent : hasFallen && wasAbsent;
+  return wasDeleted ? lastAt : null;
+};
+
+const removePoints = (sample: Sample, ends: ReadonlyMap<string, Ms>): Sample => {
+  const trimmed = mapSeries(sample, (series) => {
+    const end = ends.get(series.id);
+    return end === undefined ? series : { ...series, points: series.points.filter(([at]) => at > end) };
+  });
+  const hasPoints = ({ points }: Series): boolean => points.length > 0;
+  if (!requestSeries(trimmed).some(hasPoints))
+    return { metric: sample.metric, arm: sample.arm, kind: 'no-data', why: 'empty' };
+  if (trimmed.kind === 'counters')
+    return { ...trimmed, requests: trimmed.requests.filter(hasPoints), failures: trimmed.failures.filter(hasPoints) };
+  return trimmed.kind === 'buckets' ? { ...trimmed, buckets: trimmed.buckets.filter(hasPoints) } : trimmed;
+};
