@@ -1,3 +1,4 @@
+import { findObviousFailure } from '../../src/analysis/backstop.ts';
 import { addTallies, addTick, type EvidenceSettings, NO_EVIDENCE, oddsOf } from '../../src/analysis/evidence.ts';
 import { inForce, relearnt } from '../../src/analysis/learning.ts';
 import { noOverdispersion, withReference, withSubject } from '../../src/analysis/overdispersion.ts';
@@ -122,7 +123,9 @@ const UNHEARD: MetricVerdict = { kind: 'pending', odds: null, explanation: '' };
 
 /** Within a step, below the odds that hold it, the judge lets the clock run whatever it says: most of the time goes there. */
 const isQuiet = ({ held, stream }: Progress, { holdOdds }: PlannedAnalysis, settings: EvidenceSettings): boolean =>
-  held + TICK < INTERVAL && oddsOf(stream.evidence, settings) < holdOdds;
+  held + TICK < INTERVAL &&
+  oddsOf(stream.evidence, settings) < holdOdds &&
+  findObviousFailure(stream.evidence, null) === null;
 
 const verdictOf = ({ stream, inStep, step, suspected }: Progress, judgement: PlannedAnalysis): MetricVerdict => {
   const [verdict] = judge([{ spec: ERRORS, state: { streams: [stream], step: inStep, failuresByPod: {} } }], {

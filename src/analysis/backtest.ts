@@ -3,6 +3,7 @@ import type { Evidence } from '../rollout/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Tally } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
+import { findObviousFailure } from './backstop.ts';
 import { addTallies, addTick, NO_EVIDENCE, NONE } from './evidence.ts';
 import type { PodTick } from './history.ts';
 import { type Bench, type Case, type EvidenceSpec, judge, ODDS, settingsOf } from './verdict.ts';
@@ -92,10 +93,13 @@ const replay = (grid: Grid, past: readonly PastMetric[], course: Course, { pod, 
 /** A mean is never above the largest of what it is the mean of: below the limits with all of these, there is nothing to judge. */
 const mayMatter = (running: readonly (readonly Running[])[], { judgement }: Course): boolean => {
   const limit = Math.log(Math.min(judgement.holdOdds, judgement.rollbackOdds));
+  const isHigh = (logs: readonly number[]): boolean => logs.some((log) => log >= limit);
   return running.some((streams) =>
     streams.some(
-      ({ evidence: { starts, ceiling } }) =>
-        starts.some(({ logs }) => logs.some((log) => log >= limit)) || ceiling.subject.some((log) => log >= limit),
+      ({ evidence }) =>
+        evidence.starts.some(({ logs }) => isHigh(logs)) ||
+        isHigh(evidence.ceiling.subject) ||
+        findObviousFailure(evidence, null) !== null,
     ),
   );
 };

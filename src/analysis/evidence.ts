@@ -1,5 +1,6 @@
 // The sequential test.
 import type { Evidence, Start, Tally } from '../rollout/model/metric.ts';
+import { addDifference, compareRates, compareWithLimit } from './backstop.ts';
 
 /** What one look brought: increments of both arms over the same time. */
 export interface Tick {
@@ -70,6 +71,11 @@ export const addTick = (evidence: Evidence, tick: Tick, settings: EvidenceSettin
   const { phi, ceiling, floor } = settings;
   const gain =
     tick.frozen === null ? relativeGain(subject, reference, settings) : frozenGain(subject, tick.frozen, settings);
+  // `tick.frozen` allows for bursts, and the backstop must not.
+  const difference =
+    tick.frozen === null
+      ? compareRates(subject, reference)
+      : compareWithLimit(subject, frozenLimit(evidence.reference, 1));
   const starts = startsIn(evidence, tick.step, settings);
   const limited = (logs: readonly number[], tally: Tally, limit: number | null): readonly number[] =>
     limit === null ? [] : plus(logs, repeated(absoluteGain(tally, limit, phi), starts.length));
@@ -79,6 +85,7 @@ export const addTick = (evidence: Evidence, tick: Tick, settings: EvidenceSettin
       logs: plus(start.logs, gain),
       subject: addTallies(start.subject, subject),
       reference: addTallies(start.reference, reference),
+      difference: addDifference(start.difference, difference),
     })),
     ceiling: {
       subject: limited(evidence.ceiling.subject, subject, ceiling),

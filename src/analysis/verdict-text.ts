@@ -88,6 +88,11 @@ const comparison = ({ spec }: Weighed, { bound }: Stream, counts: Start | Eviden
 const accusation = (one: Weighed, bench: Bench): string => {
   const { loudest } = one;
   const start = loudestStart(loudest.evidence, bench.steps, isCeilingAlone(one) ? 'ceiling' : 'reference');
+  return ratesSince(one, start, bench);
+};
+
+const ratesSince = (one: Weighed, start: Start | null, bench: Bench): string => {
+  const { loudest } = one;
   if (start === null || start === loudest.evidence.starts[0]) return comparison(one, loudest, loudest.evidence, bench);
   const since = bench.subject === 'canary' ? `since step ${start.step + 1}` : 'since stable took all traffic';
   const known = start.reference.requests > 0 ? start : { ...start, reference: loudest.evidence.reference };
@@ -156,6 +161,12 @@ export const failed = (one: Weighed, odds: number, others: number, bench: Bench)
   kind: 'failed',
   odds,
   explanation: `${accusation(one, bench)}. ${score(one, odds, others, bench)}${onePod(one, bench)}${clumps(one)}${meanLatency(one, bench)}`,
+});
+
+export const failedObviously = (one: Weighed, start: Start, bench: Bench): MetricVerdict => ({
+  kind: 'failed',
+  odds: one.odds,
+  explanation: `${ratesSince(one, start, bench)}. A difference this large fails the analysis at any evidence score${onePod(one, bench)}`,
 });
 
 /** The pod comes from a metric label, which is untrusted: only a valid pod name is reported. */

@@ -1,6 +1,7 @@
 import type { Evidence } from '../rollout/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { MetricVerdict, Stream } from '../rollout/model/rollout.ts';
+import { findObviousFailure } from './backstop.ts';
 import { ceilingOdds, type EvidenceSettings, loudestStart, NO_EVIDENCE, NONE, oddsOf } from './evidence.ts';
 import { unexcused } from './learning.ts';
 import { type SlowdownState, slowdownOf } from './slowdown.ts';
@@ -10,6 +11,7 @@ import {
   type Case,
   type EvidenceSpec,
   failed,
+  failedObviously,
   going,
   held,
   type Weighed,
@@ -71,6 +73,8 @@ export const judge = (cases: readonly Case[], bench: Bench): readonly MetricVerd
     const others = one.spec.dryRun ? 0 : deciding.length - 1;
     const { sure, odds } = one.spec.dryRun ? one : together;
     if (one.spec.dryRun ? sure >= rollbackOdds : one === failing) return failed(one, sure, others, bench);
+    const obvious = one.spec.kind === 'counted' ? findObviousFailure(one.loudest.evidence, one.spec.floor) : null;
+    if (obvious !== null) return failedObviously(one, obvious, bench);
     if (bench.isHeldLongEnough) return going(one, others, bench);
     if (one.shared !== null) return bothUnhealthy(one, one.shared, bench);
     const isSuspect = one.spec.dryRun ? odds >= holdOdds : one === suspect && failing === undefined;

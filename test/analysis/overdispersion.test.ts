@@ -48,7 +48,7 @@ describe('without a past', () => {
       metricOf(fold(burst, 3, { canary: [failures, requests], stable: [0, requests] })).verdict.kind;
 
     expect(metricOf(burst).verdict).toMatchObject({ kind: 'held', explanation: expect.stringContaining('bursts') });
-    expect([next(30, 62), next(45, 90), next(12, 200)]).toEqual(['held', 'failed', 'pass']);
+    expect([next(20, 62), next(30, 62), next(12, 200)]).toEqual(['held', 'failed', 'pass']);
   });
 
   test.each([
@@ -62,11 +62,11 @@ describe('without a past', () => {
     expect(metricOf(fold(begun, 2, { canary: [failures, requests], stable: [0, ofStable] })).verdict.kind).toBe('held');
   });
 
-  test('a canary that fails every request passes no step beside a stable that fails some', () => {
+  test('a canary that fails every request is rolled back beside a stable that fails some', () => {
     const start = baking({ metrics: [ERRORS], judgement: { ...JUDGEMENT, metrics: { errors: NO_PAST } } });
     const begun = fold(start, 1, { canary: [0, 0], stable: [0, 0] });
 
-    expect(metricOf(fold(begun, 2, { canary: [31, 31], stable: [6, 31] })).verdict.kind).toBe('held');
+    expect(metricOf(fold(begun, 2, { canary: [31, 31], stable: [6, 31] })).verdict.kind).toBe('failed');
   });
 
   test.each([

@@ -18,6 +18,10 @@ export const outsideTally = z.object({ requests: z.number().min(0), ms: elapsed 
 // Start after start: of as many steps as a plan may have.
 const logs = z.array(z.number().finite()).max(10_000);
 
+const riskDifference = z.object({ weight: count, sum: z.number().finite() });
+/** The subject's error rate minus the reference's is `sum / weight`. The weight is the effective sample size. */
+export type RiskDifference = Infer<typeof riskDifference>;
+
 const start = z.object({
   step: count,
   /** Logarithms of likelihood ratios, one for each of RATIOS. */
@@ -25,6 +29,8 @@ const start = z.object({
   /** Everything that went into it since that step began. */
   subject: tally,
   reference: tally,
+  /** The input of the backstop. Absent in a state that an earlier release saved. */
+  difference: riskDifference.exactOptional(),
 });
 /** Evidence that is counted from a step on. */
 export type Start = Infer<typeof start>;
