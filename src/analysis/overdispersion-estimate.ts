@@ -1,6 +1,7 @@
 import type { Split, Tally } from '../rollout/model/metric.ts';
 import type { Ms } from '../util/units.ts';
 import type { PodTick } from './history.ts';
+import { withoutIncidents } from './incidents.ts';
 
 /** The canary may fail so many times as often, where pods do not differ. */
 export const TOLERANCE = 1.1;
@@ -13,6 +14,10 @@ const BLOCKS_MS = [5_000, 30_000, 60_000] as const;
  */
 const CLEAR = 3;
 const TRIFLE = 0.05;
+/** So many consecutive blocks of time are compared with each other. */
+const NEIGHBOURS = 6;
+/** They need fewer standard errors, because there are few of them and a missed burst size rolls back good releases. */
+const NEIGHBOURS_CLEAR = 2.5;
 
 export interface OverdispersionEstimate {
   readonly phi: number;
@@ -36,29 +41,29 @@ type Group = readonly Cell[];
  * A noisy estimate would cost more than it saves, so it counts only where chance does not explain it. With few failures
  * that leaves the larger clumps: a handful in one block that are all of one pod are clear, single failures tell nothing.
  *
- * With one pod, or none named, blocks of time are compared instead. Clumps and shared troubles look the same then: phi
- * is safe but may be larger than needed, and judgement slower.
+ * Neighbouring blocks of time are compared too. That is the only view of a single pod or a router, and it shows a burst that a
+ * proxy's retries spread over several pods. Both views leave out incidents.
  */
-export const unevenness = (ticks: readonly PodTick[], canaryPods: number): OverdispersionEstimate => {
+export const unevenness = (history: readonly PodTick[], canaryPods: number): OverdispersionEstimate => {
+  const ticks = withoutIncidents(history, medianLength(history));
   const blocks = blocksOf(ticks);
   const [shortest = []] = blocks;
-  if (!isByPod(shortest)) return { phi: overTime(blocks), tolerance: TOLERANCE };
+  const overTime = clearest([groupNeighbours(shortest)], NEIGHBOURS_CLEAR);
+  if (!isByPod(shortest)) return { phi: overTime, tolerance: TOLERANCE };
   const pods = podsOf(shortest, clearest([shortest]));
-  if (pods === null) return { phi: clearest(blocks), tolerance: TOLERANCE };
+  if (pods === null) return { phi: Math.max(overTime, clearest(blocks)), tolerance: TOLERANCE };
   // What lasts is the pods' own and makes the tolerance; the rest is phi.
   const level = (cell: Cell): Cell => ({ ...cell, requests: cell.requests * (pods.factors.get(cell.pod) ?? 1) });
   const wider = 1 + 2 * pods.deviation * Math.sqrt(1 / Math.max(1, canaryPods) + 1 / pods.factors.size);
   return {
-    phi: clearest(blocks.map((groups) => groups.map((group) => group.map(level)))),
+    phi: Math.max(overTime, clearest(blocks.map((groups) => groups.map((group) => group.map(level))))),
     tolerance: Math.min(MOST_TOLERANCE, Math.max(TOLERANCE, wider)),
   };
 };
 
-/** The phi of all pods together, between blocks of time. It includes troubles that the pods share. */
-export const burstiness = (ticks: readonly PodTick[]): number => overTime(blocksOf(ticks));
-
-const overTime = (blocks: readonly (readonly Group[])[]): number =>
-  clearest(blocks.map((groups) => [groups.map(joined)]));
+/** The phi of all pods together, between blocks of time. It includes incidents, because a sticky client's session looks like one. */
+export const burstiness = (ticks: readonly PodTick[]): number =>
+  clearest(blocksOf(ticks).map((groups) => [groups.map(joined)]));
 
 export const total = (cells: readonly Tally[]): Tally => {
   let [requests, failures] = [0, 0];
@@ -73,14 +78,13 @@ const joined = (group: Group): Cell => ({ pod: '', ...total(group) });
 
 // --- blocks of time -------------------------------------------------------------
 
-const blocksOf = (ticks: readonly PodTick[]): readonly (readonly Group[])[] =>
-  blockLengths(ticks).map((ms) => inBlocks(ticks, ms));
-
-const blockLengths = (ticks: readonly PodTick[]): readonly Ms[] => {
-  const lengths = ticks.map(({ from, to }) => to - from).sort((a, b) => a - b);
-  const scrape = lengths[Math.floor(lengths.length / 2)] ?? 0;
-  return [...new Set(BLOCKS_MS.map((ms) => Math.max(ms, scrape)))];
+const blocksOf = (ticks: readonly PodTick[]): readonly (readonly Group[])[] => {
+  const scrapeMs = medianLength(ticks);
+  return [...new Set(BLOCKS_MS.map((ms) => Math.max(ms, scrapeMs)))].map((ms) => inBlocks(ticks, ms));
 };
+
+const medianLength = (ticks: readonly PodTick[]): Ms =>
+  ticks.map(({ from, to }) => to - from).sort((a, b) => a - b)[ticks.length >> 1] ?? 0;
 
 /** A tick is of the block that its middle is in; one that spans several would be of none. */
 const inBlocks = (ticks: readonly PodTick[], ms: Ms): readonly Group[] => {
@@ -97,8 +101,13 @@ const inBlocks = (ticks: readonly PodTick[], ms: Ms): readonly Group[] => {
       cell.failures += failures;
     }
   }
-  return [...blocks.values()].map((block) => [...block].map(([pod, cell]) => ({ pod, ...cell })));
+  return [...blocks].sort(([a], [b]) => a - b).map(([, block]) => [...block].map(([pod, cell]) => ({ pod, ...cell })));
 };
+
+/** A slow or lasting change of the error rate hardly shows between neighbours, and bursts do. */
+const groupNeighbours = (groups: readonly Group[]): readonly Group[] => [
+  ...Map.groupBy(groups.map(joined), (_, index) => Math.floor(index / NEIGHBOURS)).values(),
+];
 
 /** Most failures came while several pods had requests. */
 const isByPod = (groups: readonly Group[]): boolean => {
@@ -116,10 +125,10 @@ interface Estimate {
 }
 
 /** From short blocks to long ones, which are noisier: each must be clearly above what is known by then. */
-const clearest = (candidates: readonly (readonly Group[])[]): number =>
+const clearest = (candidates: readonly (readonly Group[])[], errors = CLEAR): number =>
   candidates.reduce((phi, groups) => {
     const { value, error } = dispersion(groups);
-    return value > phi * (1 + Math.max(TRIFLE, CLEAR * error)) ? value : phi;
+    return value > phi * (1 + Math.max(TRIFLE, errors * error)) ? value : phi;
   }, 1);
 
 /**

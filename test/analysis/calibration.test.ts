@@ -67,7 +67,7 @@ describe('phi', () => {
       expect(found.filter(({ phi }) => phi === 1).length).toBeGreaterThanOrEqual(27);
   });
 
-  test('of a single pod, or of series without one, cannot tell an incident from clumps', () => {
+  test('of a single pod, or of series without one, counts bursts and leaves out an incident', () => {
     const past = { seed: 5, pods: 1, rate: 100, base: 0.01 };
     const nameless = (sample: Sample): Sample =>
       sample.kind === 'counters'
@@ -84,8 +84,8 @@ describe('phi', () => {
 
     expect(calm).toBe(1);
     expect(clumps).toBeGreaterThan(2.3);
-    expect(incident).toBeGreaterThan(20);
-    expect(calibrate(ERRORS, nameless(countersOf({ ...past, pods: 3, incident: 8 })), 1).phi).toBeGreaterThan(20);
+    expect(incident).toBe(1);
+    expect(calibrate(ERRORS, nameless(countersOf({ ...past, pods: 3, incident: 8 })), 1).phi).toBe(1);
   });
 
   test('sees clumps through scrapes that are longer than its blocks', () => {

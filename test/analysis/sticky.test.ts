@@ -1,6 +1,7 @@
 // Fixed seeds of bench/judgement/app/sticky.ts, which measures the rates.
 import { describe, expect, test } from 'vitest';
 import { release } from '../../bench/judgement/app/release.ts';
+import { afterIncident, INCIDENTS } from '../../sandbox/app/incidents.ts';
 import { HANGS, type Scenario } from '../../sandbox/app/scenario.ts';
 import { calibrate } from '../../src/analysis/calibration.ts';
 import type { CountedSpec } from '../../src/rollout/model/spec.ts';
@@ -48,6 +49,13 @@ describe('a release with sticky clients', { timeout: 60_000 }, () => {
     const ending = await play({ rps: 20, change: failing(500) }, 1, true);
 
     expect(ending).toMatchObject({ weight: 5, reason: { code: 'metric-failed' } });
+  });
+
+  test('is rolled back for 20% errors, although the correction takes an earlier incident for a burst', async () => {
+    const ending = await play(afterIncident(INCIDENTS['50% for 2m'], 0.2, { exporter: 'traefik' }), 2, true);
+
+    expect(ending.phi).toBeGreaterThan(100);
+    expect(ending.reason).toMatchObject({ code: 'metric-failed' });
   });
 
   test('holds its first weight while the canary hangs, and is rolled back after `no-data-timeout`', async () => {

@@ -4,6 +4,7 @@ import { createApp, type PodStatus, TICK_MS } from '../../../sandbox/app/app.ts'
 import { scrapeMsOf } from '../../../sandbox/app/release.ts';
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
 import type { Samples } from '../../../sandbox/prometheus/samples.ts';
+import { calibrationOf } from '../../../src/analysis/verdict.ts';
 import { foldSamples } from '../../../src/rollout/machine/metrics.ts';
 import { enterNamed } from '../../../src/rollout/machine/stage.ts';
 import { startRollout } from '../../../src/rollout/machine/start.ts';
@@ -28,6 +29,8 @@ export interface Ending {
   readonly weight: number;
   readonly seconds: number;
   readonly harmed: number;
+  /** The burst size that pre-flight estimated for the error rate. */
+  readonly phi: number;
 }
 
 const worldOf = (scenario: Scenario, seed: number) => {
@@ -118,6 +121,7 @@ export const release = async (scenario: Scenario, seed: number): Promise<Ending>
     weight: state.weight / 100,
     seconds: (state.now - (rollout.traffic.firstAt ?? 0)) / 1000,
     harmed: world.app.totals().harmed,
+    phi: calibrationOf(plan.judgement, plan.metrics.find(({ kind }) => kind === 'counted')?.name ?? '').phi,
   });
   for (const [step, { weight, intervalMs, canaryReplicas }] of plan.steps.entries()) {
     world.scale(canaryReplicas);

@@ -5,14 +5,16 @@ import { type Folded, foldCounted, isQuietStep } from '../../analysis/counted.ts
 import { countedPods, withLives } from '../../analysis/counting.ts';
 import { aheadPace } from '../../analysis/direct-scrape.ts';
 import { excludeEarlierCanary } from '../../analysis/earlier-canary.ts';
+import { inForce } from '../../analysis/learning.ts';
 import { type Answers, noData, other, subjectOf, unusable } from '../../analysis/metric-state.ts';
 import { ofOwnPods } from '../../analysis/pod-filter.ts';
 import { withSignals } from '../../analysis/preset-verdicts.ts';
 import { makesUpMin, withoutEarlier } from '../../analysis/query-range.ts';
 import { analyseMeasured, inherited, measure } from '../../analysis/threshold.ts';
 import { withUncounted, withUncountedVerdict } from '../../analysis/uncounted-errors.ts';
-import { type Case, judge } from '../../analysis/verdict.ts';
+import { type Case, calibrationOf, judge } from '../../analysis/verdict.ts';
 import { POD_NAME } from '../../analysis/verdict-text.ts';
+import { formatCount } from '../../util/format.ts';
 import type { Arm, Ms } from '../../util/units.ts';
 import { countsCohort } from '../model/cohort.ts';
 import type { MetricState, Observation, Rollout, StageName } from '../model/rollout.ts';
@@ -56,7 +58,27 @@ export const foldSamples = (
     ),
     folded.flatMap(({ dropped }) => dropped),
   );
-  return { ...counted, metrics: withVerdicts(counted).map((metric) => remembered(counted, metric, now)) };
+  const metrics = withVerdicts(counted).map((metric) => remembered(counted, metric, now));
+  return warnOfLargeBursts({ ...counted, metrics });
+};
+
+/** From this burst size on, a regression needs ten times as many failures to be detected. */
+const MIN_LARGE_BURST = 10;
+
+/** Warns once for each metric. The burst size may come from stable's history or be learnt during the steps. */
+const warnOfLargeBursts = (rollout: Rollout): Rollout => {
+  const added: string[] = [];
+  for (const { name, streams } of rollout.metrics) {
+    const errors = streams.find(({ bound }) => bound === null);
+    if (errors === undefined) continue;
+    const { phi } = inForce(calibrationOf(rollout.plan.judgement, name), errors);
+    const subject = `Metric "${name}": stable's failures come in bursts`;
+    if (phi < MIN_LARGE_BURST || rollout.warnings.some((text) => text.startsWith(subject))) continue;
+    added.push(
+      `${subject} of about ${formatCount(phi)}, so a small regression needs that many times more failures to be detected. An obvious failure is still rolled back. Lengthen \`interval\` to detect smaller regressions`,
+    );
+  }
+  return added.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...added] };
 };
 
 const CUT = 'its range overlaps an earlier canary, so only data since the start of this rollout is used';
