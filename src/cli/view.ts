@@ -9,6 +9,7 @@ import { plainText } from '../report/plain-text.ts';
 import { latencyQuantile } from '../report/responses.ts';
 import { subjectLine } from '../report/sections.ts';
 import { currentStep, extraTrafficText, shareOfNew } from '../report/subject.ts';
+import { passedWithoutData } from '../rollout/machine/steps.ts';
 import type { RolloutEntry } from '../rollout/model/outcome.ts';
 import type { Rollout, StepMetric, StepRecord } from '../rollout/model/rollout.ts';
 import { formatNumber, formatRate, formatWeight } from '../util/format.ts';
@@ -36,12 +37,15 @@ const STEP_SIGNS: Readonly<Record<StepRecord['verdict'], readonly [Style, string
   skipped: ['dim', '»'],
 };
 
-const stepsLine = ({ plan, steps }: Rollout, paint: Paint): string => {
+const NOT_ANALYSED: readonly [Style, string] = ['dim', '–'];
+
+const stepsLine = (rollout: Rollout, paint: Paint): string => {
+  const { plan, steps } = rollout;
   const cells = Array.from({ length: Math.max(plan.steps.length, steps.length) }, (_, index) => {
     const [planned, record] = [plan.steps[index], steps[index]];
     const weight = `${formatWeight(record?.weight ?? planned?.weight ?? 0)}${extraTrafficText(planned ?? {})}`;
     if (record === undefined) return paint('dim', `○ ${weight}`);
-    const [style, sign] = STEP_SIGNS[record.verdict];
+    const [style, sign] = passedWithoutData(rollout, record) ? NOT_ANALYSED : STEP_SIGNS[record.verdict];
     const isTimed = record.verdict === 'running' && record.intervalMs > 0;
     return paint(style, `${sign} ${weight}${isTimed ? ` (${progress(record.heldMs, record.intervalMs)})` : ''}`);
   });

@@ -1,4 +1,5 @@
 import { type Finding, withRuleId } from '../findings/finding.ts';
+import { passedWithoutData } from '../rollout/machine/steps.ts';
 import type { Forecast, Known, MetricForecast, Worse } from '../rollout/model/forecast.ts';
 import type { FirstRelease, Outcome, Status } from '../rollout/model/outcome.ts';
 import { REASONS, type Reason } from '../rollout/model/reason.ts';
@@ -69,6 +70,8 @@ interface ResultStep {
   /** Percent; null when not observable. */
   readonly observedShare: number | null;
   readonly verdict: StepRecord['verdict'];
+  /** The verdict is `passed`, but no metric had enough data. Absent otherwise. */
+  readonly notAnalysed?: true;
   readonly metrics: readonly ResultMetric[];
 }
 
@@ -162,13 +165,14 @@ const rolloutPart = (outcome: Outcome, cluster?: string): ResultJson['rollout'] 
   };
 };
 
-const stepPart = (step: StepRecord): ResultStep => ({
+const stepPart = (rollout: Rollout, step: StepRecord): ResultStep => ({
   weight: step.weight / 100,
   startedAt: isoTime(step.startedAt),
   endedAt: isoTime(step.endedAt),
   verification: step.verification,
   observedShare: step.observedShare === null ? null : step.observedShare / 100,
   verdict: step.verdict,
+  ...(passedWithoutData(rollout, step) && { notAnalysed: true }),
   metrics: step.metrics.map(
     ({ name, verdict, canary, stable, unit, requests, failures, odds, explanation }): ResultMetric => ({
       name,
@@ -221,7 +225,7 @@ export const resultOf = (outcome: Outcome, cluster?: string, logged: readonly Fi
     reasonCode: code,
     reason: text,
     rollout: rolloutPart(outcome, cluster),
-    steps: (rollout?.steps ?? []).map(stepPart),
+    steps: rollout?.steps.map((step) => stepPart(rollout, step)) ?? [],
     harm: harmPart(rollout),
     warnings: warningsOf(outcome),
     findings: [...logged, ...findingsOf(outcome)].map(({ rule, severity, where, message }) => ({

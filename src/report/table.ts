@@ -1,4 +1,5 @@
 import { markdownTable } from 'markdown-table';
+import { passedWithoutData } from '../rollout/machine/steps.ts';
 import type { PlannedStep } from '../rollout/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
@@ -46,8 +47,8 @@ const COVERS: Readonly<Record<MetricSpec['kind'], string>> = {
 };
 
 /** Too little data to analyse, which is no evidence against the version. */
-const isUnjudged = ({ reason }: Rollout, { verdict }: StepRecord): boolean =>
-  verdict === 'failed' && reason?.code === 'metric-no-data';
+const isUnjudged = (rollout: Rollout, record: StepRecord): boolean =>
+  passedWithoutData(rollout, record) || (record.verdict === 'failed' && rollout.reason?.code === 'metric-no-data');
 
 /** A number and its unit stay on one line. */
 const cellText = (markdown: string): string => markdown.replace(/(?<=\d) (?=m?s\b)/g, '\u00a0');
@@ -75,7 +76,7 @@ const recordCells = (
     heldCell(record),
     ...metrics.map((spec) => armsCell(record.metrics.find(({ name }) => name === spec.name) ?? null)),
     isUnjudged(rollout, record)
-      ? say`not analysed: too little data`
+      ? say`not analysed: too little data${approver(rollout, record, planned)}`
       : verdictCell(record, wait, approver(rollout, record, planned), rollout.plan.metrics),
   ];
 };

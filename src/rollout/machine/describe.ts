@@ -22,6 +22,7 @@ import { loadStageMs, loadText } from './phases/load.ts';
 import { isKeeping } from './phases/promoting.ts';
 import { record } from './record.ts';
 import { isTerminal, ruleOf } from './stage.ts';
+import { passedWithoutData } from './steps.ts';
 import { waitsForApproval } from './waiting.ts';
 
 /** The log lines for one event. Changes are `info` or above; polls and bookkeeping are `debug`. Pure. */
@@ -133,8 +134,16 @@ const stepPassed = (before: Rollout, event: Event, after: Rollout): readonly Ent
     return [entry(before, event.now, sentences('Load test passed', loadText(after)))];
   const isPassed = ({ steps }: Rollout): boolean => steps[before.step]?.verdict === 'passed';
   if (before.phase !== 'progressing' || isPassed(before) || !isPassed(after)) return [];
+  const step = after.steps[before.step];
+  const outcome = step !== undefined && passedWithoutData(after, step) ? 'Step ended without analysis' : 'Step passed';
   // The next weight starts with empty counts, so these come from the state before it.
-  return [entry(before, event.now, sentences('Step passed', metricsText(record(before, event), event.now)))];
+  return [entry(before, event.now, sentences(outcome, metricsText(record(before, event), event.now)))];
+};
+
+const describeEndOfSteps = (rollout: Rollout): string => {
+  if (rollout.skipsSteps) return 'Skipping the remaining steps';
+  const count = rollout.steps.filter((step) => passedWithoutData(rollout, step)).length;
+  return count === 0 ? 'All steps passed' : `All steps ended, ${count} of ${rollout.steps.length} without analysis`;
 };
 
 // --- errors -------------------------------------------------------------------
@@ -404,8 +413,7 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
           `Setting canary weight to ${formatWeight(traffic.wanted.canary)}`),
   bake: ({ traffic, plan, step, skipsSteps }) =>
     `Canary weight is ${formatWeight(traffic.wanted.canary)} (${traffic.rung === null ? 'not verified' : VERIFIED[traffic.rung]}). ${skipsSteps ? 'Analysing the canary once before skipping the remaining steps' : `Holding for ${formatDuration(plan.steps[step]?.intervalMs ?? 0)}`}`,
-  capacity: ({ skipsSteps }) =>
-    `${skipsSteps ? 'Skipping the remaining steps' : 'All steps passed'}. Checking that the canary has enough pods for all traffic`,
+  capacity: (rollout) => `${describeEndOfSteps(rollout)}. Checking that the canary has enough pods for all traffic`,
   'all-traffic': (rollout) => `Shifting ${allTrafficOf(rollout)} to the canary`,
   commit: () => 'Promoting. Automatic rollback is no longer available',
   'update-stable': ({ plan, traffic }) =>

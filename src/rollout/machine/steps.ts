@@ -23,6 +23,16 @@ export const refreshRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['ve
   return { ...rollout, steps: [...rollout.steps.slice(0, -1), refreshed] };
 };
 
+/**
+ * True for a step that ended without a verdict from any metric, as with too little traffic or `on-no-data: ignore`. Its saved
+ * verdict is `passed`, because the rollout went on, but no report may show it as passed. A step under `load` was analysed by that.
+ */
+export const passedWithoutData = ({ load }: Rollout, { verdict, metrics }: StepRecord): boolean =>
+  verdict === 'passed' && load?.answeredAt == null && metrics.length > 0 && !metrics.some(hasVerdict);
+
+const hasVerdict = ({ verdict, requests }: StepMetric): boolean =>
+  verdict !== 'pending' && verdict !== 'ignored' && requests?.canary !== 0;
+
 const verificationLevelOf = (rollout: Rollout, record: StepRecord): VerificationLevel | null =>
   rollout.stage.verifiedAt === null ? record.verification : rollout.traffic.rung;
 
