@@ -14,7 +14,7 @@ const SCENARIOS = 'test/scenarios/part-*.test.ts';
 const SLOW = [
   'test/acceptance/application-{cases,kill-points}.test.ts',
   'test/acceptance/{load,one-round,selector,selector-crash-points,sticky}.test.ts',
-  'test/acceptance/{realistic-app,github-rate-limit,waits,log-volume}.test.ts',
+  'test/acceptance/{obvious-failure,realistic-app,github-rate-limit,waits,log-volume}.test.ts',
   'test/acceptance/{after-a-halt,promotion-safety,run-order,trouble-by-phase}.test.ts',
   'test/acceptance/{engines-outcomes,examples,examples-whole,monorepo,provider-examples,vendors}.test.ts',
 ];

@@ -1,4 +1,5 @@
 import type { Suite } from '../harness/suite.ts';
+import { afterIncident } from './after-incident.ts';
 import { bad } from './bad.ts';
 import { blueGreen } from './blue-green.ts';
 import { cancel } from './cancel.ts';
@@ -62,6 +63,7 @@ export const SUITES: readonly Suite[] = [
   cancel,
   signals,
   presets,
+  afterIncident,
   two,
   measures,
   receivers,
@@ -104,6 +106,7 @@ export const SHORT: readonly Suite[] = [
   race,
   rollback,
   watchdog,
+  afterIncident,
   good,
   commands,
   conformance,

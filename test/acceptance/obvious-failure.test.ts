@@ -1,12 +1,58 @@
 // Whole releases with the quick start's inputs at 12 requests/s, after an incident on stable or right after another release.
 import { describe, expect, test } from 'vitest';
 import { afterIncident, INCIDENTS } from '../../sandbox/app/incidents.ts';
-import { type Played, withApp } from '../../sandbox/app/release.ts';
+import { type Played, play, withApp } from '../../sandbox/app/release.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
 
 const parseResult = ({ run }: Played) => JSON.parse(run.outputs['result'] ?? 'null');
 
 const sleep = (seconds: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+
+// Odd seeds are scraped every 15s. With 30s, one scrape alone has 18 requests, and bench/judgement/app/incidents.ts measures the rest.
+describe('after an incident on stable', () => {
+  test.each([
+    ['50% for 2m', 'traefik', 2],
+    ['20% for 3m', 'traefik', 1],
+    ['flapping for 12m', 'pods', 1],
+    ['one pod for 2m', 'pods', 1],
+    ['50% until the release', 'traefik', 1],
+    ['20%, ongoing', 'traefik', 1],
+  ] as const)('of %s, a total failure costs at most 25 requests: %s, seed %i', (name, exporter, seed) =>
+    withApp(afterIncident(INCIDENTS[name], 1, { exporter }), seed, async ({ release }) => {
+      const { foresight } = parseResult(await release({ command: 'plan' }));
+      const played = await release();
+
+      expect(parseResult(played)).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-failed' });
+      expect(played.harmed).toBeLessThanOrEqual(25);
+      expect(foresight.metrics[0].totalFailure.requests).toBeLessThanOrEqual(25);
+    }),
+  );
+
+  test('20% errors are rolled back', async () => {
+    const played = await play(afterIncident(INCIDENTS['50% for 2m'], 0.2, { exporter: 'traefik' }), 2);
+
+    expect(parseResult(played)).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-failed' });
+  });
+
+  test.each<[string, Scenario]>([
+    ['a good release', afterIncident(INCIDENTS['50% until the release'], 0)],
+    ['the fix of a broken stable', afterIncident(({ age, isNew }) => (age > 700 && !isNew ? 0.6 : 0), 0)],
+    ['a good release during an outage', afterIncident(({ seconds }) => (seconds > 20 && seconds < 80 ? 1 : 0), 0)],
+  ])('%s is promoted', async (_name, scenario) => {
+    expect(parseResult(await play(scenario, 2))).toMatchObject({ status: 'promoted' });
+  });
+});
+
+test('a step with too little traffic is not shown as passed in the log, the summary or the result', async () => {
+  const played = await play(afterIncident(INCIDENTS.none, 0, { rps: 0.5, inputs: { weights: '1, 80' } }), 1);
+  const [quiet, busy] = parseResult(played).steps;
+  const rows = played.run.summary.split('\n').filter((line) => /^\| (✅|⚪)/.test(line));
+
+  expect([quiet.notAnalysed, busy.notAnalysed]).toEqual([true, undefined]);
+  expect(rows).toEqual([expect.stringMatching(/^\| ⚪.*not analysed/), expect.stringMatching(/^\| ✅/)]);
+  expect(played.run.stdout.match(/Step (passed|ended)/g)).toEqual(['Step ended', 'Step passed']);
+  expect(played.run.stdout).not.toContain('All steps passed');
+});
 
 describe('a release right after another', () => {
   test.each([

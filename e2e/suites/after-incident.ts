@@ -1,0 +1,75 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ActionRun } from '../harness/action.ts';
+import { claimRestored, claimStatus, openCase, runAction } from '../harness/case.ts';
+import { haveIncident } from '../harness/incident.ts';
+import { listAt, numberAt } from '../harness/json.ts';
+import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
+import { type Context, releaseInputs } from '../harness/shop.ts';
+import type { Suite } from '../harness/suite.ts';
+import { PROMETHEUS_URL } from '../stack/settings.ts';
+import { presetMetrics } from './presets.ts';
+
+const NAMESPACE = 'after-incident';
+/** Stable hardly ever fails by itself, so that chance cannot roll back the good release. */
+const ERROR_RATE = 0.000_01;
+const INCIDENT = { errorRate: 0.5, ms: 8_000, calmMs: 6_000 } as const;
+/** It answers some requests, so that it uses the series of the good canary's 200s again. */
+const BAD = '3.0-bad70';
+const MAX_FAILED_REQUESTS = 25;
+
+/** Returns how many series Traefik exports for the canary Service now. */
+const countCanarySeries = async (): Promise<number> => {
+  const query = `traefik_service_requests_total{service=~".*${NAMESPACE}-checkout-canary.*"}`;
+  const response = await fetch(`${PROMETHEUS_URL}/api/v1/query?query=${encodeURIComponent(query)}`);
+  return listAt(await response.json(), 'data', 'result').length;
+};
+
+const claimOwnCounts = ({ claims }: Context, { result }: ActionRun, served: number, failed: number): void => {
+  const reported = [numberAt(result, 'harm', 'canaryRequests'), numberAt(result, 'harm', 'canaryFailures')];
+  claims.claim(
+    "the report counts this canary's requests and failures, and no others",
+    reported[0] === served && reported[1] === failed,
+    `reported ${reported[1]} of ${reported[0]}, clients saw ${failed} of ${served}`,
+  );
+  const warnings = listAt(result, 'warnings');
+  const hasFallen = warnings.some((text) => String(text).includes('Counters decreased'));
+  claims.claim('no warning blames a counter reset', !hasFallen, warnings);
+};
+
+const run = async (context: Context): Promise<void> => {
+  const { claims } = context;
+  const podAnnotations = { 'farm/error-rate': String(ERROR_RATE) };
+  const objects = [
+    deployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0', podAnnotations }),
+    service(NAMESPACE, 'checkout'),
+    httpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
+  ];
+  const opened = await openCase(context, { namespace: NAMESPACE, objects, rps: 24 });
+  const release = (version: string, weights: string, interval: string): Promise<ActionRun> =>
+    runAction(context, {
+      ...releaseInputs(opened.shop, imageOf('checkout', version), 'checkout'),
+      ...{ metrics: presetMetrics('traefik'), weights, interval },
+    });
+  await haveIncident(NAMESPACE, INCIDENT.errorRate / ERROR_RATE, INCIDENT.ms);
+  await sleep(INCIDENT.calmMs);
+
+  claimStatus(context, await release('2.0', '50', '5s'), 'promoted', 'completed', 0);
+  // The sandbox's Traefik does the same. This times out if the real one keeps the series.
+  await context.kube.until("Traefik deletes the canary's series", async () => (await countCanarySeries()) === 0);
+  const bad = await release(BAD, '5, 50', '60s');
+  const { versions } = await opened.traffic.end();
+
+  claimStatus(context, bad, 'rolled-back', 'metric-failed', 1);
+  const failed = versions[BAD]?.non2xx ?? 0;
+  claims.claim(`the bad release costs at most ${MAX_FAILED_REQUESTS} requests`, failed <= MAX_FAILED_REQUESTS, failed);
+  const served = opened.traffic.answers.filter(({ version }) => version === BAD).length;
+  claimOwnCounts(context, bad, served, failed);
+  await claimRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
+};
+
+export const afterIncident: Suite = {
+  name: 'after-incident',
+  title: "after an incident on stable, Traefik's counters promote a good release and roll back the next, bad one",
+  alone: false,
+  run,
+};
