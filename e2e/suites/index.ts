@@ -1,4 +1,5 @@
 import type { Suite } from '../harness/suite.ts';
+import { afterIncident } from './after-incident.ts';
 import { bad } from './bad.ts';
 import { blueGreen } from './blue-green.ts';
 import { cancel } from './cancel.ts';
@@ -65,6 +66,7 @@ export const SUITES: readonly Suite[] = [
   cancel,
   signals,
   presets,
+  afterIncident,
   two,
   measures,
   receivers,
@@ -111,6 +113,7 @@ export const SHORT: readonly Suite[] = [
   rollback,
   watchdog,
   harm,
+  afterIncident,
   good,
   commands,
   conformance,
