@@ -96,7 +96,9 @@ const build = async (
     return problem([finding('program-not-installed', input, message, 'Install one of them in an earlier step')]);
   }
   if (built.code === 0) return objectsIn(reader, input, `kustomize build ${path}`, built.stdout);
-  const error = built.stderr.slice(Math.max(0, built.stderr.search(/^error: /im))).split('\n')[0] ?? '';
+  // A patch is quoted between backticks, over several lines.
+  const text = built.stderr.slice(Math.max(0, built.stderr.search(/^error: /im))).replace(/`\n.*\n`/s, '…');
+  const [error = ''] = text.split('\n');
   reader.logToolError('Kustomize', error.replace(/^error: /i, '').replace(KUSTOMIZE_QUOTES, '$1 …'));
   return problem([finding('apply-unreadable', input, `Kustomize cannot build ${path}. The log has its error`)]);
 };

@@ -64,11 +64,13 @@ const toolErrors = async (app: App): Promise<void> => {
   )) {
     const run = await app.start({ ...inputs, comment: 'true' }, { environment: { PW: password }, files }).done;
     const [, error = ''] = /(?:Helm|Kustomize) failed: (.*)/.exec(run.log) ?? [];
+    // The runner consumes these commands, and does not print them.
+    const log = run.log.replaceAll(/^::add-mask::.*/gm, '');
     const reports = `${run.summary}${JSON.stringify([run.outputs, github.requests])}`;
     const found = [
       run.outputs['status'],
       error !== '',
-      `${run.log}${reports}`.includes(password),
+      `${log}${reports}`.includes(password),
       reports.includes(error.slice(0, 40)),
     ];
     app.same(`${what} is rejected, logged, not leaked and not reported (${error.slice(0, 200)})`, found, [

@@ -23,7 +23,11 @@ export type HelmResult =
 const extractError = (stderr: string): string => {
   const start = stderr.search(/^Error: /m);
   const text = start < 0 ? (stderr.trim().split('\n').at(-1) ?? '') : stderr.slice(start + 'Error: '.length);
-  return text.replace(/\n(?:helm\.go:|Use --debug|level=).*/s, '').trim();
+  // The action reads the values with a dry run of `helm install`, which installs nothing.
+  return text
+    .replace(/^INSTALLATION FAILED: /, '')
+    .replace(/\n(?:helm\.go:|Use --debug|level=).*/s, '')
+    .trim();
 };
 
 /** `words` has the subcommand and its operands first, then one word for each flag. */
