@@ -15,9 +15,14 @@ export type Via = 'apply' | 'helm' | 'followers';
 /** The start of the Secret's value. No log, report or saved state may contain it. */
 export const MAIL_KEY = 'mail-key-7f3a9c01d2';
 /** Annotations that outlive a whole release on purpose. */
-export const KEPT_ANNOTATIONS = ['application', 'previous', 'previous-encrypted', 'helm-revision', 'created-by'].map(
-  (name) => `canary-rollout.github.io/${name}`,
-);
+export const KEPT_ANNOTATIONS = [
+  'application',
+  'previous',
+  'previous-encrypted',
+  'helm-revision',
+  'created-by',
+  'written-fields',
+].map((name) => `canary-rollout.github.io/${name}`);
 
 /** Objects with data that a release can add: a volume claim, and the password of its database. */
 export const NEW_DATA = [

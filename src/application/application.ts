@@ -6,7 +6,7 @@ import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { ApplicationSpec, GeneratedDocument } from '../rollout/model/application.ts';
 import { type Ms, ok, problem } from '../util/units.ts';
-import { loadChart, loadChartAgain, withGeneratedValues } from './chart.ts';
+import { loadChart, loadChartAgain, readRollbackHooks, withGeneratedValues } from './chart.ts';
 import { createHelm, type Helm } from './helm/client.ts';
 import { readHelmCommand } from './helm/command.ts';
 import type { HelmRelease } from './helm/release.ts';
@@ -23,6 +23,8 @@ export interface PendingWatch {
 export interface InstalledRevision {
   readonly release: HelmRelease;
   readonly objects: readonly KubeObject[];
+  /** The hooks that Helm runs when it rolls back to this revision. */
+  readonly rollbackHooks: readonly KubeObject[];
 }
 
 export interface Application {
@@ -127,9 +129,10 @@ export const openApplication = ({ cluster, clock, spec, tools, context, logOnly 
     if (cached !== undefined) return ok(cached);
     const release = await client.revision(number);
     if (!release.ok) return problem([release.problem]);
-    const objects = await objectsIn(reader, 'helm', `revision ${number}`, release.value.manifest);
+    const objects = await objectsIn(reader, 'helm', `revision ${number}`, release.value.manifest, { mayRound: true });
     if (!objects.ok) return objects;
-    const installed = { release: release.value, objects: objects.value };
+    const rollbackHooks = await readRollbackHooks(reader, release.value);
+    const installed = { release: release.value, objects: objects.value, rollbackHooks };
     revisions.set(number, installed);
     return ok(installed);
   };

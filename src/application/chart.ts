@@ -1,10 +1,12 @@
+import type { KubeObject } from '../kube/objects/objects.ts';
 import type { ApplicationSpec, GeneratedDocument, Migration } from '../rollout/model/application.ts';
 import { type Fields, listOf, textOf } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
 import type { Helm } from './helm/client.ts';
 import { invalidArguments } from './helm/command.ts';
 import { findGenerated, withGenerated } from './helm/generated.ts';
-import { mayHoldClaims } from './objects/retention.ts';
+import type { HelmRelease } from './helm/release.ts';
+import { isGuardedHook } from './objects/retention.ts';
 import { imagesOf } from './objects/workloads.ts';
 import {
   concatLoaded,
@@ -18,7 +20,7 @@ import {
 } from './source.ts';
 import type { SourceReader } from './source-reader.ts';
 
-type UnparsedChart = Omit<RenderedChart, 'helmHooks' | 'images'>;
+type UnparsedChart = Omit<RenderedChart, 'helmHooks' | 'guardsHooks' | 'images'>;
 
 /** Helm runs hooks by weight, then by name: https://helm.sh/docs/topics/charts_hooks/ */
 const compareHooks = (first: Fields, second: Fields): number => {
@@ -54,9 +56,20 @@ const readHooks = async (
   return concatLoaded(await Promise.all([...read(`pre-${verb}`, 'before'), ...read(`post-${verb}`, 'after')]));
 };
 
+/** Helm reports a hook that cannot be read when it runs it. */
+export const readRollbackHooks = async (
+  reader: SourceReader,
+  { hooks }: HelmRelease,
+): Promise<readonly KubeObject[]> => {
+  const selected = hooks.filter(({ events }) => listOf(events).some((event) => String(event).endsWith('-rollback')));
+  const parsed = await Promise.all(selected.map((hook) => readHook(reader, hook, 'before')));
+  return parsed.flatMap((result) => (result.ok ? result.value.map(({ object }) => object) : []));
+};
+
 /**
  * Pre-upgrade hooks must run before the canary, and only once, so Helm gets `--no-hooks`. That flag skips the post-upgrade
- * hooks too, which the action then runs as well. It also runs them if Helm would delete a volume claim for a hook policy.
+ * hooks too, which the action then runs as well. It also runs them if Helm might delete data for a hook policy, in
+ * the upgrade or in the rollback of `--atomic`.
  */
 const parseRendering = async (
   reader: SourceReader,
@@ -65,13 +78,15 @@ const parseRendering = async (
 ): Promise<Loaded<Omit<Source, 'digest'> & { readonly chart: RenderedChart }>> => {
   const hooks = await readHooks(reader, chart);
   if (!hooks.ok) return hooks;
-  const objects = await objectsIn(reader, 'helm', 'the rendered chart', chart.release.manifest);
+  const objects = await objectsIn(reader, 'helm', 'the rendered chart', chart.release.manifest, { mayRound: true });
   if (!objects.ok) return objects;
-  const runsHooks = hooks.value.some(({ when, object }) => when === 'before' || mayHoldClaims(object));
+  const rollbackHooks = await readRollbackHooks(reader, chart.release);
+  const guardsHooks = [...hooks.value.map(({ object }) => object), ...rollbackHooks].some(isGuardedHook);
+  const runsHooks = guardsHooks || hooks.value.some(({ when }) => when === 'before');
   const split = await withMigrations(reader, spec, objects.value, { hooks: runsHooks ? hooks.value : [] });
   if (!split.ok) return split;
   const helmHooks = hooks.value.map(({ object }) => object);
-  return ok({ ...split.value, chart: { ...chart, helmHooks, images: objects.value.flatMap(imagesOf) } });
+  return ok({ ...split.value, chart: { ...chart, helmHooks, guardsHooks, images: objects.value.flatMap(imagesOf) } });
 };
 
 export const loadChart = async (

@@ -1,6 +1,7 @@
 // Reads the manifests and the migrations of a release. The content stays in memory.
 import { createHash } from 'node:crypto';
 import { type Finding, finding } from '../findings/finding.ts';
+import type { ReadOptions } from '../kube/manifests/read.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { ApplicationSpec, GeneratedDocument, Migration } from '../rollout/model/application.ts';
 import type { ContainerImage } from '../rollout/model/plan.ts';
@@ -26,13 +27,15 @@ export interface RenderedChart {
   readonly skipsHooks: boolean;
   /** The hooks that Helm runs itself. */
   readonly helmHooks: readonly KubeObject[];
+  /** One of its hooks may hold data, so Helm must not run any. */
+  readonly guardsHooks: boolean;
   readonly generated: readonly GeneratedDocument[];
   readonly images: readonly ContainerImage[];
 }
 
 export interface Source {
   readonly digest: string;
-  /** The digest that the third released version gave a chart. Its open rollouts have that one. */
+  /** The digest that release bbafa646 gave a chart. Its open rollouts have that one. */
   readonly earlierDigest?: string;
   /** Without the migrations. */
   readonly objects: readonly KubeObject[];
@@ -71,8 +74,9 @@ export const objectsIn = async (
   input: string,
   file: string,
   text: string,
+  options: ReadOptions = {},
 ): Promise<Loaded<readonly KubeObject[]>> => {
-  const parsed = await readObjects(tools, file, text);
+  const parsed = await readObjects(tools, file, text, options);
   if (parsed.ok) secrets.addObjects(parsed.value);
   return parsed.ok
     ? parsed

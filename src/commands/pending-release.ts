@@ -78,7 +78,8 @@ export const settlePendingRelease = async (input: Input, helm: Helm, subject: Ta
       const others = listOtherDeployments(revision.ok ? revision.value.objects : [], namespace, spec.deployment);
       const turn = await waitForTurn(input, others);
       if (!turn.ok) return released(rejection('lock-held', turn.problem, subject));
-      settledNumber = latest.number;
+      if (clock.now() >= lockUntil || input.cancelled.aborted) settledNumber = latest.number;
+      else await pause(clock, POLL_MS);
       continue;
     }
 

@@ -217,4 +217,12 @@ describe.concurrent('a whole release', () => {
       expectFinding(await shop.deploy(GOOD), 'helm-release-pending', 'error', 'pending-upgrade');
       expectUntouched(shop);
     }));
+
+  test('waits up to `lock-wait` for the Helm operation of somebody else', () =>
+    inWholeShop('helm', async (shop) => {
+      const pending = { revision: 2, status: 'pending-upgrade', description: '', config: {}, objects: [] };
+      shop.app.helm?.history.push(pending);
+      setTimeout(() => Object.assign(pending, { status: 'failed' }), 30_000);
+      expectStatus(await shop.deploy(GOOD, { 'lock-wait': '2m' }), 'promoted', 'completed', 0);
+    }));
 });

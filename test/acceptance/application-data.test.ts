@@ -59,7 +59,7 @@ describe.concurrent.each(['apply', 'helm'] as const)('the new claim and Secret o
     inWholeShop(form, async (shop) => {
       addData(shop);
       await shop.deploy(`${GOOD}-broken-migration`);
-      const fixed = { ...NEW_DATA[1], data: { password: btoa('another-password') } } as KubeObject;
+      const fixed = { ...NEW_DATA[1], data: { token: btoa('another-password') } } as KubeObject;
       shop.app.edit = (objects) => [fixed, ...objects];
 
       expectStatus(await shop.deploy(GOOD, { weights: '20, 50', until: '20' }), 'paused', 'paused', 0);

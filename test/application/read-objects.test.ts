@@ -126,3 +126,9 @@ describe('readObjects', () => {
     expect(calls).toEqual([]);
   });
 });
+
+test('an integer beyond 2^53 is refused, except in text that Helm applies itself', () => {
+  const text = 'apiVersion: example.com/v1\nkind: Quota\nmetadata: { name: a }\nspec: { limit: 9007199254740993 }\n';
+
+  expect([parseObjects('a.yaml', text).ok, parseObjects('a.yaml', text, { mayRound: true }).ok]).toEqual([false, true]);
+});

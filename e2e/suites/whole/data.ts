@@ -32,6 +32,7 @@ const rolledBackThenAdopted = async (app: App): Promise<void> => {
 
   app.expectOutcome('the next release', await app.upgrade('--set tag=v3,database=true,jobHook=pre-upgrade'), PROMOTED);
   await expectDatabase(app, 'the next release', database);
+  app.same('a key that the fix removed is gone', await app.field('secret/db', '.data.BROKEN'), '');
   const stored = await app.helm('get', 'manifest', 'shop');
   app.same("Helm's revision has that password too", stored.output.includes(database[2] ?? ''), true);
   app.same('Helm still has the hook', (await app.helm('get', 'hooks', 'shop')).output.includes('migrate'), true);
@@ -116,6 +117,8 @@ const hooks = async (app: App): Promise<void> => {
     2,
   );
   app.expectOutcome('a release without a canary', await app.upgrade(`--set tag=v2,flags=1,${values}`), PROMOTED);
+  const back = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
+  app.expectOutcome('a rollback with the claim as its hook', back, PROMOTED);
   app.same('they are still the same objects', await readData(), before);
 };
 

@@ -14,7 +14,7 @@ const newObject = async (app: App): Promise<void> => {
   app.same('Helm is its only field manager', await readManagers(app), 'helm');
   await expectPlainUpgrade(app, 'it', '20', 'v2');
 
-  // The third released version left its annotation and no field managers, before Helm applied the object.
+  // Release bbafa646 left its annotation and no field managers, before Helm applied the object.
   await app.kubectl(['annotate', 'configmap/flags', 'canary-rollout.github.io/created-by=earlier']);
   await app.kubectl(['patch', 'configmap/flags', '--type=merge', '-p', '{"metadata":{"managedFields":[{}]}}']);
   await expectPlainUpgrade(app, 'nothing', '20', 'v2');

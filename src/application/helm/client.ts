@@ -19,7 +19,7 @@ export interface Helm {
   render(isInstall: boolean): HelmAnswer<HelmRelease | null>;
   /** With a `rendering`, Helm applies that instead of its own. */
   upgrade(runsHooks: boolean, rendering: Rendering | null): HelmAnswer<null>;
-  rollback(revision: number): HelmAnswer<null>;
+  rollback(revision: number, runsHooks: boolean): HelmAnswer<null>;
 }
 
 /** The flags of `helm upgrade` without which `helm rollback` would fail where the upgrade succeeds. */
@@ -83,9 +83,10 @@ export const createHelm = (context: HelmContext): Helm => {
     });
   };
 
-  const rollback: Helm['rollback'] = async (number) => {
+  const rollback: Helm['rollback'] = async (number, runsHooks) => {
     // Without `--history-max`, Helm would cut a longer history to ten revisions.
     const flags = ['--history-max=0', ...formatFlags(selectFlags(command.flags, ROLLBACK_FLAGS))];
+    if (!runsHooks) flags.push('--no-hooks');
     const result = await runHelm(context, tools, ['rollback', release, String(number), ...flags]);
     return result.kind === 'succeeded'
       ? ok(null)

@@ -15,6 +15,8 @@ export interface HelmCommand {
   readonly flags: readonly Flag[];
   readonly namespace: string | null;
   readonly timeoutMs: Ms;
+  /** The kind in which Helm keeps its revisions, by `HELM_DRIVER`. */
+  readonly storage: 'Secret' | 'ConfigMap';
   /** The variables that the command uses and the job does not set. */
   readonly unset: readonly string[];
   /** The values of the variables that were expanded, by name. */
@@ -118,6 +120,7 @@ export const readHelmCommand = (
     flags: omitFlags(flags, ['--namespace', '--output']),
     namespace: findLast('--namespace')?.value || environment['HELM_NAMESPACE'] || null,
     timeoutMs: parseDuration(findLast('--timeout')?.value ?? '') || DEFAULT_TIMEOUT_MS,
+    storage: environment['HELM_DRIVER']?.startsWith('configmap') ? 'ConfigMap' : 'Secret',
     unset,
     variables,
     has: (...names) => names.map(findLast).some(isOn),

@@ -1,13 +1,16 @@
 // Makes the objects that the action writes for a chart look as if Helm had written them. Helm 4 applies on the server,
 // and fails on any field that another manager set: https://kubernetes.io/docs/reference/using-api/server-side-apply/#conflicts
+
+import { MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import { OUR_MANAGER } from '../../kube/objects/field-managers.ts';
 import { jsonPatch, testOf } from '../../kube/objects/json-patch.ts';
 import { MANAGED_BY } from '../../kube/objects/managed.ts';
 import type { KubeObject, ObjectRef, Request } from '../../kube/objects/objects.ts';
 import type { FieldConflict } from '../../ports/cluster.ts';
+import { fieldsOf, jsonFields } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import { annotated, annotationOf, CREATED_BY, createRequest, patchRequest } from '../objects/apply.ts';
-import { threeWayMerge, writable } from '../objects/merge.ts';
+import { threeWayMerge, withoutValues, writable } from '../objects/merge.ts';
 
 /** Helm uses the name of its binary. */
 const HELM_MANAGER = 'helm';
@@ -32,6 +35,21 @@ export const buildServerSideApply = (ref: ObjectRef, object: KubeObject, isForce
   body: writable(object) as Json,
 });
 
+/** The fields that the action wrote, without their values. A later attempt removes those that its chart no longer has. */
+export const WRITTEN_FIELDS = `${MARK_PREFIX}written-fields`;
+
+/** The API server stores the `stringData` of a Secret under `data`. */
+export const describeFields = ({ stringData, ...object }: KubeObject): string => {
+  const data = object.kind === 'Secret' ? { data: { ...fieldsOf(object['data']), ...fieldsOf(stringData) } } : {};
+  return JSON.stringify(withoutValues({ ...object, ...data }));
+};
+
+const mergeIntoLive = (desired: KubeObject, live: KubeObject): KubeObject => {
+  const written = jsonFields(annotationOf(live, WRITTEN_FIELDS) ?? '');
+  // A map that the chart no longer has may have entries of others.
+  return threeWayMerge(written, { ...('data' in written && { data: {} }), ...desired }, live);
+};
+
 /** Creates or updates an object under Helm's field manager. Returns null if nothing differs. */
 export const buildWriteAsHelm = (
   ref: ObjectRef,
@@ -40,12 +58,11 @@ export const buildWriteAsHelm = (
   isServerSide: boolean,
 ): Request | null => {
   if (isServerSide) return buildServerSideApply(ref, desired, live !== null);
-  const request =
-    live === null ? createRequest(ref, desired) : patchRequest(ref, live, threeWayMerge({}, desired, live));
+  const request = live === null ? createRequest(ref, desired) : patchRequest(ref, live, mergeIntoLive(desired, live));
   return request && { ...request, manager: HELM_MANAGER };
 };
 
-/** The third released version cleared the `managedFields` of the objects that it created before the canary. */
+/** Release bbafa646 cleared the `managedFields` of the objects that it created before the canary. */
 const wasCreatedEarly = (live: KubeObject): boolean => annotationOf(live, CREATED_BY) !== undefined;
 
 /** The managers that stand for the action, and that `buildHandOver` removes. */

@@ -35,8 +35,8 @@ export const isOwnRevision = (stable: KubeObject | null, { number, status }: Rev
   return started === number || (status === 'pending-rollback' && started === number - 1);
 };
 
-export const describeUnblocking = ({ namespace, release, revision }: RevisionPlace): string =>
-  `If no Helm process is running, unblock the release with \`kubectl delete secret ${storageName(release, revision)} --namespace ${namespace}\`. That removes only the pending revision, and \`helm rollback\` would delete its new objects`;
+export const describeUnblocking = ({ namespace, release, revision }: RevisionPlace, kind: string): string =>
+  `If no Helm process is running, unblock the release with \`kubectl delete ${kind.toLowerCase()} ${storageName(release, revision)} --namespace ${namespace}\`. That removes only the pending revision, and \`helm rollback\` would delete its new objects`;
 
 /** Helm waits for hook Jobs, and with `--wait` for workloads. */
 const hasWorkInProgress = async ({ cluster }: Application, stored: StoredRevision): Promise<boolean> => {
@@ -67,10 +67,10 @@ const mayHelmBeRunning = async (application: Application, stored: StoredRevision
   return now - lastBusyAt < GRACE_MS && now - startedAt < timeoutMs + GRACE_MS;
 };
 
-const describeProblem = (place: RevisionPlace, { kind, message }: CallProblem): Settlement => {
+const describeProblem = (place: RevisionPlace, storage: string, { kind, message }: CallProblem): Settlement => {
   if (kind !== 'forbidden' && kind !== 'invalid') return { kind: 'unreachable', why: message };
   const state = `Revision ${place.revision} of the Helm release ${place.release} may be pending, and these credentials cannot change it`;
-  return { kind: 'blocked', advice: `${state}. ${describeUnblocking(place)}` };
+  return { kind: 'blocked', advice: `${state}. ${describeUnblocking(place, storage)}` };
 };
 
 interface SettleOptions {
@@ -89,7 +89,7 @@ export const settleRevision = async (
   const { cluster } = application;
   const stored = await readStoredRevision(cluster, place, deadline());
   if (stored.kind === 'missing') return { kind: 'settled', revision: null };
-  if (stored.kind !== 'ok') return describeProblem(place, stored);
+  if (stored.kind !== 'ok') return describeProblem(place, 'Secret', stored);
   if (!isPending(stored.value) || !isOwn(stored.value)) return { kind: 'settled', revision: stored.value };
   const name = `revision ${place.revision} of the Helm release ${place.release}`;
   const waiting: Settlement = { kind: 'waiting', why: `${name}, which is in ${stored.value.status}` };
@@ -98,7 +98,7 @@ export const settleRevision = async (
   const request = buildMarkFailedRequest(stored.value, place.release);
   const marked = await cluster.send(request, { dryRun: false, signal: deadline() });
   if (marked.kind === 'conflict') return waiting;
-  if (marked.kind !== 'ok') return describeProblem(place, marked);
+  if (marked.kind !== 'ok') return describeProblem(place, stored.value.ref.kind, marked);
   log(
     `An interrupted run left ${name} in ${stored.value.status}. Marked it as failed, so that Helm accepts the next upgrade`,
   );

@@ -7,7 +7,7 @@ export interface HelmRelease {
   readonly hooks: readonly Fields[];
   /** The values that Helm stores with the revision. */
   readonly config: Fields;
-  /** The parts of the chart that Helm prints. Rollouts of the third released version are identified by them. */
+  /** The parts of the chart that Helm prints. Rollouts of release bbafa646 are identified by them. */
   readonly sources: Fields;
   readonly isServerSide: boolean;
 }

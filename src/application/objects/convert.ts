@@ -1,7 +1,13 @@
 // Lets kubectl or Helm convert the documents that the reader refuses. Neither contacts a cluster. The text may hold secrets, so
 // it goes through standard input, and their errors are dropped.
 import { boundAliasGrowth } from '../../kube/manifests/alias-bound.ts';
-import { type Conversions, MAX_MANIFEST_BYTES, type Refusal, readManifest } from '../../kube/manifests/read.ts';
+import {
+  type Conversions,
+  MAX_MANIFEST_BYTES,
+  type ReadOptions,
+  type Refusal,
+  readManifest,
+} from '../../kube/manifests/read.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { PrivateFolder, Tools } from '../../ports/application.ts';
 import { fieldsOf, isFields, parseJson } from '../../util/shape.ts';
@@ -87,9 +93,13 @@ const isConvertible = ({ kind, source }: Refusal): boolean =>
   source.text.length * boundAliasGrowth(source.text) <= MAX_MANIFEST_BYTES / MAX_CONVERSIONS + source.text.length;
 
 /** Stops at the first document that stays unreadable, because that one fails the file. */
-export const convertRefusedDocuments = async (tools: Tools, text: string): Promise<Conversions> => {
+export const convertRefusedDocuments = async (
+  tools: Tools,
+  text: string,
+  options: ReadOptions = {},
+): Promise<Conversions> => {
   const conversions = new Map<string, string>();
-  for (const document of readManifest(text)) {
+  for (const document of readManifest(text, options)) {
     if (document.ok || conversions.has(document.problem.source.text)) continue;
     if (!isConvertible(document.problem) || conversions.size >= MAX_CONVERSIONS) break;
     const yaml = document.problem.source.text;
@@ -107,9 +117,10 @@ export const readObjects = async (
   tools: Tools,
   file: string,
   text: string,
+  options: ReadOptions = {},
 ): Promise<Result<readonly KubeObject[], string>> => {
-  const parsed = parseObjects(file, text);
+  const parsed = parseObjects(file, text, options);
   if (parsed.ok) return parsed;
-  const conversions = await convertRefusedDocuments(tools, text);
-  return conversions.size === 0 ? parsed : parseObjects(file, text, conversions);
+  const conversions = await convertRefusedDocuments(tools, text, options);
+  return conversions.size === 0 ? parsed : parseObjects(file, text, { ...options, conversions });
 };

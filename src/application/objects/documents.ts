@@ -1,6 +1,6 @@
 // Parses the manifests of a release. Errors give a line and never quote the text, which may hold secrets.
 import { listObjects } from '../../kube/manifests/lists.ts';
-import { type Conversions, readManifest } from '../../kube/manifests/read.ts';
+import { type ReadOptions, readManifest } from '../../kube/manifests/read.ts';
 import type { DocumentText } from '../../kube/manifests/split.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
@@ -29,10 +29,10 @@ const formatPlace = (file: string, line: number, source: DocumentText): string =
 export const parseObjects = (
   file: string,
   text: string,
-  conversions?: Conversions,
+  options: ReadOptions = {},
 ): Result<readonly KubeObject[], string> => {
   const objects: KubeObject[] = [];
-  for (const document of readManifest(text, { conversions })) {
+  for (const document of readManifest(text, options)) {
     if (!document.ok) {
       const { kind, line, source, message } = document.problem;
       const state = kind === 'unsupported' ? 'cannot be read' : 'is not valid YAML';

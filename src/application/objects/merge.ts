@@ -95,6 +95,18 @@ export const threeWayMerge = (last: Fields, desired: KubeObject, live: KubeObjec
     path: [],
   }) as KubeObject;
 
+const MERGE_KEY_NAMES: ReadonlySet<string> = new Set([...MERGE_KEYS.values(), 'port', 'containerPort']);
+
+/** The keys of a value without their values. As `last`, this removes the same fields in a merge as the value itself. */
+export const withoutValues = (value: unknown, isListItem = false): unknown => {
+  if (Array.isArray(value)) return value.map((item) => withoutValues(item, true));
+  if (!isFields(value)) return 0;
+  const entries = Object.entries(value);
+  return Object.fromEntries(
+    entries.map(([key, child]) => [key, isListItem && MERGE_KEY_NAMES.has(key) ? child : withoutValues(child)]),
+  );
+};
+
 /** The JSON merge patch (RFC 7386) from one object to another; empty if they are equal. */
 export const mergePatch = (from: Fields, to: Fields): Fields =>
   Object.fromEntries(

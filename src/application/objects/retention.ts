@@ -46,6 +46,10 @@ export const mayHoldClaims = (type: Typed): boolean =>
 export const isMarkedKeep = (object: KubeObject): boolean =>
   annotationOf(object, RESOURCE_POLICY)?.trim().toLowerCase() === 'keep';
 
+/** Whether Helm must not be left to delete this hook for its policy. A Job cannot run again unless it is replaced. */
+export const isGuardedHook = (hook: KubeObject): boolean =>
+  mayHoldClaims(hook) || (isMarkedKeep(hook) && !isJob(hook) && hook.kind !== 'Pod');
+
 /** https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#persistentvolumeclaim-retention */
 export const deletesItsClaims = ({ kind, spec }: KubeObject): boolean =>
   kind === 'StatefulSet' &&

@@ -22,7 +22,7 @@ import type { Planning, Wanted } from './planning.ts';
 import type { Deletions } from './prune.ts';
 
 export const pendingFinding = (
-  { command: { release } }: Helm,
+  { command: { release, storage } }: Helm,
   namespace: string,
   { number, status }: Revision,
 ): Finding =>
@@ -30,7 +30,7 @@ export const pendingFinding = (
     'helm-release-pending',
     'helm',
     `Revision ${number} of the Helm release ${release} is in ${status}`,
-    `Wait for the other operation. ${describeUnblocking({ namespace, release, revision: number })}`,
+    `Wait for the other operation. ${describeUnblocking({ namespace, release, revision: number }, storage)}`,
   );
 
 type Rendered = Source & Pick<Wanted, 'rendered' | 'warnings'> & { readonly rollbackTo?: number };
@@ -116,6 +116,7 @@ export const readWantedChart = async (planning: Planning, helm: Helm): Promise<L
       revision: latest?.number ?? 0,
       timeoutMs: helm.command.timeoutMs,
       ...(rollbackTo !== undefined && { rollbackTo }),
+      ...(chart?.guardsHooks && latest !== undefined && { guardsHooks: true }),
       ...(rendered?.isServerSide && { isServerSide: true }),
       ...(chart !== undefined && chart.generated.length > 0 && { hasGenerated: true }),
     },

@@ -17,7 +17,6 @@ import { countOf, fieldsOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import { createRequest } from '../objects/apply.ts';
 import { recordOf, templateDigest } from '../objects/record.ts';
-import { mayHoldClaims } from '../objects/retention.ts';
 import { imagesOf, isJob, podSpecIn, rollsPods } from '../objects/workloads.ts';
 import { isSameRelease, type Loaded, type SourceMigration } from '../source.ts';
 import { checkConflicts, planHelmDeletions } from './chart.ts';
@@ -302,10 +301,9 @@ export const planApplication = async (
   ]);
 };
 
-/** There is nothing for a canary to test. Helm then runs its own hooks, unless it might delete a volume claim for one. */
+/** There is nothing for a canary to test. Helm then runs its own hooks, unless one may hold data. */
 export const withoutCanary = (plan: PlannedApplication, deployment: string): PlannedApplication => {
-  const runsHooks =
-    plan.helm?.revision !== 0 && plan.migrations.some(({ isHook, ref }) => isHook && mayHoldClaims(ref));
+  const runsHooks = plan.helm?.guardsHooks === true;
   const migrations = plan.migrations.filter(({ isHook }) => runsHooks || isHook !== true);
   const isStable = ({ ref }: Change): boolean => ref.kind === 'Deployment' && ref.name === deployment;
   const adoptsObjects = plan.changes.some(({ action, when }) => action === 'update' && when === 'before');

@@ -4,7 +4,13 @@ import { groupOf, type KubeObject, type ObjectRef, type Request } from '../../ku
 import type { Change } from '../../rollout/model/application.ts';
 import { inBatches } from '../../util/batches.ts';
 import { restartlessHash } from '../../workloads/deployment/read/template.ts';
-import { buildWriteAsHelm, RELEASE_NAME, withReleaseMetadata } from '../helm/ownership.ts';
+import {
+  buildWriteAsHelm,
+  describeFields,
+  RELEASE_NAME,
+  WRITTEN_FIELDS,
+  withReleaseMetadata,
+} from '../helm/ownership.ts';
 import {
   annotated,
   annotationOf,
@@ -22,6 +28,8 @@ import { describeMissingFiles, findObject, withReleaseObjects } from './release-
 import { DONE, deadline, failed, keyOf, type Task, type TaskResult, update, type Work, withObject } from './task.ts';
 
 const MAX_NAMED = 5;
+/** All annotations of an object share 256 KiB, and a CRD can have more field names than that. */
+const MAX_FIELDS_LENGTH = 64 * 1024;
 /** The command is saved with the rollout, whose texts are limited to 16 KiB. */
 const MAX_IN_COMMAND = 50;
 
@@ -61,9 +69,14 @@ const writeForHelm = async (
       : null;
   const written = await update(work, ref, plan, line);
   if (written.kind !== 'done') return written;
+  const fields = describeFields(desired);
+  const marks = {
+    [CREATED_BY]: work.rolloutId,
+    ...(fields.length <= MAX_FIELDS_LENGTH && { [WRITTEN_FIELDS]: fields }),
+  };
   return update(work, ref, (live) =>
     live !== null && annotationOf(live, RELEASE_NAME) === helm?.release
-      ? patchRequest(ref, live, annotated(live, { [CREATED_BY]: work.rolloutId }))
+      ? patchRequest(ref, live, annotated(live, marks))
       : null,
   );
 };
@@ -90,7 +103,7 @@ export const markReleased = (work: Work, { ref }: Change): Task => ({
       if (live === null || annotationOf(live, CREATED_BY) === undefined) return null;
       const lastApplied = work.plan.helm === undefined ? lastAppliedOf(live) : null;
       const next = lastApplied === null ? live : applied(withoutAnnotations(lastApplied, [CREATED_BY]), live);
-      return patchRequest(ref, live, withoutAnnotations(next, [CREATED_BY]));
+      return patchRequest(ref, live, withoutAnnotations(next, [CREATED_BY, WRITTEN_FIELDS]));
     }),
 });
 

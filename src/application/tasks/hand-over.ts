@@ -7,7 +7,7 @@ import type { Helm } from '../helm/client.ts';
 import { describeConflict, findConflicts } from '../helm/conflicts.ts';
 import { buildHandOver, needsRepair, selectLastingConflicts } from '../helm/ownership.ts';
 import { type Item, objectText, placed } from '../plan/compare.ts';
-import { buildUnkeepRequest, withLiveObjectsNotIn } from './keep.ts';
+import { withLiveObjectsNotIn } from './keep.ts';
 import { findObject } from './release-files.ts';
 import { DONE, deadline, failed, keyOf, type Task, type TaskResult, update, type Work } from './task.ts';
 
@@ -49,7 +49,7 @@ export const clearConflicts = async (work: Work, helm: Helm, objects: readonly K
   });
 };
 
-/** Removes what an earlier version or a killed run left on the objects of a chart. The next release repeats what fails. */
+/** Removes the field manager that an earlier version left on the objects of a chart. The next release repeats what fails. */
 export const repairObjects = async (
   cluster: Cluster,
   items: readonly Item[],
@@ -57,8 +57,8 @@ export const repairObjects = async (
 ): Promise<void> => {
   await inBatches(items, async ({ ref, live }) => {
     if (live === null) return;
-    const request = needsRepair(live) ? buildHandOver(ref, live) : buildUnkeepRequest(ref, live);
+    const request = needsRepair(live) ? buildHandOver(ref, live) : null;
     const answer = request && (await cluster.send(request, { dryRun: false, signal: deadline() }));
-    if (answer?.kind === 'ok') log(`Repaired the metadata that an earlier run left on ${objectText(ref)}`);
+    if (answer?.kind === 'ok') log(`Repaired the field managers that an earlier version left on ${objectText(ref)}`);
   });
 };

@@ -7,6 +7,7 @@ import type { PlannedApplication } from '../../rollout/model/application.ts';
 import { canonical, textOf } from '../../util/shape.ts';
 import { type Json, ok } from '../../util/units.ts';
 import { restartlessHash } from '../../workloads/deployment/read/template.ts';
+import type { InstalledRevision } from '../application.ts';
 import type { Helm } from '../helm/client.ts';
 import { DEFAULT_TIMEOUT_MS, ROLLS_BACK_ON_FAILURE } from '../helm/command.ts';
 import { withGenerated } from '../helm/generated.ts';
@@ -20,6 +21,7 @@ import { selectRetained } from '../objects/retention.ts';
 import { imagesOf, podTemplateOf, withPodAnnotation } from '../objects/workloads.ts';
 import { objectText } from '../plan/compare.ts';
 import { listManifestObjects, type Source } from '../source.ts';
+import { findReasonToKeep } from './delete.ts';
 import { clearConflicts } from './hand-over.ts';
 import { type LiveObject, whileKept, withLiveObjectsNotIn } from './keep.ts';
 import { findHelm, withSource } from './release-files.ts';
@@ -72,15 +74,15 @@ const withHistory = async (
   return rule === 'program-not-installed' ? failed('promote-failed', message) : { kind: 'unreachable', why: message };
 };
 
-const withRevisionObjects = async (
+const withRevision = async (
   work: Work,
   helm: Helm,
   number: number | undefined,
-  use: (objects: readonly KubeObject[]) => Promise<TaskResult>,
+  use: (revision: Pick<InstalledRevision, 'objects' | 'rollbackHooks'>) => Promise<TaskResult>,
 ): Promise<TaskResult> => {
-  if (number === undefined) return use([]);
+  if (number === undefined) return use({ objects: [], rollbackHooks: [] });
   const revision = await work.application.revision(helm, number);
-  return revision.ok ? use(revision.value.objects) : { kind: 'unreachable', why: revision.problem[0]?.message ?? '' };
+  return revision.ok ? use(revision.value) : { kind: 'unreachable', why: revision.problem[0]?.message ?? '' };
 };
 
 /** Marks stable before Helm starts, so that the next run knows a pending revision as this action's. */
@@ -102,31 +104,58 @@ const startHelm = async (
   return result.ok ? DONE : failed('promote-failed', result.problem.message);
 };
 
-/** Every `helm rollback` of the action goes through here. It keeps what may hold data, and the objects that `isKept` names. */
-const rollBack = (
+/** Helm deletes a hook before it creates it, and no mark prevents that. Returns null if the hooks can run. */
+const explainSkippedHooks = async (work: Work, hooks: readonly LiveObject[]): Promise<string | null> => {
+  for (const { ref, live } of hooks) {
+    const reason = await findReasonToKeep(work.application, live);
+    if (reason !== null)
+      return `The rollback hooks did not run. Helm would have deleted ${objectText(ref)}, and ${reason}`;
+  }
+  return null;
+};
+
+interface Rollback {
+  readonly latest: number;
+  readonly target: number;
+  /** Names further objects that must stay. */
+  readonly isKept: (ref: ObjectRef) => boolean;
+}
+
+/** Helm 3 fails on an object that exists and is not in the latest revision. The failed rollback's own revision then has it. */
+const runRollback = async (
   work: Work,
   helm: Helm,
-  { latest, target }: { readonly latest: number; readonly target: number },
-  isKept: (ref: ObjectRef) => boolean,
+  { latest, target }: Rollback,
+  { hooks, restored }: { readonly hooks: readonly LiveObject[]; readonly restored: readonly LiveObject[] },
 ): Promise<TaskResult> => {
+  const note = await explainSkippedHooks(work, hooks);
   const line = `Running helm rollback ${helm.command.release} ${target}`;
-  const run = async (unknownToLatest: readonly LiveObject[]): Promise<TaskResult> => {
-    const result = await startHelm(work, latest + 1, line, () => helm.rollback(target));
-    if (result.kind !== 'failed' || unknownToLatest.length === 0) return result;
-    // Helm 3 fails on an object that exists and is not in the latest revision. The failed rollback's revision has it.
-    return startHelm(work, latest + 2, `${line} again`, () => helm.rollback(target));
-  };
-  return withRevisionObjects(work, helm, latest, (current) =>
-    withRevisionObjects(work, helm, target, (restored) =>
-      withLiveObjectsNotIn(work, current, restored, (dropped) => {
+  const run = (): HelmAnswer<null> => helm.rollback(target, note === null);
+  let result = await startHelm(work, latest + 1, line, run);
+  if (result.kind === 'failed' && restored.length > 0) result = await startHelm(work, latest + 2, `${line} again`, run);
+  return result.kind === 'done' && note !== null ? { kind: 'done', note } : result;
+};
+
+/** Every `helm rollback` of the action goes through here. It keeps what may hold data. */
+const rollBack = (work: Work, helm: Helm, rollback: Rollback): Promise<TaskResult> =>
+  withRevision(work, helm, rollback.latest, (current) =>
+    withRevision(work, helm, rollback.target, (target) =>
+      withLiveObjectsNotIn(work, current.objects, target.objects, (dropped) => {
         const retained = selectRetained(dropped.map(({ live }) => live));
-        const kept = dropped.filter(({ ref, live }) => retained.includes(live) || isKept(ref)).map(({ ref }) => ref);
+        const kept = dropped
+          .filter(({ ref, live }) => retained.includes(live) || rollback.isKept(ref))
+          .map(({ ref }) => ref);
         for (const ref of kept) work.log(`Keeping ${objectText(ref)}, which \`helm rollback\` would delete`);
-        return whileKept(work, kept, () => withLiveObjectsNotIn(work, restored, current, run));
+        return whileKept(work, kept, () =>
+          withLiveObjectsNotIn(work, target.rollbackHooks, [], (hooks) =>
+            withLiveObjectsNotIn(work, target.objects, current.objects, (restored) =>
+              runRollback(work, helm, rollback, { hooks, restored }),
+            ),
+          ),
+        );
       }),
     ),
   );
-};
 
 /** Returns null if Helm's own rendering has the values that the chart generated for the plan. */
 const renderWithGenerated = async (work: Work, helm: Helm, { chart }: Source): HelmAnswer<Rendering | null> => {
@@ -140,7 +169,7 @@ const renderWithGenerated = async (work: Work, helm: Helm, { chart }: Source): H
 
 const upgrade = (work: Work, helm: Helm, history: readonly Revision[]): Promise<TaskResult> =>
   withSource(work, async (source) => {
-    const runsHooks = !work.plan.migrations.some(({ isHook }) => isHook);
+    const runsHooks = work.plan.helm?.guardsHooks !== true && !work.plan.migrations.some(({ isHook }) => isHook);
     const objects = listManifestObjects(source);
     const cleared = await clearConflicts(work, helm, objects);
     if (cleared.kind !== 'done') return cleared;
@@ -154,8 +183,8 @@ const upgrade = (work: Work, helm: Helm, history: readonly Revision[]): Promise<
     if (!helm.command.has(...ROLLS_BACK_ON_FAILURE)) return run();
     // Helm's own rollback would delete the objects that it adopts in this upgrade, with what the canary wrote to them.
     const lastLive = history.findLast(({ wasLive }) => wasLive);
-    return withRevisionObjects(work, helm, lastLive?.number, (installed) =>
-      withLiveObjectsNotIn(work, objects, installed, (adopted) =>
+    return withRevision(work, helm, lastLive?.number, (installed) =>
+      withLiveObjectsNotIn(work, objects, installed.objects, (adopted) =>
         whileKept(
           work,
           adopted.map(({ ref }) => ref),
@@ -187,7 +216,7 @@ const promote = async (work: Work, planned: Planned): Promise<TaskResult> => {
       )
         return DONE;
       if (rollbackTo === undefined) return upgrade(work, helm, history);
-      return rollBack(work, helm, { latest: latest?.number ?? 0, target: rollbackTo }, () => false);
+      return rollBack(work, helm, { latest: latest?.number ?? 0, target: rollbackTo, isKept: () => false });
     });
   });
   return result.kind === 'failed' ? concludeFailure(work, result.reason.text) : result;
@@ -233,7 +262,7 @@ const revert = (work: Work, planned: Planned): Promise<TaskResult> =>
       // Only what the upgrade itself created may go, such as a new worker of the version that failed.
       const created = work.plan.changes.filter(({ action, when }) => action === 'create' && when !== 'before');
       const isKept = (ref: ObjectRef): boolean => !created.some((change) => refKey(change.ref) === refKey(ref));
-      return rollBack(work, helm, { latest: latest.number, target: target.number }, isKept);
+      return rollBack(work, helm, { latest: latest.number, target: target.number, isKept });
     });
   });
 

@@ -45,12 +45,12 @@ const buildKeepRequest = (ref: ObjectRef, live: KubeObject | null): Request | nu
     ? null
     : patchRequest(ref, live, annotated(live, { [RESOURCE_POLICY]: 'keep', [TEMPORARY_KEEP]: 'true' }));
 
-export const buildUnkeepRequest = (ref: ObjectRef, live: KubeObject | null): Request | null =>
+const buildUnkeepRequest = (ref: ObjectRef, live: KubeObject | null): Request | null =>
   live === null || annotationOf(live, TEMPORARY_KEEP) === undefined
     ? null
     : patchRequest(ref, live, withoutAnnotations(live, [RESOURCE_POLICY, TEMPORARY_KEEP]));
 
-/** Helm does not run unless every object has the mark. One that cannot be removed is removed by the next release. */
+/** Helm does not run unless every object has the mark. One that cannot be removed is tried again in the clean-up. */
 export const whileKept = async (
   work: Work,
   refs: readonly ObjectRef[],

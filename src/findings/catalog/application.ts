@@ -11,7 +11,7 @@ export const APPLICATION_CATALOG = {
   ),
   'helm-release-pending': error(
     'lock-held',
-    'Another Helm operation on the release is running or was interrupted. Wait for it, or delete the Secret of the pending revision.',
+    'Another Helm operation on the release is running or was interrupted. Wait for it, or delete the Secret or ConfigMap of the pending revision.',
   ),
   'helm-field-conflict': error(
     'refused-by-cluster',

@@ -42,6 +42,8 @@ export interface ReadOptions {
   readonly maxBytes?: number;
   /** The JSON that kubectl or Helm made of documents that the parser refuses, by the text of the document. */
   readonly conversions?: Conversions | undefined;
+  /** Integers beyond 2^53 are rounded instead of refused. This is for text that Helm applies itself, with the exact value. */
+  readonly mayRound?: boolean;
 }
 
 export type Conversions = ReadonlyMap<string, string>;
@@ -78,13 +80,18 @@ const findOffset = (root: ParsedNode | null, path: Path, part: 'key' | 'value'):
   return offset;
 };
 
-const readDocument = (source: DocumentText, budget: AliasBudget, json?: string): Result<ManifestDocument, Refusal> => {
+const readDocument = (
+  source: DocumentText,
+  budget: AliasBudget,
+  { conversions, mayRound = false }: ReadOptions = {},
+): Result<ManifestDocument, Refusal> => {
+  const json = conversions?.get(source.text);
   const parsedText: DocumentText = json === undefined ? source : { ...source, text: json, format: 'json' };
   // The offsets in a converted document mean nothing in the file.
   const locateOffset = json === undefined ? createLocator(source) : () => ({ line: source.line, column: 1 });
   try {
     const parsed = parseDocument(parsedText);
-    const { value, duplicateKeys } = convertDocument(parsed, parsedText.format, budget);
+    const { value, duplicateKeys } = convertDocument(parsed, parsedText.format, budget, mayRound);
     return ok({
       source,
       value,
@@ -101,10 +108,10 @@ const readDocument = (source: DocumentText, budget: AliasBudget, json?: string):
 /** Reads each document on its own, and only when it is asked for, so that the nodes of a large file are not all in memory. */
 export function* readManifest(
   text: string,
-  { maxBytes = MAX_MANIFEST_BYTES, conversions }: ReadOptions = {},
+  { maxBytes = MAX_MANIFEST_BYTES, ...options }: ReadOptions = {},
 ): Generator<Result<ManifestDocument, Refusal>> {
   const budget: AliasBudget = { remainingBytes: maxBytes - text.length };
-  for (const source of splitDocuments(text)) yield readDocument(source, budget, conversions?.get(source.text));
+  for (const source of splitDocuments(text)) yield readDocument(source, budget, options);
 }
 
 /** For callers that split a file themselves, to skip the documents that they do not need. */

@@ -33,6 +33,7 @@ interface Conversion {
   readonly blockScalars: ParsedDocument['blockScalars'];
   readonly format: DocumentText['format'];
   readonly budget: AliasBudget;
+  readonly mayRound: boolean;
   readonly anchors: Map<string, ParsedNode>;
   /** An anchor's name can be used again, so each alias remembers the node that it found. */
   readonly targets: Map<Alias, ParsedNode>;
@@ -112,7 +113,7 @@ const resolveScalar = (conversion: Conversion, node: Scalar.Parsed): ScalarValue
 
 const convertScalar = (conversion: Conversion, node: Scalar.Parsed, { key }: Context): Json => {
   const value = resolveScalar(conversion, node);
-  if (typeof value === 'bigint' && wouldLoseDigits(value) && !FLOAT_FIELDS.includes(key))
+  if (typeof value === 'bigint' && wouldLoseDigits(value) && !conversion.mayRound && !FLOAT_FIELDS.includes(key))
     refuse('unsupported', node, 'an integer above 2^53 would be rounded. Put it in quotes, or use a smaller number');
   if (typeof value !== 'bigint' && typeof value !== 'number') return value;
   if (!Number.isFinite(Number(value)))
@@ -201,11 +202,13 @@ export const convertDocument = (
   { root, blockScalars }: ParsedDocument,
   format: DocumentText['format'],
   budget: AliasBudget,
+  mayRound: boolean,
 ): { readonly value: Json; readonly duplicateKeys: readonly DuplicateKey[] } => {
   const conversion: Conversion = {
     blockScalars,
     format,
     budget,
+    mayRound,
     anchors: new Map(),
     targets: new Map(),
     duplicateKeys: [],

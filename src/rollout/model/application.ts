@@ -18,7 +18,7 @@ export interface ApplicationSpec {
   readonly prune: string | null;
   /** Of the release, once its files are read. */
   readonly digest?: string;
-  /** The digest that the third released version gave the same chart. */
+  /** The digest that release bbafa646 gave the same chart. */
   readonly earlierDigest?: string;
   /** Whether the input `namespace` is set. */
   readonly isNamespaceGiven?: true;
@@ -93,6 +93,8 @@ export const applicationSchema = z.object({
       isServerSide: flag,
       /** The chart generates values, such as a password, and the rollout keeps the first ones. */
       hasGenerated: flag,
+      /** A hook may hold data, so Helm gets `--no-hooks`, and the action runs the hooks. */
+      guardsHooks: flag,
       /** Helm's `--timeout`, for a job that has to wait for the Helm of a killed one. */
       timeoutMs: duration.exactOptional(),
     })

@@ -2,7 +2,11 @@
 apiVersion: v1
 kind: Secret
 metadata: { name: db }
-stringData: { password: "{{ randAlphaNum 16 }}" }
+stringData:
+  password: "{{ randAlphaNum 16 }}"
+  {{- if contains "never" .Values.tag }}
+  BROKEN: "true"
+  {{- end }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -24,6 +24,6 @@ spec:
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
-metadata: { name: backups, annotations: { helm.sh/hook: "pre-install,pre-upgrade" } }
+metadata: { name: backups, annotations: { helm.sh/hook: "pre-install,pre-upgrade,pre-rollback" } }
 spec: { accessModes: [ReadWriteMany], resources: { requests: { storage: 1Gi } } }
 {{- end }}
