@@ -50,6 +50,10 @@ const COVERS: Readonly<Record<MetricSpec['kind'], string>> = {
 const isUnjudged = (rollout: Rollout, record: StepRecord): boolean =>
   passedWithoutData(rollout, record) || (record.verdict === 'failed' && rollout.reason?.code === 'metric-no-data');
 
+/** A step at weight 0, such as a cohort's, is not meant to be analysed. */
+const unjudgedText = ({ weight, verdict }: StepRecord): string =>
+  weight === 0 && verdict === 'passed' ? 'not analysed' : 'not analysed: too little data';
+
 /** A number and its unit stay on one line. */
 const cellText = (markdown: string): string => markdown.replace(/(?<=\d) (?=m?s\b)/g, '\u00a0');
 
@@ -76,7 +80,7 @@ const recordCells = (
     heldCell(record),
     ...metrics.map((spec) => armsCell(record.metrics.find(({ name }) => name === spec.name) ?? null)),
     isUnjudged(rollout, record)
-      ? say`not analysed: too little data${approver(rollout, record, planned)}`
+      ? say`${unjudgedText(record)}${approver(rollout, record, planned)}`
       : verdictCell(record, wait, approver(rollout, record, planned), rollout.plan.metrics),
   ];
 };
