@@ -8,7 +8,7 @@ import { type Ending, release } from './release.ts';
 
 const OPTIONS = {
   /** Releases for each incident, fault, exporter and scrape interval. */
-  runs: { type: 'string', default: '10' },
+  runs: { type: 'string', default: '5' },
   /** Only the rows whose name contains this text. */
   only: { type: 'string', default: '' },
 } as const;
