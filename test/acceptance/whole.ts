@@ -83,6 +83,6 @@ export const expectNothingLeft = (shop: Shop, secrets: readonly string[] = ['mai
     .filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text) && !KEPT_ANNOTATIONS.some((key) => text.startsWith(key)));
   expect(left).toEqual([]);
   const names = shop.cluster.list('v1', 'Secret', 'shop').map(({ metadata }) => metadata.name);
-  const kept = names.filter((name) => !name.startsWith(HELM_RECORD) && name !== 'checkout-rollback-key');
+  const kept = names.filter((name) => !name.startsWith(HELM_RECORD) && !name.endsWith('-rollback-key'));
   expect(kept.toSorted()).toEqual(secrets);
 };

@@ -13,7 +13,7 @@ with:
         user:
           exec:
             apiVersion: client.authentication.k8s.io/v1alpha1
-            command: echo
+            command: /bin/echo
             args: ['{"apiVersion":"client.authentication.k8s.io/v1beta1","kind":"ExecCredential","status":{"token":"{{token}}"}}']
 users: httproute/web
 ends: promoted completed
