@@ -33,6 +33,7 @@ export interface Application {
   /** undefined: the job has none of the inputs, as in a sweep. */
   readonly spec: ApplicationSpec | undefined;
   readonly secrets: Secrets;
+  readonly tools: Tools;
   /** The pending Helm revisions that this process is watching, by the name of their record. */
   readonly pendingRevisions: Map<string, PendingWatch>;
   /** The namespace that `helm` or the manifests give the Deployment; null: they give none. */
@@ -48,8 +49,7 @@ export interface Application {
   revision(helm: Helm, number: number): Promise<Loaded<InstalledRevision>>;
 }
 
-export interface ApplicationOptions extends Pick<Application, 'cluster' | 'clock' | 'spec'> {
-  readonly tools: Tools;
+export interface ApplicationOptions extends Pick<Application, 'cluster' | 'clock' | 'spec' | 'tools'> {
   /** The name of the kubeconfig context in use. */
   readonly context: string | null;
   /** Writes a line to the job's log that no report repeats. */
@@ -143,6 +143,7 @@ export const openApplication = ({ cluster, clock, spec, tools, context, logOnly 
     clock,
     spec,
     secrets,
+    tools,
     pendingRevisions,
     namespaceOf,
     helm,

@@ -20,7 +20,7 @@ import {
 } from './source.ts';
 import type { SourceReader } from './source-reader.ts';
 
-type UnparsedChart = Omit<RenderedChart, 'helmHooks' | 'guardsHooks' | 'images'>;
+type UnparsedChart = Omit<RenderedChart, 'hooks' | 'guardsHooks' | 'images'>;
 
 /** Helm runs hooks by weight, then by name: https://helm.sh/docs/topics/charts_hooks/ */
 const compareHooks = (first: Fields, second: Fields): number => {
@@ -68,8 +68,7 @@ export const readRollbackHooks = async (
 
 /**
  * Pre-upgrade hooks must run before the canary, and only once, so Helm gets `--no-hooks`. That flag skips the post-upgrade
- * hooks too, which the action then runs as well. It also runs them if Helm might delete data for a hook policy, in
- * the upgrade or in the rollback of `--atomic`.
+ * hooks too, which the action then runs as well. It also runs them if Helm might delete data for a hook policy.
  */
 const parseRendering = async (
   reader: SourceReader,
@@ -80,13 +79,12 @@ const parseRendering = async (
   if (!hooks.ok) return hooks;
   const objects = await objectsIn(reader, 'helm', 'the rendered chart', chart.release.manifest, { mayRound: true });
   if (!objects.ok) return objects;
-  const rollbackHooks = await readRollbackHooks(reader, chart.release);
-  const guardsHooks = [...hooks.value.map(({ object }) => object), ...rollbackHooks].some(isGuardedHook);
+  const guardsHooks = hooks.value.some(({ object }) => isGuardedHook(object));
   const runsHooks = guardsHooks || hooks.value.some(({ when }) => when === 'before');
   const split = await withMigrations(reader, spec, objects.value, { hooks: runsHooks ? hooks.value : [] });
   if (!split.ok) return split;
-  const helmHooks = hooks.value.map(({ object }) => object);
-  return ok({ ...split.value, chart: { ...chart, helmHooks, guardsHooks, images: objects.value.flatMap(imagesOf) } });
+  const images = objects.value.flatMap(imagesOf);
+  return ok({ ...split.value, chart: { ...chart, hooks: hooks.value, guardsHooks, images } });
 };
 
 export const loadChart = async (
@@ -134,11 +132,12 @@ export const loadChartAgain = async (
   const loaded = await loadChart(reader, spec, helm, isInstall);
   const chart = loaded.ok ? loaded.value.chart : undefined;
   if (!loaded.ok || chart === undefined) return loaded;
-  if (earlier.chart !== undefined && findGenerated(chart.release, earlier.chart.release).length === 0) return loaded;
+  const differing = earlier.chart && (await findGenerated(reader.tools, chart.release, earlier.chart.release));
+  if (differing?.length === 0) return loaded;
   // The earlier rendering may differ because the cluster has changed since. One made right now differs only by chance.
   const second = await helm.render(isInstall);
   if (!second.ok) return problem([second.problem]);
-  const generated = second.value === null ? [] : findGenerated(chart.release, second.value);
+  const generated = second.value === null ? [] : await findGenerated(reader.tools, chart.release, second.value);
   return ok({ ...loaded.value, chart: { ...chart, generated } });
 };
 
@@ -149,7 +148,7 @@ export const withGeneratedValues = async (
   generated: readonly GeneratedDocument[],
 ): Promise<Loaded<Source>> => {
   if (source.chart === undefined) return ok(source);
-  const release = withGenerated(source.chart.release, generated);
+  const release = await withGenerated(reader.tools, source.chart.release, generated);
   if (release === source.chart.release) return ok({ ...source, chart: { ...source.chart, generated } });
   const parsed = await parseRendering(reader, spec, { ...source.chart, release, generated });
   return parsed.ok ? ok({ ...source, ...parsed.value }) : parsed;

@@ -25,8 +25,8 @@ export interface RenderedChart {
   readonly release: HelmRelease;
   readonly isInstall: boolean;
   readonly skipsHooks: boolean;
-  /** The hooks that Helm runs itself. */
-  readonly helmHooks: readonly KubeObject[];
+  /** The hooks of this install or upgrade, whether Helm or the action runs them. */
+  readonly hooks: readonly SourceMigration[];
   /** One of its hooks may hold data, so Helm must not run any. */
   readonly guardsHooks: boolean;
   readonly generated: readonly GeneratedDocument[];
@@ -63,6 +63,14 @@ export const listManifestObjects = ({
   ...objects,
   ...migrations.filter(({ origin }) => origin === 'release').map(({ object }) => object),
 ];
+
+/** Makes all hooks of a chart migrations, so that the action runs them and Helm runs none. */
+export const withGuardedHooks = <Guarded extends Source>(source: Guarded): Guarded => {
+  const { chart, migrations } = source;
+  if (chart === undefined) return source;
+  const others = migrations.filter(({ origin }) => origin !== 'hook');
+  return { ...source, migrations: [...chart.hooks, ...others], chart: { ...chart, guardsHooks: true } };
+};
 
 export const concatLoaded = <Value>(results: readonly Loaded<readonly Value[]>[]): Loaded<readonly Value[]> => {
   const findings = results.flatMap((one) => (one.ok ? [] : one.problem));

@@ -122,6 +122,24 @@ const hooks = async (app: App): Promise<void> => {
   app.same('they are still the same objects', await readData(), before);
 };
 
+/** Helm runs the rollback hooks of the revision that it returns to, which the new chart may no longer have. */
+const rollbackHooks = async (app: App): Promise<void> => {
+  await app.install('secretHook=true');
+  const readSecret = (): Promise<string> => app.field('secret/token', '.metadata.uid');
+  const before = await readSecret();
+  const flag = app.major === 3 ? '--atomic' : '--rollback-on-failure';
+  const undone = await app.upgrade(`--set tag=v2,worker=never ${flag} --timeout 15s`);
+  app.expectOutcome(`a release that ${flag} undoes`, undone, 'rolled-back, promote-failed');
+  app.same(`the hook is the same Secret after ${flag}`, await readSecret(), before);
+
+  const good = await app.upgrade(`--set tag=v3,jobHook=post-upgrade ${flag}`);
+  app.expectOutcome('a good release', good, PROMOTED);
+  app.same('its post-upgrade hook ran', await app.field('job/migrate', '.status.succeeded'), '1');
+  const back = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
+  app.expectOutcome('`command: rollback`', back, PROMOTED);
+  app.same('the hook is the same Secret after `command: rollback`', await readSecret(), before);
+};
+
 const pruning = async (app: App): Promise<void> => {
   const rendered = async (tag: string): Promise<string> =>
     (await app.helm('template', app.chart, '--set', `tag=${tag}`)).output;
@@ -181,6 +199,7 @@ export const DATA_CASES: readonly Case[] = [
   { name: 'swept', short: [], play: killedThenSwept },
   { name: 'atomic', short: [4], play: undoneByHelm },
   { name: 'hooks', short: [4], play: hooks },
+  { name: 'rollback-hooks', short: [], play: rollbackHooks },
   { name: 'turns', short: [3], play: turns },
   { name: 'prune', short: [3], only: 3, play: pruning },
 ];

@@ -50,6 +50,10 @@ export const isMarkedKeep = (object: KubeObject): boolean =>
 export const isGuardedHook = (hook: KubeObject): boolean =>
   mayHoldClaims(hook) || (isMarkedKeep(hook) && !isJob(hook) && hook.kind !== 'Pod');
 
+/** Whether a rollback must not replace this hook. A rollback keeps more than an upgrade does, such as Secrets. */
+export const isRetainedHook = (hook: KubeObject): boolean =>
+  isGuardedHook(hook) || (!isStatelessKind(hook) && hook.kind !== 'Pod');
+
 /** https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#persistentvolumeclaim-retention */
 export const deletesItsClaims = ({ kind, spec }: KubeObject): boolean =>
   kind === 'StatefulSet' &&

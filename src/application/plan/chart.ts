@@ -6,6 +6,7 @@ import { inBatches } from '../../util/batches.ts';
 import { canonical } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import type { Helm } from '../helm/client.ts';
+import { ROLLS_BACK_ON_FAILURE } from '../helm/command.ts';
 import { describeConflict, findConflicts } from '../helm/conflicts.ts';
 import { parseDocument, withLiveValues } from '../helm/generated.ts';
 import { findRollbackTarget, isPending, type Revision } from '../helm/history.ts';
@@ -14,8 +15,8 @@ import { describeUnblocking } from '../helm/recover.ts';
 import type { HelmRelease } from '../helm/release.ts';
 import { annotationOf, CREATED_BY } from '../objects/apply.ts';
 import { threeWayMerge } from '../objects/merge.ts';
-import { isMarkedKeep, selectRetained } from '../objects/retention.ts';
-import { digestOf, type Loaded, type Source } from '../source.ts';
+import { isMarkedKeep, isRetainedHook, selectRetained } from '../objects/retention.ts';
+import { digestOf, type Loaded, type Source, withGuardedHooks } from '../source.ts';
 import { formatDeleteCommands, formatNames } from '../tasks/early-objects.ts';
 import { type Item, isSameObject, type Locate, placed } from './compare.ts';
 import type { Planning, Wanted } from './planning.ts';
@@ -68,14 +69,14 @@ const renderChart = async (
   if (!source.ok || source.value.chart === undefined) return source;
   const warnings: Finding[] = [];
   const documents = await inBatches(source.value.chart.generated, async (document): Promise<GeneratedDocument> => {
-    const secret = document.keys.length === 0 ? null : parseDocument(document.text);
+    const secret = document.keys.length === 0 ? null : await parseDocument(application.tools, document.text);
     if (secret === null || !document.id.startsWith('object/')) return document;
     const ref = objectRef(SECRET, secret.metadata.namespace || namespace, secret.metadata.name);
     const live = await application.cluster.read(ref, signal);
     if (live.kind !== 'ok' || !isLeftOver(namespace, installed, live.value)) return document;
     const message = `Secret ${ref.name} keeps the values that an earlier attempt generated for ${document.keys.join(', ')}. The next upgrade will generate new ones`;
     warnings.push(finding('helm-generated-value', 'helm', message, 'Make the chart keep them with `lookup`'));
-    return withLiveValues(document, live.value);
+    return withLiveValues(document, secret, live.value);
   });
   const pinned = await application.useGenerated(documents);
   if (!pinned.ok || pinned.value.chart === undefined) return pinned;
@@ -102,14 +103,17 @@ export const readWantedChart = async (planning: Planning, helm: Helm): Promise<L
       : await renderChart(planning, helm, latest === undefined, installed);
   if (!source.ok) return source;
 
-  const { rendered, rollbackTo, chart } = source.value;
+  // The rollback of `--atomic` runs the hooks of the deployed revision, and only `--no-hooks` stops it.
+  const mayLoseHook = helm.command.has(...ROLLS_BACK_ON_FAILURE) && current.value?.rollbackHooks.some(isRetainedHook);
+  const wanted = mayLoseHook ? withGuardedHooks(source.value) : source.value;
+  const { rendered, rollbackTo, chart } = wanted;
   const isUnchanged =
     latest === deployed &&
     rollbackTo === undefined &&
     rendered !== undefined &&
     describeContent(rendered) === describeContent(current.value?.release);
   return ok({
-    ...source.value,
+    ...wanted,
     via: 'helm',
     helm: {
       release: helm.command.release,

@@ -17,7 +17,7 @@ import type { HelmAnswer } from '../helm/program.ts';
 import { isOwnRevision, settleOwnRevision } from '../helm/recover.ts';
 import { annotated, annotationOf, patchRequest } from '../objects/apply.ts';
 import { CONFIG_VERSION, HELM_REVISION } from '../objects/record.ts';
-import { selectRetained } from '../objects/retention.ts';
+import { isRetainedHook, selectRetained } from '../objects/retention.ts';
 import { imagesOf, podTemplateOf, withPodAnnotation } from '../objects/workloads.ts';
 import { objectText } from '../plan/compare.ts';
 import { listManifestObjects, type Source } from '../source.ts';
@@ -107,7 +107,7 @@ const startHelm = async (
 /** Helm deletes a hook before it creates it, and no mark prevents that. Returns null if the hooks can run. */
 const explainSkippedHooks = async (work: Work, hooks: readonly LiveObject[]): Promise<string | null> => {
   for (const { ref, live } of hooks) {
-    const reason = await findReasonToKeep(work.application, live);
+    const reason = isRetainedHook(live) ? 'it may hold data' : await findReasonToKeep(work.application, live);
     if (reason !== null)
       return `The rollback hooks did not run. Helm would have deleted ${objectText(ref)}, and ${reason}`;
   }
@@ -162,7 +162,7 @@ const renderWithGenerated = async (work: Work, helm: Helm, { chart }: Source): H
   if (chart === undefined || work.plan.helm?.hasGenerated !== true) return ok(null);
   const rendered = await helm.render(chart.isInstall);
   if (!rendered.ok) return rendered;
-  const release = rendered.value && withGenerated(rendered.value, chart.generated);
+  const release = rendered.value && (await withGenerated(work.application.tools, rendered.value, chart.generated));
   if (release === null || release === rendered.value) return ok(null);
   return ok({ manifest: release.manifest, hookManifests: release.hooks.map(({ manifest }) => textOf(manifest) ?? '') });
 };

@@ -173,9 +173,10 @@ export const awaitEarlierHooks = (work: Work, timeoutMs: Ms): Task => {
   return {
     key: 'await-earlier-hooks',
     run: (elapsedMs) =>
-      withSource(work, ({ chart }) =>
-        withLiveObjectsNotIn(work, chart?.helmHooks.filter(runsPods) ?? [], [], (hooks) => check(hooks, elapsedMs)),
-      ),
+      withSource(work, ({ chart }) => {
+        const jobs = chart?.hooks.map(({ object }) => object).filter(runsPods) ?? [];
+        return withLiveObjectsNotIn(work, jobs, [], (hooks) => check(hooks, elapsedMs));
+      }),
   };
 };
 

@@ -8,7 +8,7 @@ import { type GeneratedDocument, generatedDocumentsSchema } from '../../rollout/
 import { fieldsOf, parseJson, textOf } from '../../util/shape.ts';
 import type { Helm } from '../helm/client.ts';
 import { CREATED_BY, createRequest } from '../objects/apply.ts';
-import { isSameRelease, type Source } from '../source.ts';
+import { isSameRelease, type Source, withGuardedHooks } from '../source.ts';
 import { failed, type Task, type TaskResult, update, type Work, withObject } from './task.ts';
 
 type Release = Pick<Work, 'application' | 'plan' | 'stable'>;
@@ -84,12 +84,14 @@ export const withSource = async (
 ): Promise<TaskResult> => {
   const source = await findSource(work);
   if (source === null) return failed('release-incomplete', describeMissingFiles(work));
-  if (!keepsGenerated(work)) return use(source);
+  const useAsPlanned = (loaded: Source): TaskResult | Promise<TaskResult> =>
+    use(work.plan.helm?.guardsHooks ? withGuardedHooks(loaded) : loaded);
+  if (!keepsGenerated(work)) return useAsPlanned(source);
   const ref = generatedRef(work);
   return withObject(work, ref, async (secret) => {
     const documents = secret === null ? null : parseGenerated(secret);
     const pinned = documents === null ? null : await work.application.useGenerated(documents);
-    if (pinned?.ok) return use(pinned.value);
+    if (pinned?.ok) return useAsPlanned(pinned.value);
     return failed(
       'release-incomplete',
       `Secret ${ref.name}, which has the values that the chart generated, was deleted or changed`,

@@ -7,7 +7,8 @@ database: false
 flags: ""
 # Adds a worker with this tag.
 worker: ""
-# Each adds a hook: a Job for these events, a CRD of this group, a volume claim.
+# Each adds a hook: a Job for these events, a CRD of this group, a volume claim, a Secret.
 jobHook: ""
 crdHook: ""
 claimHook: false
+secretHook: false

@@ -1,7 +1,8 @@
 {{- if .Values.database }}
 apiVersion: v1
 kind: Secret
-metadata: { name: db }
+# The action has to let a tool convert this document, because of the colon.
+metadata: { name: db, annotations: { scheme: postgres: } }
 stringData:
   password: "{{ randAlphaNum 16 }}"
   {{- if contains "never" .Values.tag }}

@@ -27,3 +27,9 @@ kind: PersistentVolumeClaim
 metadata: { name: backups, annotations: { helm.sh/hook: "pre-install,pre-upgrade,pre-rollback" } }
 spec: { accessModes: [ReadWriteMany], resources: { requests: { storage: 1Gi } } }
 {{- end }}
+{{- if .Values.secretHook }}
+---
+apiVersion: v1
+kind: Secret
+metadata: { name: token, annotations: { helm.sh/hook: "pre-install,pre-rollback" } }
+{{- end }}
