@@ -16,7 +16,7 @@ with:
       user:
         exec:
           apiVersion: client.authentication.k8s.io/v1beta1
-          command: sh
+          command: /bin/sh
           args:
           - '{{workspace}}/mock-login.sh'
           env:
