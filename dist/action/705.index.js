@@ -86,7 +86,19 @@ const titleOf = ({ type, namespace, name }) => `${type.split('.')[0]} ${namespac
 /** `k8s/canary.yaml:14`. Objects from the cluster have no line numbers. */
 const placeOf = ({ source, path }) => source.file === null ? titleOf(source) : `${source.file}:${source.lineOf(path) ?? 1}`;
 
+// EXTERNAL MODULE: ./lib/kube/manifests/lists.js
+var lists = __webpack_require__(54397);
+// EXTERNAL MODULE: ./lib/kube/manifests/read.js + 6 modules
+var read = __webpack_require__(13866);
+// EXTERNAL MODULE: ./lib/kube/manifests/split.js
+var split = __webpack_require__(70420);
+// EXTERNAL MODULE: ./lib/util/units.js
+var units = __webpack_require__(48223);
 ;// CONCATENATED MODULE: ./lib/migrate/read/sources.js
+
+
+
+
 
 
 
@@ -124,6 +136,7 @@ const SUPPORTING_KINDS = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
 const DEFINITION = /^kind: *CustomResourceDefinition/m;
 /** Queries and annotations have braces too. */
 const OF_HELM = /\{\{[^{}\n]*\.(?:Values|Release|Chart)\b|\{\{-? *include /;
+const WORKFLOW_KEY = /^["']?(?:jobs|runs)["']?\s*:/m;
 const RENDER = 'This is a template. Render it first, for example with `helm template`, and pass the output in `from`';
 const isWorthReading = (text) => OF_A_CONTROLLER.test(text) || SUPPORTING_KINDS.test(text);
 const sourceOf = (content, file = null, lineOf = () => null) => {
@@ -147,40 +160,50 @@ const lineIn = (tree, [head, ...rest], line) => {
     const next = tree.kind === 'list' ? tree.items[Number(head)] : entry?.value;
     return next === undefined ? line : lineIn(next, rest, (entry ?? next).place.line ?? line);
 };
-const readDocument = (file, text, before) => {
+/** GitHub reads workflows as YAML 1.2, in which `on` is text. */
+const parseWorkflow = (file, text) => {
+    const { tree, issues } = (0,text_tree/* parseYaml */.hN)(file, text, '');
+    const [issue] = issues;
+    if (issue !== undefined)
+        return (0,units/* problem */.CC)({ line: issue.at.line ?? 1, why: issue.message });
+    if (tree === null)
+        return (0,units.ok)({ content: null, findLine: () => 1 });
+    return (0,units.ok)({ content: (0,text_tree/* plain */.pj)(tree), findLine: (path) => lineIn(tree, path, tree.place.line ?? 1) });
+};
+/** A controller acts on the values that kubectl sent. */
+const parseManifest = (source) => {
+    const document = (0,read/* readSingleDocument */.uI)({ ...source, line: 1 });
+    if (!document.ok)
+        return (0,units/* problem */.CC)({ line: document.problem.line, why: `Invalid YAML: ${document.problem.message}` });
+    return (0,units.ok)({ content: document.value.value, findLine: (path) => document.value.locate(path, 'key').line });
+};
+const readDocument = (file, source) => {
+    const { text } = source;
+    const before = source.line - 1;
     const intended = text.replace(/^[ \t]*#.*$/gm, '');
     const skip = (line, why) => ({
         sources: [],
-        skipped: OF_A_CONTROLLER.test(intended) ? [{ place: `${file}:${before + (line ?? 1)}`, why }] : [],
+        skipped: OF_A_CONTROLLER.test(intended) ? [{ place: `${file}:${before + line}`, why }] : [],
     });
     if (!isWorthReading(intended) || DEFINITION.test(intended))
         return { sources: [], skipped: [] };
     if (OF_HELM.test(intended))
         return skip(intended.slice(0, intended.search(OF_HELM)).split('\n').length, RENDER);
-    const { tree, issues } = (0,text_tree/* parseYaml */.hN)(file, text, '');
-    const [issue] = issues;
-    if (issue !== undefined)
-        return skip(issue.at.line, /\{[{%]/.test(text.split('\n')[(issue.at.line ?? 1) - 1] ?? '') ? RENDER : issue.message);
-    if (tree === null)
-        return { sources: [], skipped: [] };
-    const within = (content, prefix) => sourceOf(content, file, (path) => before + lineIn(tree, [...prefix, ...path], tree.place.line ?? 1));
-    const content = (0,text_tree/* plain */.pj)(tree);
-    const items = (0,shape/* listOf */.c3)((0,shape/* fieldsOf */.Pf)(content)['items']).map((item, index) => within(item, ['items', index]));
-    return { sources: items.length > 0 ? items : [within(content, [])], skipped: [] };
+    const parsed = WORKFLOW_KEY.test(intended) ? parseWorkflow(file, text) : parseManifest(source);
+    if (!parsed.ok) {
+        const { line, why } = parsed.problem;
+        return skip(line, /\{[{%]/.test(text.split('\n')[line - 1] ?? '') ? RENDER : why);
+    }
+    const { content, findLine } = parsed.value;
+    const sources = (0,lists/* listObjects */.L)(content).map((object) => sourceOf(object.content, file, (path) => before + findLine([...object.path, ...path])));
+    return { sources, skipped: [] };
 };
 const together = (all) => ({
     sources: all.flatMap(({ sources }) => sources),
     skipped: all.flatMap(({ skipped }) => skipped),
 });
 /** Parse each document separately, so that an error in an unrelated one does not hide the others. */
-const readSources = ({ path, text }) => {
-    let before = 0;
-    return together(text.split(/^---(?=\s|$)/m).map((document) => {
-        const read = readDocument(path, document, before);
-        before += document.split('\n').length - 1;
-        return read;
-    }));
-};
+const readSources = ({ path, text }) => together((0,split/* splitDocuments */.Z)(text).map((document) => readDocument(path, document)));
 const isA = (source, ...kinds) => kinds.some((kind) => source.type === typeOf(kind));
 const nearness = ({ file: one }, { file: other }) => {
     const [mine, theirs] = [(one ?? '').split('/'), (other ?? '').split('/')];
@@ -586,8 +609,6 @@ const appsOf = (source, deployment, { sources }) => [source, named(sources, sour
 var load = __webpack_require__(78943);
 // EXTERNAL MODULE: ./lib/util/pod-path.js
 var pod_path = __webpack_require__(13815);
-// EXTERNAL MODULE: ./lib/util/units.js
-var units = __webpack_require__(48223);
 ;// CONCATENATED MODULE: ./lib/migrate/flagger/provider.js
 
 
@@ -3723,8 +3744,8 @@ const translate = (found, request) => {
 var rejection = __webpack_require__(52960);
 // EXTERNAL MODULE: ./lib/routers/index.js + 60 modules
 var routers = __webpack_require__(9798);
-// EXTERNAL MODULE: ./lib/frontend/compose.js + 165 modules
-var compose = __webpack_require__(39612);
+// EXTERNAL MODULE: ./lib/frontend/compose.js + 168 modules
+var compose = __webpack_require__(21891);
 // EXTERNAL MODULE: ./lib/frontend/configure.js
 var configure = __webpack_require__(99172);
 // EXTERNAL MODULE: ./lib/frontend/early-warnings.js
