@@ -17,6 +17,8 @@ const HELM_FOLDER = join(BIN, 'real-node/helm4');
 const INCIDENT_SECONDS = 60;
 /** The most that a total failure may cost with the quick start's steps at 12 requests/s. */
 const MAX_FAILED_REQUESTS = 25;
+/** The app reports its tag and the chart's page size as its version. */
+const BAD_VERSION = 'fail100+20';
 
 /** The example's chart, with this cluster's Gateway, and commands that the test image has. */
 const buildWorkspace = (namespace: string, images: Images): Readonly<Record<string, string>> => {
@@ -84,7 +86,7 @@ const play = async (scene: Scene): Promise<void> => {
     const bad = await release(`${round}-bad`, 'fail100', '60s');
     assertRolledBack(scene, bad, 1);
     const failed = failedOf(bad.samples);
-    const isLimited = failed.length <= MAX_FAILED_REQUESTS && failed.every(({ version }) => version === 'fail100');
+    const isLimited = failed.length <= MAX_FAILED_REQUESTS && failed.every(({ version }) => version === BAD_VERSION);
     scene.claim(
       `${bad.label} costs at most ${MAX_FAILED_REQUESTS} requests, all its own`,
       isLimited,

@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: Secret
 # The action has to let a tool convert this document, because of the colon.
-metadata: { name: db, annotations: { scheme: postgres: } }
+metadata: { name: db, annotations: { scheme: postgres:, port: "5432" } }
 stringData:
   password: "{{ randAlphaNum 16 }}"
   {{- if contains "never" .Values.tag }}
