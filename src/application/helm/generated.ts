@@ -6,6 +6,7 @@ import type { Tools } from '../../ports/application.ts';
 import type { GeneratedDocument } from '../../rollout/model/application.ts';
 import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
 import { readObjects } from '../objects/convert.ts';
+import { withEncodedData } from '../objects/secret-data.ts';
 import { toYaml } from './inputs.ts';
 import type { HelmRelease } from './release.ts';
 
@@ -66,12 +67,8 @@ const withoutAnnotations = (object: KubeObject): string =>
   JSON.stringify(object, (key, value: unknown) => (key === 'annotations' ? undefined : value));
 
 /** The data of a Secret in base64, as the API server stores it. */
-const readSecretData = (secret: KubeObject): Readonly<Record<string, unknown>> => {
-  if (secret.kind !== 'Secret') return {};
-  const plain = Object.entries(fieldsOf(secret['stringData']));
-  const encoded = plain.map(([key, value]) => [key, Buffer.from(String(value)).toString('base64')]);
-  return { ...fieldsOf(secret['data']), ...Object.fromEntries(encoded) };
-};
+const readSecretData = (secret: KubeObject): Readonly<Record<string, unknown>> =>
+  secret.kind === 'Secret' ? fieldsOf(withEncodedData(secret)['data']) : {};
 
 /** The documents of `release` that a second rendering of the same chart and values does not repeat. */
 export const findGenerated = async (

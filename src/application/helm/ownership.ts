@@ -7,10 +7,11 @@ import { jsonPatch, testOf } from '../../kube/objects/json-patch.ts';
 import { MANAGED_BY } from '../../kube/objects/managed.ts';
 import type { KubeObject, ObjectRef, Request } from '../../kube/objects/objects.ts';
 import type { FieldConflict } from '../../ports/cluster.ts';
-import { fieldsOf, jsonFields } from '../../util/shape.ts';
+import { jsonFields } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import { annotated, annotationOf, CREATED_BY, createRequest, patchRequest } from '../objects/apply.ts';
 import { threeWayMerge, withoutValues, writable } from '../objects/merge.ts';
+import { withEncodedData } from '../objects/secret-data.ts';
 
 /** Helm uses the name of its binary. */
 const HELM_MANAGER = 'helm';
@@ -38,11 +39,7 @@ export const buildServerSideApply = (ref: ObjectRef, object: KubeObject, isForce
 /** The fields that the action wrote, without their values. A later attempt removes those that its chart no longer has. */
 export const WRITTEN_FIELDS = `${MARK_PREFIX}written-fields`;
 
-/** The API server stores the `stringData` of a Secret under `data`. */
-export const describeFields = ({ stringData, ...object }: KubeObject): string => {
-  const data = object.kind === 'Secret' ? { data: { ...fieldsOf(object['data']), ...fieldsOf(stringData) } } : {};
-  return JSON.stringify(withoutValues({ ...object, ...data }));
-};
+export const describeFields = (object: KubeObject): string => JSON.stringify(withoutValues(withEncodedData(object)));
 
 const mergeIntoLive = (desired: KubeObject, live: KubeObject): KubeObject => {
   const written = jsonFields(annotationOf(live, WRITTEN_FIELDS) ?? '');
@@ -57,7 +54,8 @@ export const buildWriteAsHelm = (
   live: KubeObject | null,
   isServerSide: boolean,
 ): Request | null => {
-  if (isServerSide) return buildServerSideApply(ref, desired, live !== null);
+  // A server-side apply never removes a key that an earlier one set through `stringData`.
+  if (isServerSide) return buildServerSideApply(ref, withEncodedData(desired), live !== null);
   const request = live === null ? createRequest(ref, desired) : patchRequest(ref, live, mergeIntoLive(desired, live));
   return request && { ...request, manager: HELM_MANAGER };
 };
