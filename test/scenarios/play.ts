@@ -1,8 +1,9 @@
 // Plays scenarios in the sandbox: a cluster, users, Prometheus and one run of the action.
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import type { PrometheusOptions } from '../../sandbox/prometheus/index.ts';
-import { type Inputs, inShop, type Shop } from '../acceptance/shop.ts';
+import { type Inputs, inShop, type Release, type Shop } from '../acceptance/shop.ts';
 import { loadScenario, type Scenario, scenarioFiles } from './load.ts';
 import { expectReported, runStep } from './step.ts';
 
@@ -39,6 +40,18 @@ const prometheusOf = ({ relabel, login }: Scenario): PrometheusOptions => ({
   ...(login !== undefined && { authorization: login }),
 });
 
+/** Every API write and everything that a user can read, without the values that differ between two runs. */
+const record = (folder: string, name: string, shop: Shop, run: Release): void => {
+  const writes = shop.cluster.writes().map(({ verb, path, code, body }) => JSON.stringify([verb, path, code, body]));
+  const text = [...writes, run.everything]
+    .join('\n')
+    .replaceAll(run.workspace, 'WORKSPACE')
+    .replaceAll(run.temp, 'TEMP')
+    .replace(/TEMP\/canary-rollout-\w{6}/g, 'REPORTS');
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(`${folder}/${name}.txt`, text);
+};
+
 const CLOSED = /^(promoted|rolled-back|aborted|unchanged|rejected|planned)/;
 
 const playFile = (file: string): void => {
@@ -61,6 +74,7 @@ const playFile = (file: string): void => {
       const inputs = { ...(it.users === undefined && { prometheus: '' }), ...it.with };
       const run = await runStep({ ...it, with: inputs }, placeholdersOf(shop), shop.release);
 
+      if (process.env['RECORD']) record(process.env['RECORD'], it.name, shop, run);
       expectReported(it, it.ends, run);
       expect(run.result).toMatchObject(it.result);
       expect(shop.traffic.report().lostBy).toEqual({});
