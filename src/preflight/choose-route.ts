@@ -28,19 +28,24 @@ import { type Chosen, findRoute, refusedMesh, refusedSameName, servedOf, type Wa
 
 // Resolves the input `route` to a router and its objects.
 
-/** The adapter that a choice names, before anything is read; null when it has to be found, also by `ingress/NAME`. */
+/**
+ * Returns the router that the `route` input names, without reading the cluster. Returns null if the router must be
+ * discovered, as for `ingress/NAME`.
+ */
 export const routerNamed = (routers: readonly TrafficRouter[], choice: RouteChoice | null): TrafficRouter | null => {
   if (choice === null) return null;
   if (choice.kind !== 'objects') return routers.find(({ name }) => name === choice.kind) ?? null;
-  const first = choice.routes[0]?.kind;
+  const firstKind = choice.routes[0]?.kind;
   return (
-    routers.find(({ kinds }) => kinds.some(({ aliases }) => first !== undefined && aliases.includes(first))) ?? null
+    routers.find(({ kinds }) => kinds.some(({ aliases }) => firstKind !== undefined && aliases.includes(firstKind))) ??
+    null
   );
 };
 
-const wantedIn = (choice: RouteChoice | null): Wanted | null => (choice?.kind === 'objects' ? choice.routes : null);
+const getRequestedRoutes = (choice: RouteChoice | null): Wanted | null =>
+  choice?.kind === 'objects' ? choice.routes : null;
 
-/** Finds the objects that the user named, or the only one that leads to the Service. */
+/** Finds the routes that the user named, or else the only route that points to the Service. */
 export const chooseRoute = async (
   cluster: Cluster,
   routing: Routing,
@@ -63,18 +68,23 @@ export const chooseRoute = async (
       ),
     );
   }
-  const chosen =
+  const selection =
     choice?.kind === 'objects' && router !== null
-      ? await namedRoutes(cluster, router, choice, namespace, signal)
-      : await findRoute(cluster, routing, { ...service, name: name ?? '' }, signal, wantedIn(choice));
-  if (!chosen.ok && chosen.problem.code === 'route-not-found')
-    return problem((await unserved(cluster, routing, choice, namespace, signal)) ?? chosen.problem);
-  if (!chosen.ok) return chosen;
-  const refused = await refusedMesh(cluster, routing.refused, chosen.value.routes, signal);
-  return refused === null ? chosen : problem(refused);
+      ? await resolveNamedRoutes(cluster, router, choice, namespace, signal)
+      : await findRoute(cluster, routing, { ...service, name: name ?? '' }, signal, getRequestedRoutes(choice));
+  if (!selection.ok && selection.problem.code === 'route-not-found')
+    return problem(
+      (await checkUnsupportedRouteGroup(cluster, routing, choice, namespace, signal)) ?? selection.problem,
+    );
+  if (!selection.ok) return selection;
+  const meshFinding = await refusedMesh(cluster, routing.refused, selection.value.routes, signal);
+  return meshFinding === null ? selection : problem(meshFinding);
 };
 
-/** Of several routes to a Service that versions share, those that lead only to the subsets of others are not meant. */
+/**
+ * Chooses the workload's route. If several routes point to a Service that several versions share, ignores the routes
+ * that point only to other versions' subsets.
+ */
 export const routeOf = async (
   input: Routing & {
     readonly spec: Spec;
@@ -85,32 +95,35 @@ export const routeOf = async (
   },
   name: string | null,
   request: WorkloadRequest,
-  discovered: ObjectCache,
+  discoveryCache: ObjectCache,
 ): ReturnType<typeof chooseRoute> => {
   const { spec, namespace, cluster, workload, signal } = input;
-  const chosen = await chooseRoute(cluster, input, spec.route, { namespace, name }, signal);
-  if (chosen.ok || chosen.problem.code !== 'ambiguous-route') return chosen;
-  const subsets = workload.resolve(discovered, { ...request, bySubsets: true }).target?.subsets;
-  if (subsets === undefined) return chosen;
-  const narrowed = await chooseRoute(cluster, input, spec.route, { namespace, name, subsets }, signal);
-  return narrowed.ok || narrowed.problem.code === 'ambiguous-route' ? narrowed : chosen;
+  const selection = await chooseRoute(cluster, input, spec.route, { namespace, name }, signal);
+  if (selection.ok || selection.problem.code !== 'ambiguous-route') return selection;
+  const subsets = workload.resolve(discoveryCache, { ...request, bySubsets: true }).target?.subsets;
+  if (subsets === undefined) return selection;
+  const subsetSelection = await chooseRoute(cluster, input, spec.route, { namespace, name, subsets }, signal);
+  return subsetSelection.ok || subsetSelection.problem.code === 'ambiguous-route' ? subsetSelection : selection;
 };
 
-/** Where the cluster has only the refused group of a kind, that says more than that the other one is not served. */
-const unserved = async (
+/**
+ * Returns a finding if the named route exists in an unsupported API group. That is more useful than reporting that the
+ * supported group is not served.
+ */
+const checkUnsupportedRouteGroup = async (
   cluster: Cluster,
   { routers, refused }: Routing,
   choice: RouteChoice | null,
   namespace: string,
   signal: AbortSignal,
 ): Promise<Finding | null> => {
-  const [named] = wantedIn(choice) ?? [];
-  const type = routerNamed(routers, choice)?.kinds.find(({ aliases }) => aliases.includes(named?.kind ?? ''));
-  if (named === undefined || type === undefined) return null;
-  return refusedSameName(cluster, refused, { kind: type.kind, namespace, name: named.name }, signal);
+  const [namedRoute] = getRequestedRoutes(choice) ?? [];
+  const type = routerNamed(routers, choice)?.kinds.find(({ aliases }) => aliases.includes(namedRoute?.kind ?? ''));
+  if (namedRoute === undefined || type === undefined) return null;
+  return refusedSameName(cluster, refused, { kind: type.kind, namespace, name: namedRoute.name }, signal);
 };
 
-const namedRoutes = async (
+const resolveNamedRoutes = async (
   cluster: Cluster,
   router: TrafficRouter,
   choice: Extract<RouteChoice, { kind: 'objects' }>,
@@ -118,47 +131,47 @@ const namedRoutes = async (
   signal: AbortSignal,
 ): Promise<Result<Chosen, Finding>> => {
   const kinds: RouteKind[] = [];
-  for (const named of choice.routes) {
-    const kind = router.kinds.find(({ aliases }) => aliases.includes(named.kind));
+  for (const namedRoute of choice.routes) {
+    const kind = router.kinds.find(({ aliases }) => aliases.includes(namedRoute.kind));
     if (kind === undefined) {
       return problem(
         finding(
           'route-mixed-routers',
           'route',
-          `Route ${named.kind}/${named.name} does not belong to router ${router.name}. All routes of a rollout must use the same router.`,
+          `Route ${namedRoute.kind}/${namedRoute.name} does not belong to router ${router.name}. All routes of a rollout must use the same router.`,
         ),
       );
     }
     kinds.push(kind);
   }
-  const served = await servedOf(cluster, kinds, signal);
-  if (!served.ok) return served;
+  const servedKinds = await servedOf(cluster, kinds, signal);
+  if (!servedKinds.ok) return servedKinds;
   const routes: ObjectRef[] = [];
-  for (const [index, named] of choice.routes.entries()) {
-    const type = served.value[index] ?? null;
+  for (const [index, namedRoute] of choice.routes.entries()) {
+    const type = servedKinds.value[index] ?? null;
     if (type === null) {
       const { plural = '', versions = [] } = kinds[index] ?? {};
       return problem(
         finding(
           'route-kind-not-served',
-          `${named.kind}/${named.name}`,
+          `${namedRoute.kind}/${namedRoute.name}`,
           `This cluster does not serve ${plural} in ${versions.join(' or ')}.`,
           'Check that the kubeconfig points to the right cluster. The route must be in the same cluster as the Deployment. Otherwise, omit `route` to discover a route of another kind, or set `route: replicas` to split by pod count.',
         ),
       );
     }
-    routes.push(objectRef(type, named.namespace ?? namespace, named.name));
+    routes.push(objectRef(type, namedRoute.namespace ?? namespace, namedRoute.name));
   }
   return ok({ router, routes, words: choice.routes.map(({ kind }) => kind), findings: [] });
 };
 
-/** Of the same kind, where it may be listed. */
-const routesThere = async (cluster: Cluster, ref: ObjectRef, signal: AbortSignal): Promise<readonly string[]> => {
-  const listed = await cluster.list(listRef(ref, ref.namespace), signal);
-  return listed.kind === 'ok' ? listed.value.map(({ metadata }) => metadata.name) : [];
+/** Lists the names of routes of the same kind in the namespace. Returns an empty list if the request fails. */
+const listRouteNames = async (cluster: Cluster, ref: ObjectRef, signal: AbortSignal): Promise<readonly string[]> => {
+  const response = await cluster.list(listRef(ref, ref.namespace), signal);
+  return response.kind === 'ok' ? response.value.map(({ metadata }) => metadata.name) : [];
 };
 
-/** Named routes that do not exist, each as a finding. */
+/** Returns a finding for each named route that does not exist. */
 export const missingRoutes = (
   cluster: Cluster,
   routes: readonly ObjectRef[],
@@ -171,28 +184,28 @@ export const missingRoutes = (
     routes
       .filter((ref) => !exists(ref))
       .map(async (ref) => {
-        const sameName = await refusedSameName(cluster, refused, ref, signal);
-        if (sameName !== null) return sameName;
-        const names = await routesThere(cluster, ref, signal);
-        const near = nearest(ref.name, names);
-        const there = names.length === 0 ? '' : ` (found: ${someOf(names)})`;
+        const groupFinding = await refusedSameName(cluster, refused, ref, signal);
+        if (groupFinding !== null) return groupFinding;
+        const names = await listRouteNames(cluster, ref, signal);
+        const nearestName = nearest(ref.name, names);
+        const existingNamesText = names.length === 0 ? '' : ` (found: ${someOf(names)})`;
         const { elsewhere } = kinds.find(({ kind }) => kind === ref.kind) ?? {};
         const advice =
-          near === null
-            ? `Check the name${there}, or omit \`route\`. ${crossesNamespaces(ref) ? 'For a route in another namespace, use `KIND/NAMESPACE/NAME`' : `Routes must be in the Deployment's namespace, so move a route from another namespace to ${ref.namespace}`}${elsewhere === undefined ? '' : `; ${elsewhere}`}.`
-            : `Did you mean "${near}"?`;
+          nearestName === null
+            ? `Check the name${existingNamesText}, or omit \`route\`. ${crossesNamespaces(ref) ? 'For a route in another namespace, use `KIND/NAMESPACE/NAME`' : `Routes must be in the Deployment's namespace, so move a route from another namespace to ${ref.namespace}`}${elsewhere === undefined ? '' : `; ${elsewhere}`}.`
+            : `Did you mean "${nearestName}"?`;
         return finding('route-missing', refText(ref), `${refText(ref)} does not exist.`, advice);
       }),
   );
 
-/** The target with its routes, and with what the router makes beside them. */
-export const withRoutes = (resolved: UnroutedTarget, { router, routes }: Chosen): Target => {
-  const target: Target = { ...resolved, router: router.name, routes };
-  const made = router.creates?.(target) ?? [];
-  return made.length === 0 ? target : { ...target, made };
+/** Adds the chosen routes to the target, and the objects that the router creates next to them. */
+export const withRoutes = (unroutedTarget: UnroutedTarget, { router, routes }: Chosen): Target => {
+  const target: Target = { ...unroutedTarget, router: router.name, routes };
+  const createdRefs = router.creates?.(target) ?? [];
+  return createdRefs.length === 0 ? target : { ...target, made: createdRefs };
 };
 
-interface Input {
+interface ServiceInferenceInput {
   readonly spec: Spec;
   readonly routers: readonly TrafficRouter[];
   readonly paths: readonly PathKind[];
@@ -201,25 +214,29 @@ interface Input {
   readonly signal: AbortSignal;
 }
 
-interface Place {
+interface RouteSource {
   readonly path: PathKind;
   readonly ref: ReadRef;
   readonly objects: (cache: ObjectCache) => readonly KubeObject[];
 }
 
-/** The routes that were named, or the lists in which one is looked for. */
-const placesOf = ({ routers, paths }: Input, choice: RouteChoice | null, namespace: string): readonly Place[] => {
+/** Returns the routes that the user named, or else the lists that route discovery searches. */
+const listRouteSources = (
+  { routers, paths }: ServiceInferenceInput,
+  choice: RouteChoice | null,
+  namespace: string,
+): readonly RouteSource[] => {
   const router = routerNamed(routers, choice);
   if (choice?.kind !== 'objects' || router === null)
     return paths.map((path) => {
       const ref = listRef(path.type, namespace);
       return { path, ref, objects: (cache) => listIn(cache, ref) };
     });
-  return choice.routes.flatMap(({ kind: word, name, namespace: other }) => {
-    const kind = router.kinds.find(({ aliases }) => aliases.includes(word))?.kind;
-    const path = paths.find((one) => one.router === router.name && one.type.kind === kind);
+  return choice.routes.flatMap(({ kind: alias, name, namespace: routeNamespace }) => {
+    const kind = router.kinds.find(({ aliases }) => aliases.includes(alias))?.kind;
+    const path = paths.find((pathKind) => pathKind.router === router.name && pathKind.type.kind === kind);
     if (path === undefined) return [];
-    const ref = objectRef(path.type, other ?? namespace, name);
+    const ref = objectRef(path.type, routeNamespace ?? namespace, name);
     return [{ path, ref, objects: (cache: ObjectCache) => [objectIn(cache, ref)].filter((object) => object !== null) }];
   });
 };
@@ -229,27 +246,42 @@ const placesOf = ({ routers, paths }: Input, choice: RouteChoice | null, namespa
  * Read errors are ignored here and reported later.
  */
 export const withInferredService = async (
-  input: Input,
+  input: ServiceInferenceInput,
   request: WorkloadRequest,
-  discovered: ObjectCache,
+  discoveryCache: ObjectCache,
 ): Promise<WorkloadRequest> => {
   const { namespace, service, unit } = request;
-  const names = service === null && unit === 'requests' ? input.workload.services(discovered, request) : [];
+  const names = service === null && unit === 'requests' ? input.workload.services(discoveryCache, request) : [];
   if (names.length < 2) return request;
-  const places = placesOf(input, input.spec.route, namespace);
-  const answers = await Promise.all(places.map(({ ref }) => readAll(input.cluster, [ref], input.signal)));
-  const cache = answers.reduce((all, one) => (one.kind === 'read' ? mergeCaches(all, one.seen) : all), EMPTY_CACHE);
-  const among = (test: (path: PathKind, object: KubeObject, service: ServiceHost) => boolean): readonly string[] =>
-    names.filter((name) =>
-      places.some(({ path, objects }) => objects(cache).some((object) => test(path, object, { namespace, name }))),
-    );
-  // Argo Rollouts wants two Services in the route, on the same pods once it is gone: the one with weight 0 is not meant.
-  const [serving, ...rivals] = among(
-    (path, object, one) => path.splits(object, one) && path.leadsTo(object, one) === true,
+  const sources = listRouteSources(input, input.spec.route, namespace);
+  const responses = await Promise.all(sources.map(({ ref }) => readAll(input.cluster, [ref], input.signal)));
+  const cache = responses.reduce(
+    (merged, response) => (response.kind === 'read' ? mergeCaches(merged, response.seen) : merged),
+    EMPTY_CACHE,
   );
-  const named = among((path, object, one) => path.splits(object, one) || path.leadsTo(object, one) === true);
-  // Of `web` and `web-canary`, which a rule for testers may still have, the second is not stable's.
-  const [only, ...others] = named.filter((name) => !named.some((other) => name === `${other}-canary`));
-  const inferred = serving !== undefined && rivals.length === 0 ? serving : others.length === 0 ? only : undefined;
-  return inferred === undefined ? request : { ...request, service: inferred };
+  const filterServiceNames = (
+    test: (path: PathKind, object: KubeObject, service: ServiceHost) => boolean,
+  ): readonly string[] =>
+    names.filter((name) =>
+      sources.some(({ path, objects }) => objects(cache).some((object) => test(path, object, { namespace, name }))),
+    );
+  // A route left over from Argo Rollouts has two Services that select the same pods. The Service with weight 0 is not
+  // stable's.
+  const [activeService, ...otherActiveServices] = filterServiceNames(
+    (path, object, host) => path.splits(object, host) && path.leadsTo(object, host) === true,
+  );
+  const routedServices = filterServiceNames(
+    (path, object, host) => path.splits(object, host) || path.leadsTo(object, host) === true,
+  );
+  // A header rule for testers may still reference `web-canary` next to `web`. The `-canary` Service is not stable's.
+  const [firstService, ...otherServices] = routedServices.filter(
+    (name) => !routedServices.some((other) => name === `${other}-canary`),
+  );
+  const inferredService =
+    activeService !== undefined && otherActiveServices.length === 0
+      ? activeService
+      : otherServices.length === 0
+        ? firstService
+        : undefined;
+  return inferredService === undefined ? request : { ...request, service: inferredService };
 };

@@ -33,7 +33,7 @@ export interface DryRunInput {
   readonly plan: Plan;
 }
 
-const stagesOf = ({ target, abilities, steps }: Plan): readonly WorkloadStage[] => [
+const listWorkloadStages = ({ target, abilities, steps }: Plan): readonly WorkloadStage[] => [
   ...(target.autoscaler === null ? [] : [{ kind: 'hold-autoscaler' } as const]),
   ...(target.canaryService === null ? [] : [{ kind: 'canary-service' } as const]),
   ...(target.companions.length === 0 ? [] : [{ kind: 'companions' } as const]),
@@ -43,7 +43,10 @@ const stagesOf = ({ target, abilities, steps }: Plan): readonly WorkloadStage[] 
   ...(kindOf(target).updatesStable ? [{ kind: 'update-stable' } as const] : []),
 ];
 
-/** Every kind of write that a rollout makes, as it would be made now: the marks, what is created, the weights, stable's update. */
+/**
+ * Builds every kind of write that a rollout makes, from the current cluster state: fencing tokens, new objects, weights
+ * and stable's update.
+ */
 export const plannedWrites = ({
   router,
   workload,
@@ -53,23 +56,23 @@ export const plannedWrites = ({
   plan,
 }: DryRunInput): { readonly requests: readonly Request[]; readonly findings: readonly Finding[] } => {
   const { target, original, steps } = plan;
-  // At weight 0 a selector needs no write.
-  const first = target.selectors === undefined ? steps[0] : steps.at(-1);
-  const planned = stagesOf(plan).map((stage) => workload.plan(seen, target, stage, guard));
-  // The weight of pods is the canary Deployment's size, and there is no such Deployment yet.
-  const weights =
-    plan.abilities.unit === 'pods' || first === undefined
+  // A selector switch writes nothing at weight 0, so the dry run uses its last step.
+  const step = target.selectors === undefined ? steps[0] : steps.at(-1);
+  const workloadResults = listWorkloadStages(plan).map((stage) => workload.plan(seen, target, stage, guard));
+  // When traffic is split by pod count, the weight is the size of the canary Deployment, which does not exist yet.
+  const weightResults =
+    plan.abilities.unit === 'pods' || step === undefined
       ? []
       : [
           router.plan(
             seen,
             target,
-            { ...weightOnly(first.weight), cohort: target.preview?.cohort ?? null },
+            { ...weightOnly(step.weight), cohort: target.preview?.cohort ?? null },
             guard,
             original,
           ),
         ];
-  const results = [...planned, ...weights];
+  const results = [...workloadResults, ...weightResults];
   const claims = [...target.routes, ...workload.marked(target)]
     .map((ref) => claimRequest(seen, ref, [guard.holder, guard.wayBack]))
     .filter((request) => request !== null);
@@ -89,78 +92,96 @@ export const plannedWrites = ({
   };
 };
 
-/** Others may write between the read and the dry run, and a connection may break: nothing was written, so it is repeated. */
-const MAX_ROUNDS = 3;
+/** A dry run can fail on a concurrent write or a broken connection. It changes nothing, so it is safe to retry. */
+const MAX_DRY_RUN_ATTEMPTS = 3;
 
-/** Sends them all with `dryRun=All`: admission, quotas and webhooks refuse here what they would refuse later. */
+/**
+ * Sends all planned writes with `dryRun=All`, so that admission control, quotas and webhooks reject them before the
+ * rollout starts.
+ */
 export const dryRun = async (input: DryRunInput, signal: AbortSignal): Promise<readonly Finding[]> => {
   const { cluster, router, workload, plan } = input;
   let { seen } = input;
-  for (let round = 1; ; round += 1) {
-    const { findings, isTransient } = await sendDry({ ...input, seen }, signal);
-    if (!isTransient || round === MAX_ROUNDS || signal.aborted) return findings;
+  for (let attempt = 1; ; attempt += 1) {
+    const { findings, isTransient } = await sendDryRunRequests({ ...input, seen }, signal);
+    if (!isTransient || attempt === MAX_DRY_RUN_ATTEMPTS || signal.aborted) return findings;
     const refs = [...router.reads(plan.target), ...madeRefs(plan.target), ...workload.reads(plan.target, true)];
-    const fresh = await readAll(cluster, refs, signal);
-    if (fresh.kind === 'read') seen = mergeCaches(seen, fresh.seen);
+    const reread = await readAll(cluster, refs, signal);
+    if (reread.kind === 'read') seen = mergeCaches(seen, reread.seen);
   }
 };
 
-/** One round. `isTransient`: it may go otherwise on the next read. */
-const sendDry = async (
+/** Makes one dry-run attempt. `isTransient` is true if a retry may succeed after the objects are read again. */
+const sendDryRunRequests = async (
   input: DryRunInput,
   signal: AbortSignal,
 ): Promise<{ findings: readonly Finding[]; isTransient: boolean }> => {
   const { requests, findings } = plannedWrites(input);
   const pod = input.workload.samplePod(input.seen, input.plan.target);
-  // The checks had to know what becomes of it.
-  const isAdmitted = objectIn(input.seen, pod.ref) !== null;
-  const unmarked = requests.map((request) => withAnnotations(withoutMarkTests(request, input), input.seen));
-  const sent = [...unmarked, ...(isAdmitted ? [] : [pod])];
-  const answers = await Promise.all(sent.map((request) => input.cluster.send(request, { dryRun: true, signal })));
-  const refused = answers.flatMap((answer, index) => {
-    const request = sent[index];
-    if (request === undefined || answer.kind === 'ok' || isTakenName(request, answer)) return [];
-    return [problemFinding(answer, `${request.verb} ${refText(request.ref)} (dry run)`, input.cluster.server)];
+  // The sample pod may already have been dry-run, because the cluster checks need the pod as admission leaves it.
+  const isPodAdmitted = objectIn(input.seen, pod.ref) !== null;
+  const unfencedRequests = requests.map((request) => withAnnotationsMap(withoutMarkTests(request, input), input.seen));
+  const sentRequests = [...unfencedRequests, ...(isPodAdmitted ? [] : [pod])];
+  const responses = await Promise.all(
+    sentRequests.map((request) => input.cluster.send(request, { dryRun: true, signal })),
+  );
+  const refusals = responses.flatMap((response, index) => {
+    const request = sentRequests[index];
+    if (request === undefined || response.kind === 'ok' || isWatchdogNameConflict(request, response)) return [];
+    return [problemFinding(response, `${request.verb} ${refText(request.ref)} (dry run)`, input.cluster.server)];
   });
-  const isTransient = answers.some(({ kind }) => kind === 'conflict' || kind === 'unreachable' || kind === 'throttled');
-  const changed = [...rewrittenTemplate(input, requests, answers), ...rewrittenRoute(input, sent, answers)];
-  return { findings: [...findings, ...refused, ...changed], isTransient };
+  const isTransient = responses.some(
+    ({ kind }) => kind === 'conflict' || kind === 'unreachable' || kind === 'throttled',
+  );
+  const rewrites = [
+    ...checkAdmissionRewritesTemplate(input, requests, responses),
+    ...checkAdmissionRewritesRoute(input, sentRequests, responses),
+  ];
+  return { findings: [...findings, ...refusals, ...rewrites], isTransient };
 };
-
-/** A weight that is an annotation needs the map that the marks will have made by then. */
-const withAnnotations = (request: Request, seen: ObjectCache): Request => {
-  const map = '/metadata/annotations';
-  const object = objectIn(seen, request.ref);
-  if (!Array.isArray(request.body) || object === null || object.metadata.annotations !== undefined) return request;
-  const paths = request.body.map((operation) => (isFields(operation) ? String(operation['path']) : ''));
-  if (paths.includes(map) || !paths.some((path) => path.startsWith(`${map}/`))) return request;
-  return { ...request, body: [addAt(map, {}), ...request.body] };
-};
-
-/** The watchdog of the rollout before, which goes with its state: it is replaced when this one is started. */
-const isTakenName = (request: Request, answer: CallResult<unknown>): boolean =>
-  request.verb === 'create' && request.ref.kind === 'Job' && answer.kind === 'conflict';
 
 /**
- * The API server may answer with something else than what was asked: a webhook rewrites images to a mirror, or adds to
- * every pod template. Stable would then never be seen to run the new version.
+ * Creates `metadata.annotations` first if the patch writes a weight annotation and the map is missing. In a real
+ * rollout, the fencing token has created the map by then.
  */
-const rewrittenTemplate = (
+const withAnnotationsMap = (request: Request, cache: ObjectCache): Request => {
+  const annotationsPath = '/metadata/annotations';
+  const object = objectIn(cache, request.ref);
+  if (!Array.isArray(request.body) || object === null || object.metadata.annotations !== undefined) return request;
+  const paths = request.body.map((operation) => (isFields(operation) ? String(operation['path']) : ''));
+  if (paths.includes(annotationsPath) || !paths.some((path) => path.startsWith(`${annotationsPath}/`))) return request;
+  return { ...request, body: [addAt(annotationsPath, {}), ...request.body] };
+};
+
+/**
+ * True if the previous rollout's watchdog Job still exists. This is not an error, because the new watchdog replaces it.
+ */
+const isWatchdogNameConflict = (request: Request, response: CallResult<unknown>): boolean =>
+  request.verb === 'create' && request.ref.kind === 'Job' && response.kind === 'conflict';
+
+/**
+ * Reports an admission webhook that rewrites images to a mirror or adds to every pod template. Stable would then never
+ * appear to run the new version.
+ */
+const checkAdmissionRewritesTemplate = (
   { seen, plan, workload, guard }: DryRunInput,
   requests: readonly Request[],
-  answers: readonly CallResult<KubeObject>[],
+  responses: readonly CallResult<KubeObject>[],
 ): readonly Finding[] => {
-  // Where the canary becomes stable, it is what has to be seen to run.
+  // If the canary itself becomes stable, as a Knative revision does, the canary's template is checked instead.
   const stage: WorkloadStage = kindOf(plan.target).updatesStable
     ? { kind: 'update-stable' }
     : { kind: 'canary', replicas: 1 };
   const update = workload.plan(seen, plan.target, stage, guard);
   const [request] = update.ok ? update.value : [];
-  const answer = answers[requests.findIndex((one) => canonical(one) === canonical(request))];
-  if (request === undefined || answer?.kind !== 'ok') return [];
-  const after = mergeCaches(seen, { objects: new Map([[refKey(request.ref), answer.value]]), lists: new Map() });
-  const left = workload.plan(after, plan.target, stage, guard);
-  if (!left.ok || left.value.length === 0) return [];
+  const response = responses[requests.findIndex((candidate) => canonical(candidate) === canonical(request))];
+  if (request === undefined || response?.kind !== 'ok') return [];
+  const cacheAfterWrite = mergeCaches(seen, {
+    objects: new Map([[refKey(request.ref), response.value]]),
+    lists: new Map(),
+  });
+  const remainingWrites = workload.plan(cacheAfterWrite, plan.target, stage, guard);
+  if (!remainingWrites.ok || remainingWrites.value.length === 0) return [];
   return [
     finding(
       'admission-rewrites-template',
@@ -172,62 +193,75 @@ const rewrittenTemplate = (
 };
 
 /**
- * What the router makes, as the API server would answer: a default class for new objects, or a webhook, may have it read by
- * another controller than the user's object.
+ * Reports admission changes to the routes that the router creates. A default class or a webhook can assign them to a
+ * different controller than the user's route.
  */
-const rewrittenRoute = (
+const checkAdmissionRewritesRoute = (
   { seen, plan, router }: DryRunInput,
-  sent: readonly Request[],
-  answers: readonly CallResult<KubeObject>[],
+  sentRequests: readonly Request[],
+  responses: readonly CallResult<KubeObject>[],
 ): readonly Finding[] => {
-  const names = madeRefs(plan.target).map(refKey);
-  const made = sent.flatMap(({ verb, ref }, index) => {
-    const answer = answers[index];
-    const isMade = verb === 'create' && names.includes(refKey(ref)) && answer?.kind === 'ok';
-    return isMade ? [[refKey(ref), answer.value] as const] : [];
+  const createdKeys = madeRefs(plan.target).map(refKey);
+  const createdObjects = sentRequests.flatMap(({ verb, ref }, index) => {
+    const response = responses[index];
+    const isCreated = verb === 'create' && createdKeys.includes(refKey(ref)) && response?.kind === 'ok';
+    return isCreated ? [[refKey(ref), response.value] as const] : [];
   });
-  const after = mergeCaches(seen, { objects: new Map(made), lists: new Map() });
-  const now = made.length === 0 ? null : router.current(after, plan.target, plan.original);
-  if (now === null || now.ok) return [];
+  const cacheAfterWrite = mergeCaches(seen, { objects: new Map(createdObjects), lists: new Map() });
+  const currentTraffic =
+    createdObjects.length === 0 ? null : router.current(cacheAfterWrite, plan.target, plan.original);
+  if (currentTraffic === null || currentTraffic.ok) return [];
   return [
     finding(
       'admission-rewrites-route',
       plan.target.routes.map(refText).join(', '),
-      `The API server modifies the canary's part of the route: ${now.problem}`,
+      `The API server modifies the canary's part of the route: ${currentTraffic.problem}`,
       'A cluster default or an admission webhook causes this. If the same controller serves both, add the same values to your own route object.',
     ),
   ];
 };
 
-/** What a request touches, for the plan: the paths that a patch writes, or the fields of the spec that is created. */
+/**
+ * Lists the fields that a request writes, for the plan report: the paths of a patch, or the `spec` fields of a new
+ * object.
+ */
 export const fieldsOfRequest = (request: Request): readonly string[] => {
   if (Array.isArray(request.body)) {
     const operations = request.body.filter(isFields);
-    return [...new Set(operations.filter((one) => !isScaffold(one)).flatMap((one) => pathsOf(one, operations)))];
+    return [
+      ...new Set(
+        operations
+          .filter((operation) => !isAuxiliaryPatchOperation(operation))
+          .flatMap((operation) => listPatchedPaths(operation, operations)),
+      ),
+    ];
   }
   return isFields(request.body) && isFields(request.body['spec'])
     ? Object.keys(request.body['spec']).map((field) => `spec.${field}`)
     : [];
 };
 
-const LISTED = 20;
+const MAX_LISTED_FIELDS = 20;
 
-/** Of a part that is replaced whole, after a test of what was there: the places that become different. */
-const pathsOf = (operation: Fields, all: readonly Fields[]): readonly string[] => {
-  const path = readable(String(operation['path']));
-  const before = all.find((one) => one['op'] === 'test' && one['path'] === operation['path']);
-  if (!isFields(before?.['value']) || !isFields(operation['value'])) return [path];
-  const paths = changedPaths(before['value'], operation['value'], path);
-  const more = paths.length - LISTED;
-  return more > 0 ? [...paths.slice(0, LISTED), `${path} (${more} more fields)`] : paths;
+/**
+ * Lists the paths that a JSON Patch operation writes. If it replaces a whole object after a `test` of the old value,
+ * lists only the fields that change.
+ */
+const listPatchedPaths = (operation: Fields, operations: readonly Fields[]): readonly string[] => {
+  const path = formatJsonPointer(String(operation['path']));
+  const testOperation = operations.find((other) => other['op'] === 'test' && other['path'] === operation['path']);
+  if (!isFields(testOperation?.['value']) || !isFields(operation['value'])) return [path];
+  const paths = changedPaths(testOperation['value'], operation['value'], path);
+  const omittedCount = paths.length - MAX_LISTED_FIELDS;
+  return omittedCount > 0 ? [...paths.slice(0, MAX_LISTED_FIELDS), `${path} (${omittedCount} more fields)`] : paths;
 };
 
 /** `test` operations write nothing, and an empty annotations map only exists to hold the fencing token. */
-const isScaffold = (operation: Readonly<Record<string, unknown>>): boolean =>
+const isAuxiliaryPatchOperation = (operation: Readonly<Record<string, unknown>>): boolean =>
   operation['op'] === 'test' || /^\/metadata\/(annotations|labels)$/.test(String(operation['path']));
 
-/** `/spec/containers/0/image` as people write it: `spec.containers[0].image`. */
-const readable = (pointer: string): string =>
+/** Formats the JSON Pointer `/spec/containers/0/image` as `spec.containers[0].image`. */
+const formatJsonPointer = (pointer: string): string =>
   pointer
     .split('/')
     .slice(1)
@@ -237,21 +271,24 @@ const readable = (pointer: string): string =>
       '',
     );
 
-interface SampleInput {
+interface SamplePodInput {
   readonly cluster: Cluster;
   readonly workload: Workload;
   readonly signal: AbortSignal;
 }
 
-/** With the pod that the API server would create for the canary, as if it had been read. One that is refused is sent again by the dry run, which tells it. */
+/**
+ * Adds the canary pod that the API server would create to the cache. If the pod is rejected, the later dry run sends it
+ * again and reports the error.
+ */
 export const withSamplePod = async (
-  { cluster, workload, signal }: SampleInput,
+  { cluster, workload, signal }: SamplePodInput,
   target: Target,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): Promise<ObjectCache> => {
-  const request = workload.samplePod(seen, target);
-  const answer = await cluster.send(request, { dryRun: true, signal });
-  return answer.kind === 'ok'
-    ? mergeCaches(seen, { objects: new Map([[refKey(request.ref), answer.value]]), lists: new Map() })
-    : seen;
+  const request = workload.samplePod(cache, target);
+  const response = await cluster.send(request, { dryRun: true, signal });
+  return response.kind === 'ok'
+    ? mergeCaches(cache, { objects: new Map([[refKey(request.ref), response.value]]), lists: new Map() })
+    : cache;
 };

@@ -12,33 +12,39 @@ import { fieldsOf } from '../util/shape.ts';
 import type { Json } from '../util/units.ts';
 import { checkTemplate, type TemplateInput, withPlaceInFile } from './validate-references.ts';
 
-const POD_NAME_LIMIT = 63;
+const MAX_POD_NAME_LENGTH = 63;
 
 /** Checks a Deployment that does not exist yet. Routes and metrics are skipped, because there is no canary analysis. */
 export const checkFirst = async (
   input: TemplateInput,
-  found: Omit<FirstReady, 'kind'>,
+  firstRelease: Omit<FirstReady, 'kind'>,
   allow: readonly string[] = [],
 ): Promise<FirstReady | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }> => {
-  const { version } = found.request;
+  const { version } = firstRelease.request;
   const template = version.kind === 'manifest' ? version.template : null;
-  if (template === null || hasErrors(found.findings)) return { kind: 'rejected', findings: found.findings };
+  if (template === null || hasErrors(firstRelease.findings))
+    return { kind: 'rejected', findings: firstRelease.findings };
   const findings = [
-    ...found.findings,
-    ...allowing(await runningAlready(input, found.request.deployment, template), allow),
+    ...firstRelease.findings,
+    ...allowing(await checkAppAlreadyRunning(input, firstRelease.request.deployment, template), allow),
     ...(await checkTemplate(input, template)),
-    ...(await checkPod(input, found, template)).map((one) => withPlaceInFile(one, input.spec.manifest)),
+    ...(await dryRunSamplePod(input, firstRelease, template)).map((podFinding) =>
+      withPlaceInFile(podFinding, input.spec.manifest),
+    ),
   ];
-  return hasErrors(findings) ? { kind: 'rejected', findings } : { ...found, kind: 'first', findings };
+  return hasErrors(findings) ? { kind: 'rejected', findings } : { ...firstRelease, kind: 'first', findings };
 };
 
-/** Admission refuses here what it would refuse its ReplicaSet later, without telling anybody. */
-const checkPod = async (
+/**
+ * Dry-runs a pod of the new Deployment. Otherwise admission would reject the ReplicaSet's pods later, with no error on
+ * the Deployment's creation.
+ */
+const dryRunSamplePod = async (
   { cluster, namespace, signal }: TemplateInput,
   { request }: Omit<FirstReady, 'kind'>,
   template: Json,
 ): Promise<readonly Finding[]> => {
-  const name = fitName(`${request.deployment}-sample`, POD_NAME_LIMIT);
+  const name = fitName(`${request.deployment}-sample`, MAX_POD_NAME_LENGTH);
   const { metadata, spec } = fieldsOf(template);
   const ref = objectRef(POD, namespace, name);
   const body = {
@@ -47,14 +53,14 @@ const checkPod = async (
     metadata: { ...fieldsOf(metadata), name, namespace },
     spec,
   } as Json;
-  const answer = await cluster.send(
+  const response = await cluster.send(
     { verb: 'create', ref, contentType: 'application/json', body },
     { dryRun: true, signal },
   );
-  return answer.kind === 'ok' ? [] : [problemFinding(answer, refText(ref), cluster.server)];
+  return response.kind === 'ok' ? [] : [problemFinding(response, refText(ref), cluster.server)];
 };
 
-/** For `command: plan`: nothing was written. */
+/** Builds the outcome of `command: plan` for a first release, which writes nothing. */
 export const plannedFirst = (
   { creation, findings, permissions }: FirstReady,
   subject: Subject,
@@ -74,33 +80,39 @@ export const plannedFirst = (
   role: rolesYaml(permissions, creation.ref.namespace),
 });
 
-/** What `helm template` calls a release that was given no name: helm/helm, pkg/cmd/template.go, `client.ReleaseName`. */
-const UNNAMED = /^release-name(?:-|$)/;
-const MOST_NAMED = 3;
+/**
+ * Matches the release name that `helm template` uses by default. See helm/helm, pkg/cmd/template.go,
+ * `client.ReleaseName`.
+ */
+const HELM_DEFAULT_RELEASE_NAME = /^release-name(?:-|$)/;
+const MAX_NAMED_DEPLOYMENTS = 3;
 
-/** The first container is the app; sidecars are the same for many. */
-const appOf = (template: PodTemplate | undefined): string => repositoryOf(template?.spec?.containers[0]?.image ?? '');
+/** Treats the first container as the app, because many different apps share the same sidecars. */
+const getAppImageRepository = (template: PodTemplate | undefined): string =>
+  repositoryOf(template?.spec?.containers[0]?.image ?? '');
 
 /**
- * A first release of what runs under another name: a worker beside its web app, or a manifest that was rendered with other
- * values. The latter would end green while users keep the old version, so it needs an `allow`.
+ * Reports a first release whose image already runs under another Deployment name. This may be a worker next to its web
+ * app, or a manifest rendered with the wrong values. The latter would succeed while users stay on the old version, so
+ * Helm's default release name needs an `allow`.
  */
-const runningAlready = async (
+const checkAppAlreadyRunning = async (
   { cluster, namespace, signal }: TemplateInput,
   deployment: string,
   template: unknown,
 ): Promise<readonly Finding[]> => {
-  // The dry run has validated it.
-  const app = appOf(template as PodTemplate);
-  const listed = await cluster.list(listRef(DEPLOYMENT, namespace), signal);
-  const names = (listed.kind === 'ok' ? listed.value : [])
-    .filter((one) => appOf(asKind('Deployment', one).spec?.template) === app)
+  // The dry run has already validated the pod template, so the cast is safe.
+  const appRepository = getAppImageRepository(template as PodTemplate);
+  const response = await cluster.list(listRef(DEPLOYMENT, namespace), signal);
+  const names = (response.kind === 'ok' ? response.value : [])
+    .filter((object) => getAppImageRepository(asKind('Deployment', object).spec?.template) === appRepository)
     .map(({ metadata }) => metadata.name);
   if (names.length === 0) return [];
-  const isUnnamed = UNNAMED.test(deployment) && !names.some((name) => UNNAMED.test(name));
-  const message = `Deployment ${deployment} is new, but the same app already runs as ${names.slice(0, MOST_NAMED).join(', ')}, which this release does not update.`;
+  const hasHelmDefaultName =
+    HELM_DEFAULT_RELEASE_NAME.test(deployment) && !names.some((name) => HELM_DEFAULT_RELEASE_NAME.test(name));
+  const message = `Deployment ${deployment} is new, but the same app already runs as ${names.slice(0, MAX_NAMED_DEPLOYMENTS).join(', ')}, which this release does not update.`;
   return [
-    isUnnamed
+    hasHelmDefaultName
       ? finding(
           'helm-release-name',
           'manifest',

@@ -1,4 +1,4 @@
-// Adds to a rejection the errors that the next run would hit, so that all are fixed at once.
+// Adds the errors that the next run would hit to a rejection, so that the user can fix them all at once.
 
 import { allowing } from '../findings/allow.ts';
 import type { RuleId } from '../findings/catalog/index.ts';
@@ -21,38 +21,47 @@ import { withRoutes } from './choose-route.ts';
 import type { Chosen } from './find-route.ts';
 import { runRules } from './run-rules.ts';
 
-const servicesIn = (discovered: ObjectCache, namespace: string): readonly KubeObject[] =>
-  listIn(discovered, listRef(SERVICE, namespace));
+const listCachedServices = (discoveryCache: ObjectCache, namespace: string): readonly KubeObject[] =>
+  listIn(discoveryCache, listRef(SERVICE, namespace));
 
 /**
- * If a foreign Service has the canary's name, the route may still point to it. That is reported first, so that the user
- * does not delete a Service with traffic. The reason code stays that of the name conflict, which workflows rely on.
+ * Reports a route that still points to an unmanaged Service with the canary's name, so that the user does not delete a
+ * Service that has traffic. The reason code stays `object-exists`, which workflows rely on.
  */
 export const routeToTakenName = async (
   { cluster, signal }: { readonly cluster: Cluster; readonly signal: AbortSignal },
-  resolved: UnroutedTarget,
-  chosen: Chosen,
-  discovered: ObjectCache,
+  unroutedTarget: UnroutedTarget,
+  selection: Chosen,
+  discoveryCache: ObjectCache,
 ): Promise<readonly Finding[]> => {
-  const taken = servicesIn(discovered, resolved.namespace).find(
-    ({ metadata }) => metadata.name === resolved.canaryService,
+  const conflictingService = listCachedServices(discoveryCache, unroutedTarget.namespace).find(
+    ({ metadata }) => metadata.name === unroutedTarget.canaryService,
   );
-  if (taken === undefined || taken.metadata.labels?.[MANAGED_BY] === MANAGER || kindOf(resolved).canary === 'borrowed')
+  if (
+    conflictingService === undefined ||
+    conflictingService.metadata.labels?.[MANAGED_BY] === MANAGER ||
+    kindOf(unroutedTarget).canary === 'borrowed'
+  )
     return [];
-  const target = withRoutes(resolved, chosen);
-  const read = await readAll(cluster, chosen.router.reads(target), signal);
-  if (read.kind === 'failed') return [];
-  return chosen.router
-    .check(mergeCaches(discovered, read.seen), target)
+  const target = withRoutes(unroutedTarget, selection);
+  const readResult = await readAll(cluster, selection.router.reads(target), signal);
+  if (readResult.kind === 'failed') return [];
+  return selection.router
+    .check(mergeCaches(discoveryCache, readResult.seen), target)
     .filter(({ severity, code, allow }) => severity === 'error' && code === 'route-unsupported' && allow === undefined)
     .map((finding) => ({ ...finding, code: 'object-exists' }));
 };
 
-/** A route may seem to lead to the Service and name an ExternalName of it, which has no pods to tell apart. */
-const withAliases = (finding: Finding, discovered: ObjectCache, namespace: string, name: string | null): Finding => {
-  const isTarget = (host: ServiceHost | null): boolean => host?.name === name && host.namespace === namespace;
-  const alias = servicesIn(discovered, namespace).find((service) =>
-    isTarget(serviceOfHost((asKind('Service', service).spec?.externalName ?? '').replace(/\.$/, ''), namespace)),
+/** Explains that a route to an ExternalName alias of the Service cannot be split, because the alias selects no pods. */
+const withExternalNameAdvice = (
+  finding: Finding,
+  discoveryCache: ObjectCache,
+  namespace: string,
+  name: string | null,
+): Finding => {
+  const isStableService = (host: ServiceHost | null): boolean => host?.name === name && host.namespace === namespace;
+  const alias = listCachedServices(discoveryCache, namespace).find((service) =>
+    isStableService(serviceOfHost((asKind('Service', service).spec?.externalName ?? '').replace(/\.$/, ''), namespace)),
   );
   if (finding.code !== 'route-not-found' || finding.where !== 'route' || alias === undefined) return finding;
   return {
@@ -64,17 +73,20 @@ const withAliases = (finding: Finding, discovered: ObjectCache, namespace: strin
   };
 };
 
-const SUGGEST_REPLICAS: readonly RuleId[] = [
+const RULES_THAT_SUGGEST_REPLICAS: readonly RuleId[] = [
   'route-none-found',
   'route-without-service',
   'route-kind-not-served',
   'route-mesh-unsupported',
 ];
 
-/** Advice to use `route: replicas` names the weights that pods can give: others would be rejected there too. */
-const withLimitOfReplicas = (finding: Finding, { steps }: Pick<Spec, 'steps'>, pods: number): Finding => {
-  if (finding.advice === null || !SUGGEST_REPLICAS.some((rule) => rule === finding.rule)) return finding;
-  const isTooFine = pods > 0 && tooCoarse(steps[0]?.weight || ALL_TRAFFIC, pods) !== null;
+/**
+ * Extends advice to use `route: replicas` with the weights that the pod count allows, because other weights would be
+ * rejected too.
+ */
+const withReplicasWeightAdvice = (finding: Finding, { steps }: Pick<Spec, 'steps'>, podCount: number): Finding => {
+  if (finding.advice === null || !RULES_THAT_SUGGEST_REPLICAS.some((rule) => rule === finding.rule)) return finding;
+  const isTooFine = podCount > 0 && tooCoarse(steps[0]?.weight || ALL_TRAFFIC, podCount) !== null;
   const limits = [
     ...(steps.some(({ weight }) => weight >= ALL_TRAFFIC)
       ? [
@@ -85,36 +97,38 @@ const withLimitOfReplicas = (finding: Finding, { steps }: Pick<Spec, 'steps'>, p
         ]
       : []),
     ...(isTooFine
-      ? [`With \`replicas\` and ${pods === 1 ? 'one pod' : `${pods} pods`}, also set ${fittingWeights(pods)}.`]
+      ? [
+          `With \`replicas\` and ${podCount === 1 ? 'one pod' : `${podCount} pods`}, also set ${fittingWeights(podCount)}.`,
+        ]
       : []),
   ];
   return limits.length === 0 ? finding : { ...finding, advice: [sentence(finding.advice), ...limits].join(' ') };
 };
 
-const stablePods = (discovered: ObjectCache, namespace: string, name: string): number => {
-  const stable = listIn(discovered, listRef(DEPLOYMENT, namespace)).find(({ metadata }) => metadata.name === name);
+const countStableReplicas = (discoveryCache: ObjectCache, namespace: string, name: string): number => {
+  const stable = listIn(discoveryCache, listRef(DEPLOYMENT, namespace)).find(({ metadata }) => metadata.name === name);
   return (stable && asKind('Deployment', stable).spec?.replicas) ?? 0;
 };
 
-/** Why no route was chosen. An ambiguous Service is the cause if there is one, and is already reported. */
+/** Explains why no route was chosen. Returns nothing if the cause is an ambiguous Service that was already reported. */
 export const noRoute = (
   problem: Finding,
   { spec, namespace }: { readonly spec: Spec; readonly namespace: string },
   service: string | null,
-  reported: readonly Finding[],
-  discovered: ObjectCache,
+  reportedFindings: readonly Finding[],
+  discoveryCache: ObjectCache,
 ): readonly Finding[] =>
-  service === null && problem.where === 'route' && reported.some(({ code }) => code === 'ambiguous-service')
+  service === null && problem.where === 'route' && reportedFindings.some(({ code }) => code === 'ambiguous-service')
     ? []
     : [
-        withLimitOfReplicas(
-          withAliases(problem, discovered, namespace, service),
+        withReplicasWeightAdvice(
+          withExternalNameAdvice(problem, discoveryCache, namespace, service),
           spec,
-          stablePods(discovered, namespace, spec.deployment),
+          countStableReplicas(discoveryCache, namespace, spec.deployment),
         ),
       ];
 
-/** Errors that apply whatever the route is. */
+/** Runs the cluster checks that do not depend on the route, and returns their errors. */
 export const errorsWithoutRoute = async (
   input: Pick<Situation, 'spec' | 'paths'> & {
     readonly cluster: Cluster;
@@ -122,16 +136,16 @@ export const errorsWithoutRoute = async (
     readonly workload: Workload;
     readonly signal: AbortSignal;
   },
-  resolved: UnroutedTarget | null,
-  discovered: ObjectCache,
+  unroutedTarget: UnroutedTarget | null,
+  discoveryCache: ObjectCache,
 ): Promise<readonly Finding[]> => {
   const { cluster, spec, paths, signal } = input;
-  if (resolved === null) return [];
-  const target: Target = { ...resolved, router: '', routes: [] };
-  const read = await readAll(cluster, input.workload.reads(target, true), signal);
-  if (read.kind === 'failed') return [];
+  if (unroutedTarget === null) return [];
+  const target: Target = { ...unroutedTarget, router: '', routes: [] };
+  const readResult = await readAll(cluster, input.workload.reads(target, true), signal);
+  if (readResult.kind === 'failed') return [];
   const rules = input.checks.filter(({ withoutRoute }) => withoutRoute === true);
-  const situation: Situation = { spec, target, plan: null, fields: {}, paths };
-  const found = await runRules(cluster, rules, situation, mergeCaches(discovered, read.seen), signal);
-  return allowing(found, spec.surroundings.allow).filter(({ severity }) => severity === 'error');
+  const context: Situation = { spec, target, plan: null, fields: {}, paths };
+  const findings = await runRules(cluster, rules, context, mergeCaches(discoveryCache, readResult.seen), signal);
+  return allowing(findings, spec.surroundings.allow).filter(({ severity }) => severity === 'error');
 };

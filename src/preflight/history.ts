@@ -10,61 +10,74 @@ import type { Ms } from '../util/units.ts';
 import { whereOf } from './preset-findings.ts';
 import { withBaseline } from './preset-signals.ts';
 
-/** The limit for reading history from a slow provider. */
-const TIMEOUT_MS: Ms = 20_000;
-/** The newest piece is asked for first, so that what there was time for is whole. */
-const PIECE_MS: Ms = 30 * 60_000;
+/** The time limit for reading history from a slow metrics provider. */
+const HISTORY_TIMEOUT_MS: Ms = 20_000;
+/** History is read in chunks of this length, newest first, so that a timeout leaves no gap in the data already read. */
+const HISTORY_CHUNK_MS: Ms = 30 * 60_000;
 
-type Query = Extract<BoundQuery, { readonly kind: 'counted' | 'latency' }>;
+type HistoryQuery = Extract<BoundQuery, { readonly kind: 'counted' | 'latency' }>;
 
 /**
- * The history of counter and latency queries, one sample each, as far back as the provider and the timeout allow. Never
- * rejects. A query that could not be read returns `no-data` if the provider keeps no history, otherwise `error`.
+ * Reads the history of counter and latency queries, as far back as the provider and the timeout allow. Returns one
+ * sample per query and never rejects. A query that cannot be read yields `no-data` if the provider keeps no history,
+ * and otherwise `error`.
  */
 export const readHistory = async (
-  source: MetricsProvider,
+  provider: MetricsProvider,
   queries: readonly BoundQuery[],
   from: Ms,
   to: Ms,
   signal: AbortSignal,
-  timeoutMs: Ms = TIMEOUT_MS,
+  timeoutMs: Ms = HISTORY_TIMEOUT_MS,
 ): Promise<readonly Sample[]> => {
-  const asked = queries.filter((query): query is Query => query.kind !== 'measured');
+  const historyQueries = queries.filter((query): query is HistoryQuery => query.kind !== 'measured');
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-  let read: readonly Reading[] = asked.map((query) => ({ query, sample: null, isOpen: true }));
-  for (let end = to; end > from && read.some(({ isOpen }) => isOpen); end -= PIECE_MS) {
-    const open = read.filter(({ isOpen }) => isOpen).map(({ query }) => query);
-    const answers = await orEnd(source.history(open, Math.max(from, end - PIECE_MS), end, deadline), deadline);
-    if (answers === null) {
-      const why = signal.aborted ? 'the run was cancelled' : `timed out after ${timeoutMs / 1000}s`;
-      return read.map((one) => one.sample ?? unread(one.query, why));
+  let progress: readonly QueryProgress[] = historyQueries.map((query) => ({ query, sample: null, isOpen: true }));
+  for (let end = to; end > from && progress.some(({ isOpen }) => isOpen); end -= HISTORY_CHUNK_MS) {
+    const pendingQueries = progress.filter(({ isOpen }) => isOpen).map(({ query }) => query);
+    const chunkSamples = await raceWithAbort(
+      provider.history(pendingQueries, Math.max(from, end - HISTORY_CHUNK_MS), end, deadline),
+      deadline,
+    );
+    if (chunkSamples === null) {
+      const reason = signal.aborted ? 'the run was cancelled' : `timed out after ${timeoutMs / 1000}s`;
+      return progress.map(
+        (queryProgress) => queryProgress.sample ?? buildUnreachableSample(queryProgress.query, reason),
+      );
     }
-    read = read.map((one) => (one.isOpen ? withOlder(one, answers) : one));
+    progress = progress.map((queryProgress) =>
+      queryProgress.isOpen ? withOlderChunk(queryProgress, chunkSamples) : queryProgress,
+    );
   }
-  return read.map(({ query, sample }) => sample ?? unread(query, 'the metrics provider did not respond'));
+  return progress.map(
+    ({ query, sample }) => sample ?? buildUnreachableSample(query, 'the metrics provider did not respond'),
+  );
 };
 
-interface Reading {
-  readonly query: Query;
-  /** What was read so far; null: nothing yet. */
+interface QueryProgress {
+  readonly query: HistoryQuery;
+  /** The history read so far, or null before the first chunk. */
   readonly sample: Sample | null;
-  /** Older pieces are asked for: beyond one that is missing, the rest would look like silence in between. */
+  /**
+   * True while older chunks should be queried. Reading stops at a missing chunk, because the gap would look like a
+   * period without traffic.
+   */
   readonly isOpen: boolean;
 }
 
-const orEnd = async <T>(answer: Promise<T>, signal: AbortSignal): Promise<T | null> => {
+const raceWithAbort = async <T>(promise: Promise<T>, signal: AbortSignal): Promise<T | null> => {
   if (signal.aborted) return null;
-  const ended = Promise.withResolvers<null>();
-  const end = (): void => ended.resolve(null);
-  signal.addEventListener('abort', end);
+  const aborted = Promise.withResolvers<null>();
+  const onAbort = (): void => aborted.resolve(null);
+  signal.addEventListener('abort', onAbort);
   try {
-    return await Promise.race([answer, ended.promise]);
+    return await Promise.race([promise, aborted.promise]);
   } finally {
-    signal.removeEventListener('abort', end);
+    signal.removeEventListener('abort', onAbort);
   }
 };
 
-const unread = ({ metric, arm }: Query, message: string): Sample => ({
+const buildUnreachableSample = ({ metric, arm }: HistoryQuery, message: string): Sample => ({
   metric,
   arm,
   kind: 'error',
@@ -73,8 +86,8 @@ const unread = ({ metric, arm }: Query, message: string): Sample => ({
   retryAfterMs: null,
 });
 
-const withOlder = ({ query, sample }: Reading, answers: readonly Sample[]): Reading => {
-  const older = answers.find(({ metric, arm }) => metric === query.metric && arm === query.arm);
+const withOlderChunk = ({ query, sample }: QueryProgress, chunkSamples: readonly Sample[]): QueryProgress => {
+  const older = chunkSamples.find(({ metric, arm }) => metric === query.metric && arm === query.arm);
   if (older === undefined) return { query, sample, isOpen: false };
   if (sample === null) return { query, sample: older, isOpen: hasPoints(older) };
   const joined = joinSamples(older, sample);
@@ -83,44 +96,47 @@ const withOlder = ({ query, sample }: Reading, answers: readonly Sample[]): Read
 
 const hasPoints = ({ kind }: Sample): boolean => kind === 'counters' || kind === 'buckets';
 
-/** null: the older one has no points of the same kind. */
+/** Joins two consecutive samples of a query. Returns null if the older sample has no points of the same kind. */
 const joinSamples = (older: Sample, newer: Sample): Sample | null => {
   if (older.kind === 'counters' && newer.kind === 'counters')
     return {
       ...newer,
-      requests: joinSeries(older.requests, newer.requests, idOf),
-      failures: joinSeries(older.failures, newer.failures, idOf),
+      requests: joinSeries(older.requests, newer.requests, getSeriesKey),
+      failures: joinSeries(older.failures, newer.failures, getSeriesKey),
     };
   if (older.kind === 'buckets' && newer.kind === 'buckets')
-    return { ...newer, buckets: joinSeries(older.buckets, newer.buckets, bucketOf) };
+    return { ...newer, buckets: joinSeries(older.buckets, newer.buckets, getBucketSeriesKey) };
   return null;
 };
 
-const idOf = ({ id }: Series): string => id;
-const bucketOf = ({ id, bound }: BucketSeries): string => `${bound} ${id}`;
+const getSeriesKey = ({ id }: Series): string => id;
+const getBucketSeriesKey = ({ id, bound }: BucketSeries): string => `${bound} ${id}`;
 
-const joinSeries = <T extends Series>(older: readonly T[], newer: readonly T[], key: (one: T) => string): T[] => {
-  const known = new Map(older.map((one) => [key(one), one]));
-  const joined = newer.map((one) => {
-    const before = known.get(key(one));
-    known.delete(key(one));
-    const first = one.points[0]?.[0] ?? Number.POSITIVE_INFINITY;
-    return before === undefined
-      ? one
-      : { ...one, points: [...before.points.filter(([at]) => at < first), ...one.points] };
+const joinSeries = <T extends Series>(older: readonly T[], newer: readonly T[], getKey: (series: T) => string): T[] => {
+  const olderByKey = new Map(older.map((series) => [getKey(series), series]));
+  const joined = newer.map((series) => {
+    const olderSeries = olderByKey.get(getKey(series));
+    olderByKey.delete(getKey(series));
+    const firstTimestamp = series.points[0]?.[0] ?? Number.POSITIVE_INFINITY;
+    return olderSeries === undefined
+      ? series
+      : { ...series, points: [...olderSeries.points.filter(([at]) => at < firstTimestamp), ...series.points] };
   });
-  return [...known.values(), ...joined];
+  return [...olderByKey.values(), ...joined];
 };
 
-// What stable counted before the rollout, and the calibration of the analysis by it.
+// The functions below read stable's metrics from before the rollout, and calibrate the canary analysis with them.
 
-/** Of stable, before the start: long enough to know how its failures come. */
+/**
+ * The length of stable's history that is read before a rollout. It is long enough to show whether errors come in
+ * bursts.
+ */
 export const HISTORY_MS: Ms = 15 * 60_000;
 
-/** What stable counted before the start. */
+/** Stable's metric samples from before the rollout starts. */
 export interface Past {
   readonly history: readonly Sample[];
-  /** What its counters show now, where that is needed too: of latencies, and where nothing is remembered. */
+  /** The current counter values. They are read for latency metrics, and for metrics without history. */
   readonly current: readonly Sample[];
 }
 
@@ -136,52 +152,52 @@ export const pastOf = (
 });
 
 export const withoutProbes = ({ history, current }: Past, metrics: readonly EvidenceSpec[]): Past => {
-  const users = (sample: Sample): Sample =>
+  const keepUserTraffic = (sample: Sample): Sample =>
     ofUsers(sample, metrics.find(({ name }) => name === sample.metric)?.signals);
-  return { history: history.map(users), current: current.map(users) };
+  return { history: history.map(keepUserTraffic), current: current.map(keepUserTraffic) };
 };
 
 export const readPast = async (
   { now, signal }: { readonly now: Ms; readonly signal: AbortSignal },
-  source: MetricsProvider,
+  provider: MetricsProvider,
   queries: readonly BoundQuery[],
 ): Promise<Past> => {
-  const asked = queries.filter(({ kind }) => kind !== 'measured');
-  if (asked.length === 0) return { history: [], current: [] };
-  const history = await readHistory(source, asked, now - HISTORY_MS, now, signal);
+  const historyQueries = queries.filter(({ kind }) => kind !== 'measured');
+  if (historyQueries.length === 0) return { history: [], current: [] };
+  const history = await readHistory(provider, historyQueries, now - HISTORY_MS, now, signal);
   const hasHistory = ({ metric }: BoundQuery): boolean =>
-    history.some((one) => one.metric === metric && one.kind === 'counters');
-  const open = asked.filter((query) => query.kind === 'latency' || !hasHistory(query));
-  return { history, current: await source.sample(open, now - 60_000, now, signal) };
+    history.some((sample) => sample.metric === metric && sample.kind === 'counters');
+  const currentQueries = historyQueries.filter((query) => query.kind === 'latency' || !hasHistory(query));
+  return { history, current: await provider.sample(currentQueries, now - 60_000, now, signal) };
 };
 
 export const calibrateAll = (
-  analysed: readonly EvidenceSpec[],
+  metrics: readonly EvidenceSpec[],
   { history, current }: Past,
   canaryPods: number,
   isSticky = false,
 ): Pick<Facts, 'metrics' | 'calibrations'> & { readonly findings: readonly Finding[] } => {
-  const found = analysed.map((metric) => {
+  const calibratedMetrics = metrics.map((metric) => {
     const calibration = calibrate(metric, sampleOf(history, metric), canaryPods, sampleOf(current, metric), isSticky);
     return { metric, calibration };
   });
   return {
-    metrics: found.map(({ metric, calibration }) =>
+    metrics: calibratedMetrics.map(({ metric, calibration }) =>
       withBaseline(metric, sampleOf(history, metric), metric.kind === 'counted' ? [null] : calibration.bounds),
     ),
-    calibrations: Object.fromEntries(found.map(({ metric, calibration }) => [metric.name, calibration])),
-    findings: found.flatMap(({ metric, calibration }) => [
-      ...(calibration.history === null && !hasNoUsers(metric, history) ? [withoutHistory(metric)] : []),
-      ...(metric.kind === 'latency' && calibration.bounds.length === 0 ? [noBounds(metric)] : []),
+    calibrations: Object.fromEntries(calibratedMetrics.map(({ metric, calibration }) => [metric.name, calibration])),
+    findings: calibratedMetrics.flatMap(({ metric, calibration }) => [
+      ...(calibration.history === null && !hasOnlyProbeTraffic(metric, history) ? [buildNoHistoryFinding(metric)] : []),
+      ...(metric.kind === 'latency' && calibration.bounds.length === 0 ? [buildMissingBucketsFinding(metric)] : []),
     ]),
   };
 };
 
-/** A preset's history of probes alone: `thinTraffic` warns of that. */
-const hasNoUsers = (metric: EvidenceSpec, history: Past['history']): boolean =>
+/** True if a preset's history contains only health probes. The low-traffic check already warns about this. */
+const hasOnlyProbeTraffic = (metric: EvidenceSpec, history: Past['history']): boolean =>
   metric.signals !== undefined && requestsPerMs(sampleOf(history, metric)) === 0;
 
-const withoutHistory = ({ name }: EvidenceSpec): Finding =>
+const buildNoHistoryFinding = ({ name }: EvidenceSpec): Finding =>
   finding(
     'metrics-no-history',
     whereOf({ name }),
@@ -189,7 +205,7 @@ const withoutHistory = ({ name }: EvidenceSpec): Finding =>
     'Until stable has had a few errors, a rollback needs a few more failed requests. 15 minutes of history avoids this.',
   );
 
-const noBounds = ({ name }: EvidenceSpec): Finding =>
+const buildMissingBucketsFinding = ({ name }: EvidenceSpec): Finding =>
   finding(
     'histogram-missing-buckets',
     whereOf({ name }),

@@ -1,4 +1,4 @@
-// Plans the requests in `load`, and tries them on stable.
+// Plans the requests in the `load` input, and tries them on stable.
 
 import { errorOf } from '../analysis/load.ts';
 import { type Finding, finding } from '../findings/finding.ts';
@@ -23,8 +23,11 @@ import type { Spec } from '../rollout/model/spec.ts';
 import { loadTargetOf } from '../rollout/reconciler/load.ts';
 import { placeOf, withPort } from './smoke.ts';
 
-/** https://kubernetes.io/docs/reference/access-authn-authz/authorization/#determine-the-request-verb */
-const VERBS: Readonly<Record<LoadMethod, string>> = {
+/**
+ * The RBAC verb that each HTTP method needs:
+ * https://kubernetes.io/docs/reference/access-authn-authz/authorization/#determine-the-request-verb
+ */
+const RBAC_VERB_BY_METHOD: Readonly<Record<LoadMethod, string>> = {
   GET: 'get',
   HEAD: 'get',
   POST: 'create',
@@ -35,32 +38,37 @@ const VERBS: Readonly<Record<LoadMethod, string>> = {
 
 export const loadPermissions = ({ load }: Pick<Spec, 'load'>): readonly Permission[] => {
   if (load === undefined || load.url !== null) return [];
-  const verbs = [...new Set(load.requests.map(({ method }) => VERBS[method]))];
+  const verbs = [...new Set(load.requests.map(({ method }) => RBAC_VERB_BY_METHOD[method]))];
   return [{ group: '', resource: 'pods/proxy', verbs, why: 'send the HTTP requests in `load` to both versions' }];
 };
 
-/** The first analysis lasts as long as the first step, within these bounds. */
-const ROUNDS = { least: 10, most: 60 } as const;
+/** The load test before the first step lasts as long as that step, within these limits on the number of rounds. */
+const LOAD_ROUND_LIMITS = { least: 10, most: 60 } as const;
 
-/** undefined: there is no `load`, or a request has no port, which `tryLoad` reports. */
+/**
+ * Returns undefined if `load` is not set, or if a request has no port. `checkLoadRequests` reports the missing port.
+ */
 export const plannedLoad = (
   { load, steps }: Pick<Spec, 'load' | 'steps'>,
   target: Target,
   cache: ObjectCache,
 ): PlannedLoad | undefined => {
   if (load === undefined) return undefined;
-  const place = load.url === null ? placeOf(target, cache) : ({ port: '', scheme: 'http' } as const);
-  const requests = load.requests.flatMap(({ body: _body, ...request }) => withPort(request, place) ?? []);
+  const defaultPort = load.url === null ? placeOf(target, cache) : ({ port: '', scheme: 'http' } as const);
+  const requests = load.requests.flatMap(({ body: _body, ...request }) => withPort(request, defaultPort) ?? []);
   if (requests.length < load.requests.length) return undefined;
   return {
     requests,
-    rounds: Math.min(ROUNDS.most, Math.max(ROUNDS.least, Math.ceil((steps[0]?.intervalMs ?? 0) / ROUND_MS))),
+    rounds: Math.min(
+      LOAD_ROUND_LIMITS.most,
+      Math.max(LOAD_ROUND_LIMITS.least, Math.ceil((steps[0]?.intervalMs ?? 0) / ROUND_MS)),
+    ),
     ...(load.url !== null && { hasUrl: true }),
     ...(load.headers.length > 0 && { hasHeaders: true }),
   };
 };
 
-interface Input {
+interface LoadCheckInput {
   readonly spec: Pick<Spec, 'load'>;
   readonly cluster: Cluster;
   readonly workload: Workload;
@@ -68,56 +76,61 @@ interface Input {
   readonly signal: AbortSignal;
 }
 
-interface Trial {
+interface LoadTrial {
   readonly request: PlannedRequest;
   readonly response: LoadResponse | Unsent;
 }
 
-/** Only GET and HEAD are tried, because a plan changes nothing. */
-const tryOnStable = async (
-  { cluster, workload, load: sender, signal }: Input,
+/** Sends only the GET and HEAD requests to stable, because pre-flight checks must not change anything. */
+const sendTrialRequestsToStable = async (
+  { cluster, workload, load: sender, signal }: LoadCheckInput,
   target: Target,
   load: PlannedLoad,
   cache: ObjectCache,
-): Promise<readonly Trial[]> => {
-  const listed = load.hasUrl ? null : await cluster.list(workload.podsOf(cache, target, 'stable'), signal);
+): Promise<readonly LoadTrial[]> => {
+  const podList = load.hasUrl ? null : await cluster.list(workload.podsOf(cache, target, 'stable'), signal);
   const pod =
-    listed?.kind === 'ok' ? listed.value.find((one) => isReady(one) && !one.metadata.deletionTimestamp) : undefined;
+    podList?.kind === 'ok'
+      ? podList.value.find((candidate) => isReady(candidate) && !candidate.metadata.deletionTimestamp)
+      : undefined;
   if (sender === undefined || (pod === undefined && !load.hasUrl)) return [];
-  const trials = load.requests.map(async (request, index): Promise<readonly Trial[]> => {
+  const trials = load.requests.map(async (request, index): Promise<readonly LoadTrial[]> => {
     if (!isSafeMethod(request.method)) return [];
-    const to = loadTargetOf(target, request.port, 'stable', pod);
-    if (to === null)
+    const destination = loadTargetOf(target, request.port, 'stable', pod);
+    if (destination === null)
       return [{ request, response: { kind: 'unsent', why: `the pods have no port named ${request.port}` } }];
-    return [{ request, response: await sender.send(load, index, to, signal) }];
+    return [{ request, response: await sender.send(load, index, destination, signal) }];
   });
   return (await Promise.all(trials)).flat();
 };
 
-const describeFailure = ({ request, response }: Trial): readonly string[] => {
+const describeTrialFailure = ({ request, response }: LoadTrial): readonly string[] => {
   const error = response.kind === 'unsent' ? response.why : errorOf(request, response);
   return error === null ? [] : [`${requestText(request)}: ${error}`];
 };
 
-/** https://www.rfc-editor.org/rfc/rfc9110#name-redirection-3xx */
-const REDIRECTS = [301, 302, 303, 307, 308];
+/** The HTTP status codes that redirect a request: https://www.rfc-editor.org/rfc/rfc9110#name-redirection-3xx */
+const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
 
-/** A request with `status` expects its redirect, or fails on it. */
-const findRedirects = (trials: readonly Trial[], { hasUrl }: PlannedLoad): readonly Finding[] => {
+/**
+ * Warns about `load` requests that stable redirects. Requests with `status` are skipped, because they either expect the
+ * redirect or fail on it.
+ */
+const checkLoadRedirects = (trials: readonly LoadTrial[], { hasUrl }: PlannedLoad): readonly Finding[] => {
   const redirects = trials.flatMap(({ request, response }) =>
-    request.status === null && response.kind === 'response' && REDIRECTS.includes(response.status)
+    request.status === null && response.kind === 'response' && REDIRECT_STATUSES.includes(response.status)
       ? [`${requestText(request)}: status ${response.status}`]
       : [],
   );
   if (redirects.length === 0) return [];
   const message = `Stable answers requests in \`load\` with a redirect: ${redirects.join('; ')}. Redirects count as successes and are not followed, so the page behind them is not tested.`;
-  const login = hasUrl ? '' : ' The API server does not forward `Authorization`, so use a cookie or `load-url`.';
-  const advice = `Request the redirect's target, or pass credentials in \`load-headers\`.${login} If the redirect is what you test, set \`status\`.`;
+  const authAdvice = hasUrl ? '' : ' The API server does not forward `Authorization`, so use a cookie or `load-url`.';
+  const advice = `Request the redirect's target, or pass credentials in \`load-headers\`.${authAdvice} If the redirect is what you test, set \`status\`.`;
   return [finding('load-redirected', 'load', message, advice)];
 };
 
 export const tryLoad = async (
-  input: Input,
+  input: LoadCheckInput,
   { target, load, abilities }: Plan,
   cache: ObjectCache,
 ): Promise<readonly Finding[]> => {
@@ -126,23 +139,23 @@ export const tryLoad = async (
     const message = 'A request has no port. There is no Service, and the containers do not declare a port.';
     return [finding('load-no-port', 'load', message, 'Set `port` next to `path`.')];
   }
-  const trials = await tryOnStable(input, target, load, cache);
-  const failures = trials.flatMap(describeFailure);
-  const failing = finding(
+  const trials = await sendTrialRequestsToStable(input, target, load, cache);
+  const failures = trials.flatMap(describeTrialFailure);
+  const failureFinding = finding(
     'load-fails-on-stable',
     'load',
     `Requests in \`load\` fail on stable: ${failures.join('; ')}.`,
     'Ignore this if only the new version is expected to answer. Otherwise fix the request. If the API server cannot reach the pods, set `load-url`.',
   );
-  const late = finding(
+  const lateAnalysisFinding = finding(
     'load-after-first-user',
     'load',
     'Traffic is split by pod count, so a canary pod gets users as soon as it is ready. `load` analyses it from then on, not before.',
     'To analyse the canary before its first user, use a route that splits requests.',
   );
   return [
-    ...(failures.length === 0 ? [] : [predictingRollback(failing, 'check')]),
-    ...findRedirects(trials, load),
-    ...(abilities.unit === 'pods' && target.service !== null ? [late] : []),
+    ...(failures.length === 0 ? [] : [predictingRollback(failureFinding, 'check')]),
+    ...checkLoadRedirects(trials, load),
+    ...(abilities.unit === 'pods' && target.service !== null ? [lateAnalysisFinding] : []),
   ];
 };

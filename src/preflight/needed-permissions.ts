@@ -1,4 +1,5 @@
-// Every RBAC permission of a release, from its configuration and whatever the credentials can read.
+// Collects every RBAC permission that a release needs, from its configuration and the objects that the credentials can
+// read.
 
 import { COPIED, copyPermissions } from '../kube/objects/copied-kinds.ts';
 import {
@@ -35,79 +36,109 @@ export type NeedsInput = Parameters<typeof requestOf>[0] &
   };
 
 export interface NeededPermissions {
-  /** Required, conditional and optional ones, in any namespace. */
+  /** The required, conditional and optional RBAC permissions, in all namespaces. */
   readonly permissions: readonly Permission[];
-  /** The watchdog's own ServiceAccount, Role and RoleBinding, as YAML; null: there is no watchdog. */
+  /** The watchdog's own ServiceAccount, Role and RoleBinding as YAML, or null if there is no watchdog. */
   readonly watchdog: string | null;
 }
 
-/** Whether the namespace has objects of a kind. `unknown`: the kind is served, and cannot be listed. */
+/** Whether the namespace has objects of a kind. `unknown` means that the kind is served but cannot be listed. */
 type Presence = 'none' | 'some' | 'unknown';
 
-type PresenceOf = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>) => Presence;
+type PresenceLookup = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>) => Presence;
 
-const keyOf = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>): string => `${type.plural}.${groupOf(type)}`;
+const formatGroupResource = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>): string =>
+  `${type.plural}.${groupOf(type)}`;
 
-const presenceIn = async (
+const discoverKindPresence = async (
   { cluster, namespace, signal }: NeedsInput,
   types: readonly ResourceKind[],
-): Promise<PresenceOf> => {
-  const unique = [...new Map(types.map((type) => [keyOf(type), type])).values()];
-  const served = await cluster.discover(unique, signal);
-  const found = await Promise.all(
-    unique.map(async (type, index): Promise<readonly [string, Presence]> => {
-      const [apiVersion] = served.kind === 'ok' ? (served.value[index] ?? []) : [type.apiVersion];
-      if (apiVersion === undefined) return [keyOf(type), 'none'];
-      const listed = await cluster.list(listRef({ ...type, apiVersion }, namespace), signal);
-      if (listed.kind === 'ok') return [keyOf(type), listed.value.length === 0 ? 'none' : 'some'];
-      return [keyOf(type), listed.kind === 'missing' ? 'none' : 'unknown'];
+): Promise<PresenceLookup> => {
+  const uniqueTypes = [...new Map(types.map((type) => [formatGroupResource(type), type])).values()];
+  const discovery = await cluster.discover(uniqueTypes, signal);
+  const entries = await Promise.all(
+    uniqueTypes.map(async (type, index): Promise<readonly [string, Presence]> => {
+      const [apiVersion] = discovery.kind === 'ok' ? (discovery.value[index] ?? []) : [type.apiVersion];
+      if (apiVersion === undefined) return [formatGroupResource(type), 'none'];
+      const response = await cluster.list(listRef({ ...type, apiVersion }, namespace), signal);
+      if (response.kind === 'ok') return [formatGroupResource(type), response.value.length === 0 ? 'none' : 'some'];
+      return [formatGroupResource(type), response.kind === 'missing' ? 'none' : 'unknown'];
     }),
   );
-  const all = new Map(found);
-  return (type) => all.get(keyOf(type)) ?? 'none';
+  const presenceByKind = new Map(entries);
+  return (type) => presenceByKind.get(formatGroupResource(type)) ?? 'none';
 };
 
-interface Found {
+interface DiscoveredTarget {
   readonly target: Target | null;
   readonly chosen: Chosen | null;
   readonly seen: ObjectCache;
 }
 
-/** Pre-flight's discovery, as far as the credentials allow. Its errors are pre-flight's to report. */
-export const discoverTarget = async (input: NeedsInput, wanted: WorkloadRequest): Promise<Found> => {
+/**
+ * Discovers the workload and its route as far as the credentials allow. Errors are ignored here, because the pre-flight
+ * checks report them.
+ */
+export const discoverTarget = async (input: NeedsInput, initialRequest: WorkloadRequest): Promise<DiscoveredTarget> => {
   const { cluster, workload, spec, signal } = input;
-  const read = await readAll(cluster, workload.discoveryReads(wanted), signal);
-  if (read.kind === 'failed') return { target: null, chosen: null, seen: EMPTY_CACHE };
-  const request = await withInferredService(input, wanted, read.seen);
-  const first = workload.resolve(read.seen, request).target;
-  const route = await routeOf(input, first?.service ?? spec.service, request, read.seen);
-  if (!route.ok) return { target: first && { ...first, router: '', routes: [] }, chosen: null, seen: read.seen };
+  const readResult = await readAll(cluster, workload.discoveryReads(initialRequest), signal);
+  if (readResult.kind === 'failed') return { target: null, chosen: null, seen: EMPTY_CACHE };
+  const request = await withInferredService(input, initialRequest, readResult.seen);
+  const initialTarget = workload.resolve(readResult.seen, request).target;
+  const route = await routeOf(input, initialTarget?.service ?? spec.service, request, readResult.seen);
+  if (!route.ok)
+    return {
+      target: initialTarget && { ...initialTarget, router: '', routes: [] },
+      chosen: null,
+      seen: readResult.seen,
+    };
   const { router } = route.value;
-  const resolved = router.bySubsets ? workload.resolve(read.seen, { ...request, bySubsets: true }).target : first;
-  const previewed = resolved && withPreviewAndMirror(resolved, spec, router, input.routers).target;
-  return { target: previewed && withRoutes(previewed, route.value), chosen: route.value, seen: read.seen };
+  const resolvedTarget = router.bySubsets
+    ? workload.resolve(readResult.seen, { ...request, bySubsets: true }).target
+    : initialTarget;
+  const targetWithPreview = resolvedTarget && withPreviewAndMirror(resolvedTarget, spec, router, input.routers).target;
+  return {
+    target: targetWithPreview && withRoutes(targetWithPreview, route.value),
+    chosen: route.value,
+    seen: readResult.seen,
+  };
 };
 
-const ofRouter = (
+const listRouterPermissions = (
   spec: Spec,
   router: TrafficRouter,
-  words: readonly string[],
-  found: boolean,
-): readonly Permission[] => [...routePermissions(router, words, found), ...previewPermissions(spec, router, words)];
+  routePrefixes: readonly string[],
+  isRouteDiscovered: boolean,
+): readonly Permission[] => [
+  ...routePermissions(router, routePrefixes, isRouteDiscovered),
+  ...previewPermissions(spec, router, routePrefixes),
+];
 
-/** The permissions on the route, or on each kind that it could be. */
-const ofRoute = ({ spec, routers }: NeedsInput, { chosen }: Found, presenceOf: PresenceOf): readonly Permission[] => {
-  const named = routerNamed(routers, spec.route);
-  const words = spec.route?.kind === 'objects' ? spec.route.routes.map(({ kind }) => kind) : [];
-  if (named !== null) return [...namedRoutePermissions(named, spec.route), ...previewPermissions(spec, named, words)];
-  if (chosen !== null) return ofRouter(spec, chosen.router, chosen.words, true);
+/**
+ * Lists the RBAC permissions for the route. If the route is unknown, lists conditional permissions for each kind that
+ * it could be.
+ */
+const listPossibleRoutePermissions = (
+  { spec, routers }: NeedsInput,
+  { chosen }: DiscoveredTarget,
+  getPresence: PresenceLookup,
+): readonly Permission[] => {
+  const namedRouter = routerNamed(routers, spec.route);
+  const routePrefixes = spec.route?.kind === 'objects' ? spec.route.routes.map(({ kind }) => kind) : [];
+  if (namedRouter !== null)
+    return [...namedRoutePermissions(namedRouter, spec.route), ...previewPermissions(spec, namedRouter, routePrefixes)];
+  if (chosen !== null) return listRouterPermissions(spec, chosen.router, chosen.words, true);
   return routers.flatMap((router) => {
-    // `ingress/NAME` names the kind, and leaves the router open.
-    const kinds = router.kinds.filter(({ kind }) => words.length === 0 || words.includes(kind.toLowerCase()));
+    // `ingress/NAME` names the route's kind, but not its router.
+    const kinds = router.kinds.filter(
+      ({ kind }) => routePrefixes.length === 0 || routePrefixes.includes(kind.toLowerCase()),
+    );
     return kinds
-      .filter((kind) => presenceOf(kind) !== 'none')
+      .filter((kind) => getPresence(kind) !== 'none')
       .flatMap(({ aliases, kind }) =>
-        ofRouter(spec, router, aliases, true).map((one) => conditional(one, `if the route is of kind ${kind}`)),
+        listRouterPermissions(spec, router, aliases, true).map((permission) =>
+          conditional(permission, `if the route is of kind ${kind}`),
+        ),
       );
   });
 };
@@ -117,8 +148,12 @@ const AUTOSCALERS = [
   { type: SCALED_OBJECT, verbs: ['get', 'patch'] },
 ] as const;
 
-const ofAutoscalers = ({ spec }: NeedsInput, { target }: Found, presenceOf: PresenceOf): readonly Permission[] =>
-  AUTOSCALERS.filter(({ type }) => spec.workload === undefined && target === null && presenceOf(type) !== 'none').map(
+const listAutoscalerPermissions = (
+  { spec }: NeedsInput,
+  { target }: DiscoveredTarget,
+  getPresence: PresenceLookup,
+): readonly Permission[] =>
+  AUTOSCALERS.filter(({ type }) => spec.workload === undefined && target === null && getPresence(type) !== 'none').map(
     ({ type, verbs }) =>
       conditional(
         { group: groupOf(type), resource: type.plural, verbs, why: '' },
@@ -130,109 +165,131 @@ const ofAutoscalers = ({ spec }: NeedsInput, { target }: Found, presenceOf: Pres
 const SECURITY_POLICIES: readonly CopiedKind[] = ['NetworkPolicy', 'AuthorizationPolicy', 'PeerAuthentication'];
 
 /**
- * Once a kind can be listed, a policy that covers only stable must be copied. So a Role that grants `list` on an unread
- * kind has to allow copies too, or the next run is rejected.
+ * Once a policy kind can be listed, any policy that covers only stable must be copied. A Role that grants `list` on an
+ * unread kind must therefore allow copies too, or the next run is rejected.
  */
-const ofPolicies = (kinds: readonly CopiedKind[], { target }: Found, presenceOf: PresenceOf): readonly Permission[] =>
+const listPolicyCopyPermissions = (
+  kinds: readonly CopiedKind[],
+  { target }: DiscoveredTarget,
+  getPresence: PresenceLookup,
+): readonly Permission[] =>
   kinds.flatMap((kind) => {
-    const presence = presenceOf(COPIED[kind]);
+    const presence = getPresence(COPIED[kind]);
     if (presence === 'none' || (presence === 'some' && target !== null)) return [];
     const isUnchecked = presence === 'unknown' && !SECURITY_POLICIES.includes(kind);
-    return copyPermissions([kind]).map((one) =>
+    return copyPermissions([kind]).map((permission) =>
       isUnchecked
-        ? { ...one, verbs: [], optional: one.verbs, why: `copy stable's ${COPIED[kind].kind} for the canary` }
-        : conditional(one, `if any ${COPIED[kind].kind} covers stable, to copy it for the canary`),
+        ? {
+            ...permission,
+            verbs: [],
+            optional: permission.verbs,
+            why: `copy stable's ${COPIED[kind].kind} for the canary`,
+          }
+        : conditional(permission, `if any ${COPIED[kind].kind} covers stable, to copy it for the canary`),
     );
   });
 
-const ofControllers = ({ spec, controllers = [] }: NeedsInput, presenceOf: PresenceOf): readonly Permission[] =>
+const listExternalControllerPermissions = (
+  { spec, controllers = [] }: NeedsInput,
+  getPresence: PresenceLookup,
+): readonly Permission[] =>
   controllers
-    .filter(({ kind }) => spec.engine !== 'none' && presenceOf(kind) !== 'none')
+    .filter(({ kind }) => spec.engine !== 'none' && getPresence(kind) !== 'none')
     .flatMap(({ permissions, title }) =>
-      permissions.map((one) => conditional(one, `if ${title} manages the workload`)),
+      permissions.map((permission) => conditional(permission, `if ${title} manages the workload`)),
     );
 
-/** A provider's optional permission is needed unless the runner can reach the pods, which only a run can find out. */
-const ofSources = ({ sourcePermissions }: NeedsInput): readonly Permission[] =>
+/**
+ * A metrics provider's optional permissions are needed if the runner cannot reach the pods, which is only known at run
+ * time.
+ */
+const listMetricsProviderPermissions = ({ sourcePermissions }: NeedsInput): readonly Permission[] =>
   sourcePermissions
     .filter(({ verbs }) => verbs.length === 0)
-    .map((one) => conditional(one, `if the runner cannot reach pod IPs: ${one.why}`));
+    .map((permission) => conditional(permission, `if the runner cannot reach pod IPs: ${permission.why}`));
 
 /** Drops optional permissions on kinds that the cluster does not serve, to keep the Role short. */
-const withoutUnserved = async (
+const withoutUnservedKinds = async (
   { cluster, signal }: NeedsInput,
   permissions: readonly Permission[],
 ): Promise<readonly Permission[]> => {
-  const optional = permissions.filter(
+  const optionalPermissions = permissions.filter(
     ({ verbs, group, isConditional }) => verbs.length === 0 && group && !isConditional,
   );
-  const types = optional.map(({ group, resource }) => ({ apiVersion: `${group}/v1`, plural: resource }));
-  const served = await cluster.discover(types, signal);
-  const unserved = optional.filter((_, index) => served.kind === 'ok' && served.value[index]?.length === 0);
-  return permissions.filter((one) => !unserved.includes(one));
+  const types = optionalPermissions.map(({ group, resource }) => ({ apiVersion: `${group}/v1`, plural: resource }));
+  const discovery = await cluster.discover(types, signal);
+  const unservedPermissions = optionalPermissions.filter(
+    (_, index) => discovery.kind === 'ok' && discovery.value[index]?.length === 0,
+  );
+  return permissions.filter((permission) => !unservedPermissions.includes(permission));
 };
 
-const watchdogYaml = (input: NeedsInput, { target, chosen }: Found, routes: readonly Permission[]): string | null => {
+const buildWatchdogRbacYaml = (
+  input: NeedsInput,
+  { target, chosen }: DiscoveredTarget,
+  routeRbac: readonly Permission[],
+): string | null => {
   const { spec, namespace, watchdog } = input;
   if (spec.watchdog === null || watchdog === null) return null;
   const { serviceAccount } = spec.watchdog;
-  const account = `# The watchdog has its own ServiceAccount.\n${serviceAccountYaml(serviceAccount, namespace)}---\n`;
-  if (target !== null && chosen !== null) return `${account}${watchdog.role({ target, watchdog: spec.watchdog })}`;
-  const state = { name: stateName(spec.deployment), verbs: ['get'], why: '' };
-  const patched: readonly Pick<Permission, 'group' | 'resource' | 'namespace'>[] =
+  const serviceAccountManifest = `# The watchdog has its own ServiceAccount.\n${serviceAccountYaml(serviceAccount, namespace)}---\n`;
+  if (target !== null && chosen !== null)
+    return `${serviceAccountManifest}${watchdog.role({ target, watchdog: spec.watchdog })}`;
+  const statePermission = { name: stateName(spec.deployment), verbs: ['get'], why: '' };
+  const patchedResources: readonly Pick<Permission, 'group' | 'resource' | 'namespace'>[] =
     spec.route?.kind === 'replicas'
       ? [{ group: 'apps', resource: 'deployments' }]
       : [
           { group: '', resource: 'services' },
-          ...routes.filter((one) => [one.verbs, one.optional].flat().includes('patch')),
+          ...routeRbac.filter((permission) => [permission.verbs, permission.optional].flat().includes('patch')),
         ];
   const permissions = [
-    { ...state, group: 'coordination.k8s.io', resource: 'leases' },
-    { ...state, group: '', resource: 'configmaps' },
-    ...patched.map(({ group, resource, namespace: own = namespace }) => ({
+    { ...statePermission, group: 'coordination.k8s.io', resource: 'leases' },
+    { ...statePermission, group: '', resource: 'configmaps' },
+    ...patchedResources.map(({ group, resource, namespace: routeNamespace = namespace }) => ({
       group,
       resource,
-      namespace: own,
+      namespace: routeNamespace,
       verbs: ['get', 'patch'],
       why: '',
     })),
   ];
   const user = `system:serviceaccount:${namespace}:${serviceAccount}`;
   const grant = byNamespace(permissions, namespace)
-    .map(([one, own]) => grantYaml(own, one, user))
+    .map(([roleNamespace, rolePermissions]) => grantYaml(rolePermissions, roleNamespace, user))
     .join('---\n');
-  return `${account}# \`command: plan\` prints a narrower Role for it, limited to named objects.\n${grant}`;
+  return `${serviceAccountManifest}# \`command: plan\` prints a narrower Role for it, limited to named objects.\n${grant}`;
 };
 
 /**
- * The permissions that features declare, plus those that depend on the cluster: the route, the autoscaler and policy
- * copies. Where the credentials cannot read an object, each possibility is covered by a conditional permission, so that
- * one Role is enough. Only reads.
+ * Returns the RBAC permissions that features declare, plus those for the route, the autoscaler and policy copies, which
+ * depend on the cluster. If an object cannot be read, a conditional permission covers each possibility, so that one
+ * Role is enough. Writes nothing.
  */
 export const neededPermissions = async (
   input: NeedsInput,
-  declared: readonly Permission[],
+  declaredPermissions: readonly Permission[],
 ): Promise<NeededPermissions> => {
   const { spec, routers, controllers = [] } = input;
   const request = requestOf(input);
   const kinds = spec.workload === undefined ? copiedByDefault(request) : [];
-  const presenceOf = await presenceIn(input, [
+  const getPresence = await discoverKindPresence(input, [
     ...kinds.map((kind) => COPIED[kind]),
     ...AUTOSCALERS.map(({ type }) => type),
     ...controllers.map(({ kind }) => kind),
     ...(routerNamed(routers, spec.route) === null ? routers.flatMap((router) => router.kinds) : []),
   ]);
-  const present = kinds.filter((kind) => presenceOf(COPIED[kind]) === 'some');
-  const found = await discoverTarget(input, withCopies(request, present, spec.surroundings.allow));
-  const routes = ofRoute(input, found, presenceOf);
-  const permissions = await withoutUnserved(input, [
-    ...declared,
-    ...routes,
-    ...(found.target === null ? [] : permissionsOfTarget(found.target)),
-    ...ofAutoscalers(input, found, presenceOf),
-    ...ofPolicies(kinds, found, presenceOf),
-    ...ofControllers(input, presenceOf),
-    ...ofSources(input),
+  const presentKinds = kinds.filter((kind) => getPresence(COPIED[kind]) === 'some');
+  const discovered = await discoverTarget(input, withCopies(request, presentKinds, spec.surroundings.allow));
+  const routeRbac = listPossibleRoutePermissions(input, discovered, getPresence);
+  const permissions = await withoutUnservedKinds(input, [
+    ...declaredPermissions,
+    ...routeRbac,
+    ...(discovered.target === null ? [] : permissionsOfTarget(discovered.target)),
+    ...listAutoscalerPermissions(input, discovered, getPresence),
+    ...listPolicyCopyPermissions(kinds, discovered, getPresence),
+    ...listExternalControllerPermissions(input, getPresence),
+    ...listMetricsProviderPermissions(input),
   ]);
-  return { permissions, watchdog: watchdogYaml(input, found, routes) };
+  return { permissions, watchdog: buildWatchdogRbacYaml(input, discovered, routeRbac) };
 };

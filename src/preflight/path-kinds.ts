@@ -1,23 +1,23 @@
-// API discovery: the kinds of route that the cluster serves.
+// Discovers which route kinds the cluster serves.
 import { groupOf, type Permission, type ResourceKind } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { PathKind } from '../ports/rule.ts';
 import type { RouteKind, TrafficRouter, UnsplitKind } from '../ports/traffic-router.ts';
 
-interface Known {
+interface RouterKind {
   readonly router: TrafficRouter;
   readonly kind: UnsplitKind;
   readonly word: string | null;
 }
 
-const wordOf = ({ aliases, kind }: RouteKind): string => aliases[0] ?? kind.toLowerCase();
+const getRoutePrefix = ({ aliases, kind }: RouteKind): string => aliases[0] ?? kind.toLowerCase();
 
-const knownBy = (router: TrafficRouter): readonly Known[] => [
-  ...router.kinds.map((kind) => ({ router, kind, word: wordOf(kind) })),
+const listRouterKinds = (router: TrafficRouter): readonly RouterKind[] => [
+  ...router.kinds.map((kind) => ({ router, kind, word: getRoutePrefix(kind) })),
   ...(router.unsplit ?? []).map((kind) => ({ router, kind, word: null })),
 ];
 
-const pathKind = ({ router, kind, word }: Known, apiVersion: string): PathKind => ({
+const toPathKind = ({ router, kind, word }: RouterKind, apiVersion: string): PathKind => ({
   type: { apiVersion, kind: kind.kind, plural: kind.plural },
   router: router.name,
   word,
@@ -27,33 +27,33 @@ const pathKind = ({ router, kind, word }: Known, apiVersion: string): PathKind =
 });
 
 /**
- * Every route kind of these routers, in a supported version or else the served one. `served`: each kind's versions from
- * discovery; null if discovery failed, in which case the lists decide.
+ * Returns the served route kinds of these routers, each in a supported API version if possible. `servedVersions` is
+ * null if API discovery failed. All kinds are then returned, and listing them shows which exist.
  */
 export const pathsIn = (
   routers: readonly TrafficRouter[],
-  served: readonly (readonly string[])[] | null,
+  servedVersions: readonly (readonly string[])[] | null,
 ): readonly PathKind[] =>
-  routers.flatMap(knownBy).flatMap((known, index) => {
-    if (served === null) return [pathKind(known, known.kind.apiVersion)];
-    const there = served[index] ?? [];
-    const wanted = known.kind.versions.map((version) => `${groupOf(known.kind)}/${version}`);
-    const apiVersion = wanted.find((version) => there.includes(version)) ?? there[0];
-    return apiVersion === undefined ? [] : [pathKind(known, apiVersion)];
+  routers.flatMap(listRouterKinds).flatMap((routerKind, index) => {
+    if (servedVersions === null) return [toPathKind(routerKind, routerKind.kind.apiVersion)];
+    const kindVersions = servedVersions[index] ?? [];
+    const supportedVersions = routerKind.kind.versions.map((version) => `${groupOf(routerKind.kind)}/${version}`);
+    const apiVersion = supportedVersions.find((version) => kindVersions.includes(version)) ?? kindVersions[0];
+    return apiVersion === undefined ? [] : [toPathKind(routerKind, apiVersion)];
   });
 
-/** One question for all kinds: only those that the cluster serves are listed. */
+/** Discovers all route kinds in one call, so that only the kinds that the cluster serves are listed later. */
 export const pathKinds = async (
   cluster: Cluster,
   routers: readonly TrafficRouter[],
   signal: AbortSignal,
 ): Promise<readonly PathKind[]> => {
-  const kinds = routers.flatMap(knownBy).map(({ kind }) => kind);
-  const answer = await cluster.discover(kinds, signal);
-  return pathsIn(routers, answer.kind === 'ok' ? answer.value : null);
+  const kinds = routers.flatMap(listRouterKinds).map(({ kind }) => kind);
+  const response = await cluster.discover(kinds, signal);
+  return pathsIn(routers, response.kind === 'ok' ? response.value : null);
 };
 
-/** Only served kinds, to keep the printed Role short. */
+/** Requests the `list` permission only for route kinds that the cluster serves, to keep the printed Role short. */
 export const pathPermissions = (paths: readonly PathKind[]): readonly Permission[] =>
   paths.map(({ type }) => ({
     group: groupOf(type),
@@ -63,21 +63,26 @@ export const pathPermissions = (paths: readonly PathKind[]): readonly Permission
     why: 'detect routes that bypass the traffic split',
   }));
 
-const keyOf = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>): string => `${type.plural}.${groupOf(type)}`;
+const formatGroupResource = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>): string =>
+  `${type.plural}.${groupOf(type)}`;
 
-/** The cluster, asked once about each kind: several checks want to know what it serves. */
+/**
+ * Wraps the cluster client so that each kind is discovered only once. Several checks need to know which kinds are
+ * served.
+ */
 export const rememberServed = (cluster: Cluster): Cluster => {
-  const known = new Map<string, readonly string[]>();
+  const versionsByKind = new Map<string, readonly string[]>();
   return {
     ...cluster,
     discover: async (types, signal) => {
-      const unknown = types.filter((type) => !known.has(keyOf(type)));
-      if (unknown.length > 0) {
-        const answer = await cluster.discover(unknown, signal);
-        if (answer.kind !== 'ok') return answer;
-        for (const [index, type] of unknown.entries()) known.set(keyOf(type), answer.value[index] ?? []);
+      const uncachedTypes = types.filter((type) => !versionsByKind.has(formatGroupResource(type)));
+      if (uncachedTypes.length > 0) {
+        const response = await cluster.discover(uncachedTypes, signal);
+        if (response.kind !== 'ok') return response;
+        for (const [index, type] of uncachedTypes.entries())
+          versionsByKind.set(formatGroupResource(type), response.value[index] ?? []);
       }
-      return { kind: 'ok', value: types.map((type) => known.get(keyOf(type)) ?? []) };
+      return { kind: 'ok', value: types.map((type) => versionsByKind.get(formatGroupResource(type)) ?? []) };
     },
   };
 };

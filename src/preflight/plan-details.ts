@@ -19,36 +19,36 @@ import { fieldsOfRequest, plannedWrites } from './dry-run.ts';
 import { readHistory } from './history.ts';
 import type { Preflight } from './preflight.ts';
 
-type Touch = PlanDetails['touches'][number];
+type ObjectChange = PlanDetails['touches'][number];
 
-type Ready = Extract<Preflight, { kind: 'ready' }>;
+type ReadyPreflight = Extract<Preflight, { kind: 'ready' }>;
 
-/** How much of stable's history the forecast uses. */
-const PAST_MS: Ms = 3 * 3_600_000;
+/** The length of stable's history that the forecast uses. */
+const FORECAST_HISTORY_MS: Ms = 3 * 3_600_000;
 
 /**
- * What `command: plan` reports: the plan, the forecast from stable's history, and every object that it would change.
- * Reading the history takes at most 20s and never fails the plan.
+ * Builds the report of `command: plan`: the plan, the forecast from stable's history, and every object that would
+ * change. Reading the history takes at most 20s and never fails the plan.
  */
-export const planDetails = async (ready: Ready, parts: DetailParts): Promise<PlanDetails> => {
-  const foresight = await readForecast(ready, parts);
-  const { plan, findings, router, seen, permissions } = ready;
+export const planDetails = async (preflight: ReadyPreflight, input: DetailParts): Promise<PlanDetails> => {
+  const forecast = await readForecast(preflight, input);
+  const { plan, findings, router, seen, permissions } = preflight;
   const guard = guardOf(plan.target.namespace, plan.target.deployment, 'plan', plan.target.rolloutId);
-  const { requests } = plannedWrites({ ...parts, router, guard, seen, plan });
-  const declared = router.fields(seen, plan.target);
+  const { requests } = plannedWrites({ ...input, router, guard, seen, plan });
+  const routerFields = router.fields(seen, plan.target);
   return {
     plan,
     findings,
     durationMs: shortestDuration(plan),
     touches: [
-      ...ownTouches(plan),
-      ...merged(requests.map((request) => touchOf(request, declared))),
-      ...removed(plan, parts.watchdog),
+      ...listStateObjectChanges(plan),
+      ...mergeObjectChanges(requests.map((request) => toObjectChange(request, routerFields))),
+      ...listCleanupDeletions(plan, input.watchdog),
     ],
     role: rolesYaml(permissions, plan.target.namespace),
-    watchdogRole: parts.watchdog?.role(plan) ?? null,
-    peak: parts.workload.peak(seen, plan),
-    foresight,
+    watchdogRole: input.watchdog?.role(plan) ?? null,
+    peak: input.workload.peak(seen, plan),
+    foresight: forecast,
   };
 };
 
@@ -61,46 +61,55 @@ export interface DetailParts {
   readonly signal: AbortSignal;
 }
 
-const readForecast = async ({ plan, seen }: Ready, parts: DetailParts): Promise<Forecast | null> => {
-  const { source, workload, now, signal } = parts;
-  const queries = bindQueries(plan.metrics, workload, seen, plan.target, { windowMs: PAST_MS, arms: ['stable'] });
-  const samples = source === null ? [] : await readHistory(source, queries, now - PAST_MS, now, signal);
-  return forecastOf(plan, samples, PAST_MS);
+const readForecast = async ({ plan, seen }: ReadyPreflight, input: DetailParts): Promise<Forecast | null> => {
+  const { source, workload, now, signal } = input;
+  const queries = bindQueries(plan.metrics, workload, seen, plan.target, {
+    windowMs: FORECAST_HISTORY_MS,
+    arms: ['stable'],
+  });
+  const samples = source === null ? [] : await readHistory(source, queries, now - FORECAST_HISTORY_MS, now, signal);
+  return forecastOf(plan, samples, FORECAST_HISTORY_MS);
 };
 
-/** Of a route, its adapter says in the route's own words which fields of the spec it owns. */
-const touchOf = (request: Request, declared: Readonly<Record<string, readonly string[]>>): Touch => {
+/**
+ * Describes the change that a request makes. For a route, the `spec` fields are those that its router declares, not the
+ * patch paths.
+ */
+const toObjectChange = (request: Request, routerFields: Readonly<Record<string, readonly string[]>>): ObjectChange => {
   const fields = fieldsOfRequest(request);
-  const known = declared[refKey(request.ref)];
-  const rest = known === undefined ? fields : fields.filter((field) => !field.startsWith('spec.'));
-  return { object: refText(request.ref), action: request.verb, fields: [...(known ?? []), ...rest] };
+  const routeFields = routerFields[refKey(request.ref)];
+  const otherFields = routeFields === undefined ? fields : fields.filter((field) => !field.startsWith('spec.'));
+  return { object: refText(request.ref), action: request.verb, fields: [...(routeFields ?? []), ...otherFields] };
 };
 
-/** One line an object and action. */
-const merged = (touches: readonly Touch[]): readonly Touch[] => {
-  const byObject = new Map<string, Touch>();
-  for (const touch of touches) {
-    const key = `${touch.action} ${touch.object}`;
-    const before = byObject.get(key);
-    byObject.set(key, { ...touch, fields: [...new Set([...(before?.fields ?? []), ...touch.fields])] });
+/** Merges the changes into one entry per object and action. */
+const mergeObjectChanges = (changes: readonly ObjectChange[]): readonly ObjectChange[] => {
+  const byObject = new Map<string, ObjectChange>();
+  for (const change of changes) {
+    const key = `${change.action} ${change.object}`;
+    const previous = byObject.get(key);
+    byObject.set(key, { ...change, fields: [...new Set([...(previous?.fields ?? []), ...change.fields])] });
   }
   return [...byObject.values()];
 };
 
-const ownTouches = ({ target }: Plan): readonly Touch[] =>
+const listStateObjectChanges = ({ target }: Plan): readonly ObjectChange[] =>
   ['ConfigMap', 'Lease'].map((kind) => ({
     object: `${kind} ${target.namespace}/${stateName(target.deployment)}`,
     action: 'create',
     fields: [kind === 'Lease' ? 'spec' : 'data.state'],
   }));
 
-const removed = ({ target, watchdog: asked }: Plan, watchdog: Watchdog | null): readonly Touch[] => {
+const listCleanupDeletions = (
+  { target, watchdog: watchdogSpec }: Plan,
+  watchdog: Watchdog | null,
+): readonly ObjectChange[] => {
   const refs = [
     ...(kindOf(target).canary === 'created' ? [objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment)] : []),
     ...(target.canaryService === null ? [] : [objectRef(SERVICE, target.namespace, target.canaryService)]),
     ...madeRefs(target),
     ...target.companions.map(({ ref }) => ref),
-    ...(asked === null || watchdog === null ? [] : [watchdog.ref(target)]),
+    ...(watchdogSpec === null || watchdog === null ? [] : [watchdog.ref(target)]),
   ];
   return refs.map((ref) => ({ object: refText(ref), action: 'delete', fields: [] }));
 };

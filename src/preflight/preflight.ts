@@ -73,7 +73,7 @@ export interface PreflightInput
   readonly source: MetricsProvider | null;
   readonly presets: readonly Preset[];
   readonly sourcePermissions: readonly Permission[];
-  /** What a plan tells of the sources. */
+  /** Notices about the metrics providers, which only `command: plan` reports. */
   readonly sourceNotices: readonly Finding[];
   readonly now: number;
   readonly signal: AbortSignal;
@@ -85,7 +85,7 @@ export type { Input as InputWithPaths };
 
 export type Preflight =
   | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }
-  /** `left`: what the manifest has beside the pod template, and the cluster has not. */
+  /** Stable already runs this version. `left` reports the manifest's other objects that differ from the cluster. */
   | { readonly kind: 'unchanged'; readonly left: readonly Finding[] }
   | FirstReady
   | {
@@ -97,140 +97,178 @@ export type Preflight =
       readonly permissions: readonly Permission[];
     };
 
-/** Of the other ways to stable that a plan remembers: one is enough to say less. */
-const MOST_BYPASS_PATHS = 20;
+/** The plan records at most this many routes that bypass the traffic split. */
+const MAX_BYPASS_PATHS = 20;
 
-/** Reads and checks everything before any write. Any doubt is an error finding, and all of them are reported at once. */
-export const preflight = async (given: PreflightInput): Promise<Preflight> => {
-  const input = await withAdaptersOfWorkload(given);
-  const found = await checkAll(input);
-  const checked =
-    found.kind === 'rejected'
-      ? { ...found, findings: await withOneRole(input, found.findings, declaredPermissions(input)) }
-      : found;
-  // Last, because the plan is also made from warnings.
-  const { allow } = given.spec.surroundings;
-  return checked.kind === 'unchanged'
-    ? { ...checked, left: withoutAcknowledged(checked.left, allow) }
-    : { ...checked, findings: withoutAcknowledged(checked.findings, allow) };
+/**
+ * Reads and checks everything before any write. Any doubt becomes an error finding, and the errors are reported
+ * together.
+ */
+export const preflight = async (rawInput: PreflightInput): Promise<Preflight> => {
+  const input = await withAdaptersOfWorkload(rawInput);
+  const result = await runAllPreflightChecks(input);
+  const finalResult =
+    result.kind === 'rejected'
+      ? { ...result, findings: await withOneRole(input, result.findings, listDeclaredPermissions(input)) }
+      : result;
+  // Warnings that the user acknowledged in `allow` are removed last, because the plan is built from warnings too.
+  const { allow } = rawInput.spec.surroundings;
+  return finalResult.kind === 'unchanged'
+    ? { ...finalResult, left: withoutAcknowledged(finalResult.left, allow) }
+    : { ...finalResult, findings: withoutAcknowledged(finalResult.findings, allow) };
 };
 
-/** Every permission that the release needs, without running the checks. */
-export const permissionsOfRelease = async (given: PreflightInput): Promise<NeededPermissions> => {
-  const input = await withAdaptersOfWorkload(given);
-  return neededPermissions(input, declaredPermissions(input));
+/** Returns every RBAC permission that the release needs, without running the pre-flight checks. */
+export const permissionsOfRelease = async (rawInput: PreflightInput): Promise<NeededPermissions> => {
+  const input = await withAdaptersOfWorkload(rawInput);
+  return neededPermissions(input, listDeclaredPermissions(input));
 };
 
-const declaredPermissions = (input: Input): readonly Permission[] => [
-  ...permissionsFor(input),
+const listDeclaredPermissions = (input: Input): readonly Permission[] => [
+  ...listFeaturePermissions(input),
   ...pathPermissions(input.paths),
 ];
 
-const checkAll = async (input: Input): Promise<Preflight> => {
+const runAllPreflightChecks = async (input: Input): Promise<Preflight> => {
   const { spec, workload, namespace, cluster, signal } = input;
-  const permissions = declaredPermissions(input);
-  const ofRbac = await checkRbac(cluster, permissions, namespace, signal);
-  if (hasErrors(ofRbac)) return { kind: 'rejected', findings: ofRbac };
-  const wanted = await withDefaultCopies(cluster, requestOf(input), spec.surroundings.allow, signal);
-  const discovered = await discoverWhenStable(input, wanted);
-  if (discovered.kind === 'failed')
-    return { kind: 'rejected', findings: [problemFinding(discovered.problem, discovered.what, cluster.server)] };
-  const nowhere = await nothingThere(cluster, discovered.seen, namespace, signal, spec.manifest !== null);
-  if (nowhere !== null) return { kind: 'rejected', findings: [nowhere] };
-  const inferred = await withInferredService(input, wanted, discovered.seen);
-  const { request, creation, findings: ofManifest } = await completeManifest(input, inferred, discovered.seen);
+  const permissions = listDeclaredPermissions(input);
+  const rbacFindings = await checkRbac(cluster, permissions, namespace, signal);
+  if (hasErrors(rbacFindings)) return { kind: 'rejected', findings: rbacFindings };
+  const initialRequest = await withDefaultCopies(cluster, requestOf(input), spec.surroundings.allow, signal);
+  const discovery = await discoverWhenStable(input, initialRequest);
+  if (discovery.kind === 'failed')
+    return { kind: 'rejected', findings: [problemFinding(discovery.problem, discovery.what, cluster.server)] };
+  const namespaceFinding = await nothingThere(cluster, discovery.seen, namespace, signal, spec.manifest !== null);
+  if (namespaceFinding !== null) return { kind: 'rejected', findings: [namespaceFinding] };
+  const inferredRequest = await withInferredService(input, initialRequest, discovery.seen);
+  const {
+    request,
+    creation,
+    findings: manifestFindings,
+  } = await completeManifest(input, inferredRequest, discovery.seen);
   if (creation !== null) {
-    // All but that there is no such Deployment: its name may be that of something else.
-    const taken = (await resolveIn(input, request, discovered.seen)).findings.filter(
+    // A missing Deployment is expected in a first release. The other findings are kept, because another kind of
+    // workload may have the same name.
+    const nameConflicts = (await resolveWorkload(input, request, discovery.seen)).findings.filter(
       ({ where }) => where !== refText(creation.ref),
     );
     return checkFirst(
       input,
-      { request, creation, findings: [...ofManifest, ...taken], permissions },
+      { request, creation, findings: [...manifestFindings, ...nameConflicts], permissions },
       spec.surroundings.allow,
     );
   }
-  if (!hasErrors(ofManifest) && workload.isUnchanged(discovered.seen, request))
+  if (!hasErrors(manifestFindings) && workload.isUnchanged(discovery.seen, request))
     return {
       kind: 'unchanged',
-      left: [...ofManifest, ...(await checkComparable(cluster, namespace, spec.manifest, signal))],
+      left: [...manifestFindings, ...(await checkComparable(cluster, namespace, spec.manifest, signal))],
     };
-  const first = await resolveIn(input, request, discovered.seen);
-  // Without the Deployment or the Service, what is said about routes would be noise.
-  const isLost =
-    spec.service === null ? first.target === null : first.findings.some(({ code }) => code === 'service-not-found');
-  if (isLost) return { kind: 'rejected', findings: [...ofManifest, ...first.findings] };
-  return withRoute(input, { request, discovered: discovered.seen, first, ofManifest, permissions });
+  const initialResolution = await resolveWorkload(input, request, discovery.seen);
+  // If the Deployment or the Service is missing, findings about routes would only be noise.
+  const isWorkloadMissing =
+    spec.service === null
+      ? initialResolution.target === null
+      : initialResolution.findings.some(({ code }) => code === 'service-not-found');
+  if (isWorkloadMissing) return { kind: 'rejected', findings: [...manifestFindings, ...initialResolution.findings] };
+  return chooseRouteAndValidate(input, {
+    request,
+    discovered: discovery.seen,
+    first: initialResolution,
+    ofManifest: manifestFindings,
+    permissions,
+  });
 };
 
-interface Discovered {
+interface WorkloadDiscovery {
   readonly request: WorkloadRequest;
   readonly discovered: ObjectCache;
-  /** As resolved before the router was known. */
+  /** The workload as resolved before the router was known. */
   readonly first: ReturnType<Workload['resolve']>;
   readonly ofManifest: readonly Finding[];
   readonly permissions: readonly Permission[];
 }
 
-/** With Deployment and Service found, the route is chosen. */
-const withRoute = async (
+/**
+ * Chooses the route once the Deployment and the Service are found, then continues with the remaining pre-flight checks.
+ */
+const chooseRouteAndValidate = async (
   input: Input,
-  { request, discovered, first, ofManifest, permissions }: Discovered,
+  { request, discovered, first: initialResolution, ofManifest: manifestFindings, permissions }: WorkloadDiscovery,
 ): Promise<Preflight> => {
   const { spec } = input;
-  const name = first.target?.service ?? spec.service;
-  const chosen = await routeOf(input, name, request, discovered);
-  const fallback = chosen.ok ? null : selectorFallback(spec, chosen.problem);
+  const name = initialResolution.target?.service ?? spec.service;
+  const selection = await routeOf(input, name, request, discovered);
+  const fallback = selection.ok ? null : selectorFallback(spec, selection.problem);
   if (fallback !== null) {
-    const again = { request, discovered, first, permissions, ofManifest: [...ofManifest, fallback.note] };
-    return withRoute({ ...input, spec: fallback.spec }, again);
+    const retryDiscovery = {
+      request,
+      discovered,
+      first: initialResolution,
+      permissions,
+      ofManifest: [...manifestFindings, fallback.note],
+    };
+    return chooseRouteAndValidate({ ...input, spec: fallback.spec }, retryDiscovery);
   }
-  const bySubsets = chosen.ok && chosen.value.router.bySubsets === true;
-  const resolved = bySubsets ? await resolveIn(input, { ...request, bySubsets }, discovered) : first;
-  const previewed =
-    resolved.target === null || !chosen.ok
-      ? { target: resolved.target, findings: [] }
-      : withPreviewAndMirror(resolved.target, spec, chosen.value.router, input.routers);
-  const found = [
-    ...ofManifest,
-    ...resolved.findings,
-    ...(chosen.ok ? chosen.value.findings : noRoute(chosen.problem, input, name, resolved.findings, discovered)),
-    ...previewed.findings,
+  const bySubsets = selection.ok && selection.value.router.bySubsets === true;
+  const resolution = bySubsets
+    ? await resolveWorkload(input, { ...request, bySubsets }, discovered)
+    : initialResolution;
+  const withPreview =
+    resolution.target === null || !selection.ok
+      ? { target: resolution.target, findings: [] }
+      : withPreviewAndMirror(resolution.target, spec, selection.value.router, input.routers);
+  const routeFindings = [
+    ...manifestFindings,
+    ...resolution.findings,
+    ...(selection.ok
+      ? selection.value.findings
+      : noRoute(selection.problem, input, name, resolution.findings, discovered)),
+    ...withPreview.findings,
   ];
-  const early = allowing(found, spec.surroundings.allow);
-  const rejected = async (findings: readonly Finding[]): Promise<Preflight> => ({
+  const earlierFindings = allowing(routeFindings, spec.surroundings.allow);
+  const rejectWith = async (findings: readonly Finding[]): Promise<Preflight> => ({
     kind: 'rejected',
-    findings: [...findings, ...(await errorsWithoutRoute(input, resolved.target, discovered))],
+    findings: [...findings, ...(await errorsWithoutRoute(input, resolution.target, discovered))],
   });
-  if (previewed.target === null || !chosen.ok) return rejected(early);
+  if (withPreview.target === null || !selection.ok) return rejectWith(earlierFindings);
   // Image errors do not affect the other checks, so those still run.
-  if (hasErrors(early.filter(({ where }) => where !== 'image')))
-    return rejected([...(await routeToTakenName(input, previewed.target, chosen.value, discovered)), ...early]);
+  if (hasErrors(earlierFindings.filter(({ where }) => where !== 'image')))
+    return rejectWith([
+      ...(await routeToTakenName(input, withPreview.target, selection.value, discovered)),
+      ...earlierFindings,
+    ]);
   const { target, findings } = await withScrapedCopies(
     input,
     request,
     discovered,
-    withRoutes(previewed.target, chosen.value),
+    withRoutes(withPreview.target, selection.value),
   );
-  const { found: missing, needed } = await checkLateRbac(input, target, permissions, chosen.value);
-  if (missing.length > 0) return rejected([...early, ...missing]);
-  return withTarget(input, target, chosen.value, discovered, [...early, ...findings], needed);
+  const { found: rbacFindings, needed } = await checkLateRbac(input, target, permissions, selection.value);
+  if (rbacFindings.length > 0) return rejectWith([...earlierFindings, ...rbacFindings]);
+  return planAndValidateRollout(input, target, selection.value, discovered, [...earlierFindings, ...findings], needed);
 };
 
-/** Where there is no such Deployment, the name may be that of something else. */
-const resolveIn = async (
+/**
+ * Resolves the workload. If the Deployment does not exist, also reads other workload kinds that may have the same name.
+ */
+const resolveWorkload = async (
   { cluster, workload, signal }: PreflightInput,
   request: WorkloadRequest,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): Promise<ReturnType<Workload['resolve']>> => {
-  const resolved = workload.resolve(seen, request);
-  if (!resolved.findings.some(({ code }) => code === 'deployment-not-found')) return resolved;
-  const others = await Promise.all(workload.sameNameWorkloads(request).map((ref) => readAll(cluster, [ref], signal)));
-  const found = others.reduce((all, one) => (one.kind === 'read' ? mergeCaches(all, one.seen) : all), seen);
-  return workload.resolve(found, request);
+  const resolution = workload.resolve(cache, request);
+  if (!resolution.findings.some(({ code }) => code === 'deployment-not-found')) return resolution;
+  const readResults = await Promise.all(
+    workload.sameNameWorkloads(request).map((ref) => readAll(cluster, [ref], signal)),
+  );
+  const mergedCache = readResults.reduce(
+    (merged, readResult) => (readResult.kind === 'read' ? mergeCaches(merged, readResult.seen) : merged),
+    cache,
+  );
+  return workload.resolve(mergedCache, request);
 };
 
-const permissionsFor = ({
+const listFeaturePermissions = ({
   spec,
   routers,
   workload,
@@ -238,86 +276,100 @@ const permissionsFor = ({
   watchdog,
   sourcePermissions,
 }: PreflightInput): readonly Permission[] => {
-  const named = routerNamed(routers, spec.route);
+  const namedRouter = routerNamed(routers, spec.route);
   // The router's permissions are unknown until the route is known.
-  const ofRouter = named === null ? [] : namedRoutePermissions(named, spec.route);
-  const own = OWN_PERMISSIONS.filter(({ resource }) => spec.podLogs !== 'off' || resource !== 'pods/log');
-  const ofWatchdog = spec.watchdog === null ? [] : (watchdog?.permissions ?? []);
+  const routerPermissions = namedRouter === null ? [] : namedRoutePermissions(namedRouter, spec.route);
+  const basePermissions = OWN_PERMISSIONS.filter(({ resource }) => spec.podLogs !== 'off' || resource !== 'pods/log');
+  const watchdogPermissions = spec.watchdog === null ? [] : (watchdog?.permissions ?? []);
   return [
-    ...own,
+    ...basePermissions,
     ...workload.permissions,
     ...copyPermissions(spec.surroundings.copy),
     ...smokePermissions(spec),
     ...loadPermissions(spec),
-    ...ofRouter,
+    ...routerPermissions,
     ...sourcePermissions,
-    ...ofWatchdog,
+    ...watchdogPermissions,
     ...rulePermissions(checks),
     ...(spec.manifest === null ? [] : REFERENCE_PERMISSIONS),
   ];
 };
 
 /** The second half of pre-flight: validates routes, makes the plan, checks metrics and dry-runs the writes. */
-const withTarget = async (
+const planAndValidateRollout = async (
   input: Input,
-  given: Target,
+  routedTarget: Target,
   { router, routes, lists = new Map() }: Chosen,
-  discovered: ObjectCache,
-  early: readonly Finding[],
+  discoveryCache: ObjectCache,
+  earlierFindings: readonly Finding[],
   permissions: readonly Permission[],
 ): Promise<Preflight> => {
   const { cluster, workload, spec, signal } = input;
-  const refs = [...router.reads(given), ...madeRefs(given), ...workload.reads(given, true)];
-  const read = await readAll(cluster, refs, signal);
-  if (read.kind === 'failed')
-    return { kind: 'rejected', findings: [...early, problemFinding(read.problem, read.what, cluster.server)] };
-  const seen = mergeCaches(discovered, read.seen);
-  const target = withSelectors(withAddress(given, router, seen), seen);
-  const exists = (ref: (typeof routes)[number]): boolean => objectIn(seen, ref) !== null;
-  const missing = await missingRoutes(cluster, routes, exists, signal, router.kinds, input.refused);
-  if (missing.length > 0) return { kind: 'rejected', findings: [...early, ...missing] };
+  const refs = [...router.reads(routedTarget), ...madeRefs(routedTarget), ...workload.reads(routedTarget, true)];
+  const readResult = await readAll(cluster, refs, signal);
+  if (readResult.kind === 'failed')
+    return {
+      kind: 'rejected',
+      findings: [...earlierFindings, problemFinding(readResult.problem, readResult.what, cluster.server)],
+    };
+  const cache = mergeCaches(discoveryCache, readResult.seen);
+  const target = withSelectors(withAddress(routedTarget, router, cache), cache);
+  const routeExists = (ref: (typeof routes)[number]): boolean => objectIn(cache, ref) !== null;
+  const missingRouteFindings = await missingRoutes(cluster, routes, routeExists, signal, router.kinds, input.refused);
+  if (missingRouteFindings.length > 0)
+    return { kind: 'rejected', findings: [...earlierFindings, ...missingRouteFindings] };
   const routeFindings = [
-    ...occupiedNames(seen, target),
-    ...router.check(seen, target),
+    ...occupiedNames(cache, target),
+    ...router.check(cache, target),
     ...selectorWarnings(spec, target),
   ];
-  const [metrics, finest, admitted] = await Promise.all([
-    checkMetrics(input, target, seen),
-    finestWeights(input, router, target, seen),
-    withSamplePod(input, target, seen),
+  const [metrics, granularityResult, cacheWithSamplePod] = await Promise.all([
+    checkMetrics(input, target, cache),
+    finestWeights(input, router, target, cache),
+    withSamplePod(input, target, cache),
   ]);
-  const planned = planOf(input, target, { ...router, abilities: finest.abilities }, seen, metrics);
+  const planResult = buildRolloutPlan(
+    input,
+    target,
+    { ...router, abilities: granularityResult.abilities },
+    cache,
+    metrics,
+  );
   const { allow } = spec.surroundings;
-  const checks = await runRules(
+  const checkFindings = await runRules(
     cluster,
     input.checks,
-    { spec, target, plan: planned.plan, fields: router.fields(seen, target), paths: input.paths },
-    mergeCaches({ objects: new Map(), lists }, admitted),
+    { spec, target, plan: planResult.plan, fields: router.fields(cache, target), paths: input.paths },
+    mergeCaches({ objects: new Map(), lists }, cacheWithSamplePod),
     signal,
   );
-  const beside = checks.flatMap((finding) => finding.beside ?? []).slice(0, MOST_BYPASS_PATHS);
-  const surrounding = allowing([...routeFindings, ...finest.findings, ...planned.findings, ...checks], allow);
-  const found = [
-    ...early,
-    ...surrounding,
-    ...unusedAllowances([...early, ...surrounding], allow),
+  const bypassPaths = checkFindings.flatMap((finding) => finding.beside ?? []).slice(0, MAX_BYPASS_PATHS);
+  const clusterFindings = allowing(
+    [...routeFindings, ...granularityResult.findings, ...planResult.findings, ...checkFindings],
+    allow,
+  );
+  const allFindings = [
+    ...earlierFindings,
+    ...clusterFindings,
+    ...unusedAllowances([...earlierFindings, ...clusterFindings], allow),
     ...metrics.findings,
     ...(target.template === null ? [] : await checkTemplate(input, target.template)),
-    ...(planned.plan === null ? [] : credentialsEnd(cluster.credentialsExpireAt(), input.now, planned.plan)),
-    ...sourceCredentialsEnd(input, planned.plan, metrics.counterIntervalMs !== null),
-    ...(planned.plan === null ? [] : await tryChecks(input, planned.plan, seen)),
-    ...(planned.plan === null ? [] : await tryLoad(input, planned.plan, seen)),
+    ...(planResult.plan === null ? [] : credentialsEnd(cluster.credentialsExpireAt(), input.now, planResult.plan)),
+    ...sourceCredentialsEnd(input, planResult.plan, metrics.counterIntervalMs !== null),
+    ...(planResult.plan === null ? [] : await tryChecks(input, planResult.plan, cache)),
+    ...(planResult.plan === null ? [] : await tryLoad(input, planResult.plan, cache)),
   ];
-  if (planned.plan === null || hasErrors([...early, ...surrounding])) return { kind: 'rejected', findings: found };
+  if (planResult.plan === null || hasErrors([...earlierFindings, ...clusterFindings]))
+    return { kind: 'rejected', findings: allFindings };
   const guard: Guard = guardOf(target.namespace, target.deployment, DRY_TOKEN, target.rolloutId);
-  const refused = await dryRun(
-    { cluster, router, workload, watchdog: input.watchdog, guard, seen: admitted, plan: planned.plan },
+  const dryRunFindings = await dryRun(
+    { cluster, router, workload, watchdog: input.watchdog, guard, seen: cacheWithSamplePod, plan: planResult.plan },
     signal,
   );
   const notices = spec.command === 'plan' ? [...unlikelyImages(spec), ...input.sourceNotices] : [];
   const findings = [
-    ...found,
-    ...refused.map((one) => withPlaceInFile(one, spec.manifest)),
+    ...allFindings,
+    ...dryRunFindings.map((refusal) => withPlaceInFile(refusal, spec.manifest)),
     ...noMetrics(spec),
     ...notices,
   ];
@@ -325,27 +377,27 @@ const withTarget = async (
     ? { kind: 'rejected', findings }
     : {
         kind: 'ready',
-        plan: { ...planned.plan, beside },
+        plan: { ...planResult.plan, beside: bypassPaths },
         findings,
         router,
-        seen: admitted,
+        seen: cacheWithSamplePod,
         permissions,
       };
 };
 
 /**
- * With the routers and checks for what is released alone, and the kinds of route that these routers know. What splits its
- * traffic itself has a router of its own, which leads to nothing else.
+ * Keeps only the routers and cluster checks that apply to this workload kind, and discovers their route kinds. A
+ * workload that splits traffic itself, such as a Knative Service, has a dedicated router.
  */
-export const withAdaptersOfWorkload = async (given: PreflightInput): Promise<Input> => {
-  const { workload } = given.spec;
-  const routers = given.routers.filter((router) => router.workload === workload);
-  const checks = given.checks.filter(({ ofAll }) => workload === undefined || ofAll === true);
-  const cluster = rememberServed(given.cluster);
-  return { ...given, cluster, routers, checks, paths: await pathKinds(cluster, routers, given.signal) };
+export const withAdaptersOfWorkload = async (rawInput: PreflightInput): Promise<Input> => {
+  const { workload } = rawInput.spec;
+  const routers = rawInput.routers.filter((router) => router.workload === workload);
+  const checks = rawInput.checks.filter(({ ofAll }) => workload === undefined || ofAll === true);
+  const cluster = rememberServed(rawInput.cluster);
+  return { ...rawInput, cluster, routers, checks, paths: await pathKinds(cluster, routers, rawInput.signal) };
 };
 
-// Reads the namespace, and waits up to two minutes for transient errors to clear.
+// The functions below read the namespace, and wait up to two minutes for transient errors to clear.
 
 interface DiscoveryInput {
   readonly cluster: Cluster;
@@ -355,15 +407,15 @@ interface DiscoveryInput {
   readonly log?: (entry: Entry) => void;
 }
 
-type Discovery = Awaited<ReturnType<typeof readAll>>;
+type DiscoveryResult = Awaited<ReturnType<typeof readAll>>;
 
-/** Most pods are ready by then. */
-const LONGEST_MS: Ms = 120_000;
-const PACE_MS: Ms = 5_000;
+/** The longest wait for transient errors to clear. Most pods become ready within this time. */
+const MAX_TRANSIENT_WAIT_MS: Ms = 120_000;
+const DISCOVERY_POLL_MS: Ms = 5_000;
 
-/** The first error, if all errors are transient; otherwise null. */
-const transientErrorIn = (cache: ObjectCache, workload: Workload, request: WorkloadRequest): Finding | null => {
-  // Which of several Services is meant, a route may tell later.
+/** Returns the first error if all errors are transient, and otherwise null. */
+const findTransientError = (cache: ObjectCache, workload: Workload, request: WorkloadRequest): Finding | null => {
+  // An ambiguous Service is ignored here, because the route may identify the right one later.
   const errors = workload
     .resolve(cache, request)
     .findings.filter(({ severity, code }) => severity === 'error' && code !== 'ambiguous-service');
@@ -371,31 +423,34 @@ const transientErrorIn = (cache: ObjectCache, workload: Workload, request: Workl
 };
 
 /**
- * The namespace, once stable's pods are ready that have just been started, and what is being deleted has gone: a release
- * that an autoscaler, a new node or another release came before would otherwise have to be run again by hand.
+ * Reads the namespace, waiting until stable's new pods are ready and terminating objects are gone. Otherwise a release
+ * that follows a scale-up, a node change or another release would need a manual re-run.
  */
 export const discoverWhenStable = async (
   { cluster, workload, signal, clock, log }: DiscoveryInput,
   request: WorkloadRequest,
-): Promise<Discovery> => {
-  const read = (): Promise<Discovery> => readAll(cluster, workload.discoveryReads(request), signal);
-  let discovered = await read();
-  if (clock === undefined || log === undefined) return discovered;
-  const until = clock.now() + LONGEST_MS;
-  for (let isLogged = false; discovered.kind === 'read' && !signal.aborted; isLogged = true) {
-    const passing = transientErrorIn(discovered.seen, workload, request);
+): Promise<DiscoveryResult> => {
+  const readNamespace = (): Promise<DiscoveryResult> => readAll(cluster, workload.discoveryReads(request), signal);
+  let discovery = await readNamespace();
+  if (clock === undefined || log === undefined) return discovery;
+  const deadline = clock.now() + MAX_TRANSIENT_WAIT_MS;
+  for (let isLogged = false; discovery.kind === 'read' && !signal.aborted; isLogged = true) {
+    const transientError = findTransientError(discovery.seen, workload, request);
     const now = clock.now();
-    if (passing === null || now >= until) return discovered;
-    const text = `${passing.message.replace(/\.$/, '')}. Waiting up to ${LONGEST_MS / 1000}s`;
+    if (transientError === null || now >= deadline) return discovery;
+    const text = `${transientError.message.replace(/\.$/, '')}. Waiting up to ${MAX_TRANSIENT_WAIT_MS / 1000}s`;
     if (!isLogged) log({ at: now, group: 'Prepare', level: 'info', text });
-    await clock.sleepUntil(now + PACE_MS, signal).catch(() => undefined);
-    discovered = await read();
+    await clock.sleepUntil(now + DISCOVERY_POLL_MS, signal).catch(() => undefined);
+    discovery = await readNamespace();
   }
-  return discovered;
+  return discovery;
 };
 
-/** The whole rollout as a value, from what was found; the findings say what cannot be planned. */
-const planOf = (
+/**
+ * Builds the rollout plan from the discovered objects. If no plan can be made, `plan` is null and the findings explain
+ * why.
+ */
+const buildRolloutPlan = (
   { spec, run, workload }: { readonly spec: Spec; readonly run: Run; readonly workload: Workload },
   target: Target,
   router: TrafficRouter,
@@ -415,18 +470,22 @@ const planOf = (
     { target },
     'light',
   );
-  const planned = makePlan(spec, {
+  const planResult = makePlan(spec, {
     target,
     run,
     abilities: router.narrowAbilities?.(router.abilities, cache, target) ?? router.abilities,
     yieldsToHelm: isRouteInChart({ spec, target, fields: router.fields(cache, target) }),
     settleMs: router.settleMs?.(cache, target) ?? router.abilities.settleMs,
     revertMs: settleTime(routeOwners(cache, target.routes, router.fields(cache, target)).map(({ owner }) => owner)),
-    // What it grew by since the autoscaler's minimum was read may go again.
-    stableReplicas: Math.min(Math.max(stable.replicas, stable.ready), heldMinimum(target) ?? Number.POSITIVE_INFINITY),
+    // The count is capped at the pinned `minReplicas`, because the autoscaler may remove pods that were added after
+    // that value was read.
+    stableReplicas: Math.min(
+      Math.max(stable.replicas, stable.ready),
+      getPinnedMinReplicas(target) ?? Number.POSITIVE_INFINITY,
+    ),
     stableTemplate: stable.version ?? stable.template,
     fromImages: stable.images.filter(({ container }) => target.images.some((image) => image.container === container)),
-    uids: uidsOf(cache, [...target.routes, ...workload.marked(target)]),
+    uids: collectObjectUids(cache, [...target.routes, ...workload.marked(target)]),
     original: router.original(cache, target),
     scrapeIntervalMs,
     counterIntervalMs,
@@ -438,15 +497,15 @@ const planOf = (
     smoke: plannedChecks(spec, target, cache),
     load: plannedLoad(spec, target, cache),
   });
-  return planned.ok ? planned.value : { plan: null, findings: [planned.problem] };
+  return planResult.ok ? planResult.value : { plan: null, findings: [planResult.problem] };
 };
 
-const heldMinimum = ({ autoscaler }: Target): number | null => {
-  const held = autoscaler?.fields.find(({ path }) => path === '/spec/minReplicas')?.held;
-  return typeof held === 'number' ? held : null;
+const getPinnedMinReplicas = ({ autoscaler }: Target): number | null => {
+  const pinnedValue = autoscaler?.fields.find(({ path }) => path === '/spec/minReplicas')?.held;
+  return typeof pinnedValue === 'number' ? pinnedValue : null;
 };
 
-const uidsOf = (cache: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record<string, string>> =>
+const collectObjectUids = (cache: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record<string, string>> =>
   Object.fromEntries(
     refs.flatMap((ref) => {
       const uid = isListRef(ref) ? undefined : objectIn(cache, ref)?.metadata.uid;
@@ -454,29 +513,36 @@ const uidsOf = (cache: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record
     }),
   );
 
-/** What cannot be read is not in the answer: few may read it. */
-const readHints = async (cluster: Cluster, refs: readonly ObjectRef[], signal: AbortSignal): Promise<ObjectCache> => {
-  const answers = await Promise.all(refs.map(async (ref) => ({ ref, answer: await cluster.read(ref, signal) })));
-  const found = answers.flatMap(({ ref, answer }) =>
+/**
+ * Reads the objects that reveal which weights the router's controller supports. Unreadable objects are omitted, because
+ * most credentials lack access to them.
+ */
+const readRouterHintObjects = async (
+  cluster: Cluster,
+  refs: readonly ObjectRef[],
+  signal: AbortSignal,
+): Promise<ObjectCache> => {
+  const responses = await Promise.all(refs.map(async (ref) => ({ ref, answer: await cluster.read(ref, signal) })));
+  const entries = responses.flatMap(({ ref, answer }) =>
     answer.kind === 'ok' ? [[refKey(ref), answer.value] as const] : [],
   );
-  return { objects: new Map(found), lists: new Map() };
+  return { objects: new Map(entries), lists: new Map() };
 };
 
-const findingOf = (
-  fine: readonly BasisPoints[],
+const buildWeightGranularityFinding = (
+  fineWeights: readonly BasisPoints[],
   { granularity, why, advice, allow }: Coarser,
-  allowed: boolean,
+  isFineWeightAllowed: boolean,
 ): Finding => {
-  const names = fine.map(formatWeight);
-  if (allowed) {
-    const kept = `Keeping ${names.join(', ')}`;
-    return finding('weight-granularity', 'weights', `${kept}: ${why.replace(/\.$/, '')}.`, null, {
+  const names = fineWeights.map(formatWeight);
+  if (isFineWeightAllowed) {
+    const keepingText = `Keeping ${names.join(', ')}`;
+    return finding('weight-granularity', 'weights', `${keepingText}: ${why.replace(/\.$/, '')}.`, null, {
       allow,
       severity: 'error',
     });
   }
-  const changes = fine.map(
+  const changes = fineWeights.map(
     (weight, index) => `${names[index]} is rounded to ${formatWeight(writableWeight(weight, granularity))}`,
   );
   return finding('weight-granularity', 'weights', `Weight ${changes.join(', ')}: ${why.replace(/\.$/, '')}.`, advice, {
@@ -485,8 +551,8 @@ const findingOf = (
 };
 
 /**
- * The router's capabilities for these routes. Unless their controller is known to support the finest weights, the plan
- * uses coarser ones, with a warning if that changes a weight.
+ * Returns the router's capabilities for these routes. Unless their controller is known to support the finest weights,
+ * the plan uses coarser ones, with a warning if that changes a weight.
  */
 export const finestWeights = async (
   { cluster, spec, signal }: { readonly cluster: Cluster; readonly spec: Spec; readonly signal: AbortSignal },
@@ -494,15 +560,18 @@ export const finestWeights = async (
   target: Target,
   cache: ObjectCache,
 ): Promise<{ readonly abilities: Capabilities; readonly findings: readonly Finding[] }> => {
-  const fineFor = ({ granularity }: Coarser): readonly BasisPoints[] =>
+  const listTooFineWeights = ({ granularity }: Coarser): readonly BasisPoints[] =>
     spec.steps.map(({ weight }) => weight).filter((weight) => weight % granularity !== 0);
-  const first = router.coarser?.(cache, target) ?? null;
-  if (first === null) return { abilities: router.abilities, findings: [] };
-  const whole = { ...router.abilities, granularity: first.granularity };
-  if (fineFor(first).length === 0) return { abilities: whole, findings: [] };
-  const hints = await readHints(cluster, router.hints?.(cache, target) ?? [], signal);
-  const known = router.coarser?.(mergeCaches(cache, hints), target) ?? null;
-  if (known === null) return { abilities: router.abilities, findings: [] };
-  const allowed = isAllowed(known.allow, spec.surroundings.allow);
-  return { abilities: allowed ? router.abilities : whole, findings: [findingOf(fineFor(known), known, allowed)] };
+  const initialLimit = router.coarser?.(cache, target) ?? null;
+  if (initialLimit === null) return { abilities: router.abilities, findings: [] };
+  const coarseCapabilities = { ...router.abilities, granularity: initialLimit.granularity };
+  if (listTooFineWeights(initialLimit).length === 0) return { abilities: coarseCapabilities, findings: [] };
+  const hints = await readRouterHintObjects(cluster, router.hints?.(cache, target) ?? [], signal);
+  const confirmedLimit = router.coarser?.(mergeCaches(cache, hints), target) ?? null;
+  if (confirmedLimit === null) return { abilities: router.abilities, findings: [] };
+  const isFineWeightAllowed = isAllowed(confirmedLimit.allow, spec.surroundings.allow);
+  return {
+    abilities: isFineWeightAllowed ? router.abilities : coarseCapabilities,
+    findings: [buildWeightGranularityFinding(listTooFineWeights(confirmedLimit), confirmedLimit, isFineWeightAllowed)],
+  };
 };

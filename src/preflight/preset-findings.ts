@@ -5,7 +5,10 @@ import type { Preset, PresetVariant } from '../ports/preset.ts';
 import type { MetricSpec, PresetSpec } from '../rollout/model/spec.ts';
 
 export interface ResolvedPresets {
-  /** In the order asked for, each preset replaced by its metrics; those that an error finding is about are left out. */
+  /**
+   * The metrics in the configured order, with each preset replaced by its metrics. Presets with an error finding are
+   * omitted.
+   */
   readonly metrics: readonly MetricSpec[];
   readonly findings: readonly Finding[];
 }
@@ -13,33 +16,37 @@ export interface ResolvedPresets {
 export const AUTO = 'auto';
 
 export interface Resolved extends ResolvedPresets {
-  /** The metrics provider could not be queried. */
+  /** True if the metrics provider could not be queried. */
   readonly isUnreachable: boolean;
 }
 
-const refused = (
+const rejectPreset = (
   rule: RuleId,
   spec: PresetSpec,
   message: string,
   advice: string | null,
-  more: Pick<Finding, 'passes'> = {},
+  options: Pick<Finding, 'passes'> = {},
 ): Resolved => ({
   metrics: [],
-  findings: [finding(rule, whereOf(spec), message, advice, more)],
+  findings: [finding(rule, whereOf(spec), message, advice, options)],
   isUnreachable: false,
 });
 
-/** The next scrapes may bring the series. */
-const NOT_YET = { passes: 'perhaps' } as const;
+/** Marks a finding as possibly transient, because the next scrapes may create the missing series. */
+const MAY_BE_TRANSIENT = { passes: 'perhaps' } as const;
 
 export const whereOf = ({ name }: { readonly name: string }): string => `metric "${name}"`;
 
+/**
+ * The reason why a preset is unusable: it has no usable series (`empty`), or cannot distinguish canary from stable
+ * (`blended`).
+ */
 export type Polled =
   | {
       readonly kind: 'empty';
       readonly preset: Preset;
       readonly counters: readonly string[];
-      /** For each variant that has series, why its failures would be invisible. */
+      /** For each preset variant that has series, the reason why it would not show failed requests. */
       readonly blind: readonly string[];
     }
   | { readonly kind: 'blended'; readonly preset: Preset; readonly why: string };
@@ -56,7 +63,7 @@ export const chosenFinding = (spec: PresetSpec, { name }: Named, { requests }: P
     `Set \`preset: ${name}\` to pin it.`,
   );
 
-const toPaste = ({ requests, failures }: PresetVariant): string =>
+const formatMetricsInputSnippet = ({ requests, failures }: PresetVariant): string =>
   `metrics: |\n  - name: errors\n    requests: ${requests}\n    failures: ${failures}`;
 
 export const ownChosen = (spec: PresetSpec, variant: PresetVariant): Finding =>
@@ -64,23 +71,23 @@ export const ownChosen = (spec: PresetSpec, variant: PresetVariant): Finding =>
     'preset-auto-selected',
     whereOf(spec),
     `\`preset: auto\` selected \`${metricOf(variant.requests)}\`, which counts stable's requests by status code.`,
-    `To pin the error rate to this counter, set:\n${toPaste(variant)}`,
+    `To pin the error rate to this counter, set:\n${formatMetricsInputSnippet(variant)}`,
   );
 
-const MOST_NAMED = 5;
+const MAX_NAMED_COUNTERS = 5;
 
-/** null: there are none. */
+/** Rejects app counters that may count either incoming or outgoing requests. Returns null if there are no counters. */
 export const ownUnclear = (spec: PresetSpec, counters: readonly PresetVariant[]): Resolved | null => {
   const [first] = counters;
   if (first === undefined) return null;
-  const names = listed(counters.slice(0, MOST_NAMED).map(({ requests }) => metricOf(requests)));
+  const names = formatCodeList(counters.slice(0, MAX_NAMED_COUNTERS).map(({ requests }) => metricOf(requests)));
   const message = `Stable's pods expose counters with a status label (${names}), but \`preset: auto\` cannot determine whether they count incoming or outgoing requests.`;
-  return refused(
+  return rejectPreset(
     'preset-ambiguous-counter',
     spec,
     message,
-    `Specify the counter for incoming requests:\n${toPaste(first)}`,
-    NOT_YET,
+    `Specify the counter for incoming requests:\n${formatMetricsInputSnippet(first)}`,
+    MAY_BE_TRANSIENT,
   );
 };
 
@@ -93,62 +100,70 @@ export const onlyHalf = (spec: PresetSpec, { name }: Named, calls: 'http' | 'grp
   );
 
 export const noLatency = (spec: PresetSpec, { name, advice }: Named, { histogram }: PresetVariant): Finding => {
-  const missing =
+  const reason =
     histogram === null
       ? 'the preset has no histogram'
       : `the metrics provider has no \`${metricOf(histogram)}\` series for stable`;
-  const message = `The \`${name}\` preset analyses error rate but not latency: ${missing}`;
+  const message = `The \`${name}\` preset analyses error rate but not latency: ${reason}`;
   return spec.bound === null
     ? finding('preset-no-latency', whereOf(spec), `${message}.`, advice, { severity: 'warning' })
     : finding('preset-no-latency', whereOf(spec), `${message}. \`bound\` requires a latency histogram.`, advice);
 };
 
-export const notUsable = (spec: PresetSpec, presets: readonly Preset[], polled: Polled | null): Resolved => {
-  if (polled === null) {
-    const known = [AUTO, ...presets.map(({ name }) => name)].map((name) => `\`${name}\``).join(' ');
-    return refused('preset-unknown', spec, `Unknown preset \`${spec.preset}\`. Available presets: ${known}`, null);
+export const notUsable = (spec: PresetSpec, presets: readonly Preset[], miss: Polled | null): Resolved => {
+  if (miss === null) {
+    const presetNames = [AUTO, ...presets.map(({ name }) => name)].map((name) => `\`${name}\``).join(' ');
+    return rejectPreset(
+      'preset-unknown',
+      spec,
+      `Unknown preset \`${spec.preset}\`. Available presets: ${presetNames}`,
+      null,
+    );
   }
-  const { preset } = polled;
-  if (polled.kind === 'blended') {
-    const message = `The \`${preset.name}\` preset cannot distinguish canary from stable here: ${polled.why}.`;
-    return refused('preset-cannot-separate', spec, message, adviceFor(preset));
+  const { preset } = miss;
+  if (miss.kind === 'blended') {
+    const message = `The \`${preset.name}\` preset cannot distinguish canary from stable here: ${miss.why}.`;
+    return rejectPreset('preset-cannot-separate', spec, message, getInseparablePresetAdvice(preset));
   }
-  const [blind] = polled.blind;
-  if (blind !== undefined) {
-    const message = `The metrics provider has request counts for the \`${preset.name}\` preset, but no usable status: ${blind}.`;
-    return refused('preset-no-status', spec, message, 'Define a metric with your own `requests` and `failures`.');
+  const [noStatusReason] = miss.blind;
+  if (noStatusReason !== undefined) {
+    const message = `The metrics provider has request counts for the \`${preset.name}\` preset, but no usable status: ${noStatusReason}.`;
+    return rejectPreset('preset-no-status', spec, message, 'Define a metric with your own `requests` and `failures`.');
   }
-  const message = `The metrics provider has no series of stable for the \`${preset.name}\` preset. Looked for ${listed(polled.counters)}.`;
-  return refused(
+  const message = `The metrics provider has no series of stable for the \`${preset.name}\` preset. Looked for ${formatCodeList(miss.counters)}.`;
+  return rejectPreset(
     'preset-no-data',
     spec,
     message,
     `${sentence(preset.advice)} \`preset: auto\` tries all presets.`,
-    NOT_YET,
+    MAY_BE_TRANSIENT,
   );
 };
 
-const adviceFor = ({ kind, blended, advice }: Preset): string =>
+const getInseparablePresetAdvice = ({ kind, blended, advice }: Preset): string =>
   blended === null && kind === 'router' ? "Use the pods' own metrics with `preset: http` or `preset: otel`." : advice;
 
-const listed = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
+const formatCodeList = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
-export const nothingFound = (spec: PresetSpec, polled: readonly Polled[]): Resolved => {
-  const counters = polled.flatMap((one) => (one.kind === 'empty' ? one.counters : []));
-  const [blind] = polled.flatMap((one) => (one.kind === 'empty' ? one.blind : []));
-  const blended = polled.flatMap((one) => (one.kind === 'blended' ? [one] : []));
-  const unable = [...new Set(blended.map(({ why }) => why))].map(
-    (why) => `${listed(blended.filter((one) => one.why === why).map(({ preset }) => preset.name))}: ${why}`,
+export const nothingFound = (spec: PresetSpec, misses: readonly Polled[]): Resolved => {
+  const counters = misses.flatMap((miss) => (miss.kind === 'empty' ? miss.counters : []));
+  const [noStatusReason] = misses.flatMap((miss) => (miss.kind === 'empty' ? miss.blind : []));
+  const inseparableMisses = misses.flatMap((miss) => (miss.kind === 'blended' ? [miss] : []));
+  const inseparableNotes = [...new Set(inseparableMisses.map(({ why }) => why))].map(
+    (why) =>
+      `${formatCodeList(inseparableMisses.filter((miss) => miss.why === why).map(({ preset }) => preset.name))}: ${why}`,
   );
   const message = [
     '`preset: auto` found no usable request metrics for stable',
-    ...(blind === undefined ? [] : [`request counts exist, but without a usable status: ${blind}`]),
-    ...(unable.length === 0 ? [] : [`these presets cannot distinguish the versions here: ${unable.join('; ')}`]),
+    ...(noStatusReason === undefined ? [] : [`request counts exist, but without a usable status: ${noStatusReason}`]),
+    ...(inseparableNotes.length === 0
+      ? []
+      : [`these presets cannot distinguish the versions here: ${inseparableNotes.join('; ')}`]),
   ]
     .map(sentence)
     .join(' ');
-  const names = counters.length === 0 ? '' : ` Looked for ${listed([...new Set(counters)])}.`;
+  const names = counters.length === 0 ? '' : ` Looked for ${formatCodeList([...new Set(counters)])}.`;
   const advice = `Check that stable receives traffic and is scraped, and that its series have \`namespace\` and \`pod\` labels. Otherwise, define a metric with your own \`requests\` and \`failures\`.${names}`;
-  if (blind !== undefined) return refused('preset-no-status', spec, message, advice);
-  return refused('preset-no-data', spec, message, advice, counters.length > 0 ? NOT_YET : {});
+  if (noStatusReason !== undefined) return rejectPreset('preset-no-status', spec, message, advice);
+  return rejectPreset('preset-no-data', spec, message, advice, counters.length > 0 ? MAY_BE_TRANSIENT : {});
 };

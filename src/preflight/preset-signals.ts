@@ -1,4 +1,4 @@
-// How a preset's series are read: which labels hold status, route and pod, and which requests are probes.
+// Detects which labels of a preset's series hold the status, route and pod, and which requests are health probes.
 
 import { podTicks } from '../analysis/history.ts';
 import { requestSeries } from '../analysis/new-series.ts';
@@ -12,63 +12,98 @@ import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
 import { isOn, type Probe, type Signals } from '../rollout/model/signals.ts';
 import type { Ms } from '../util/units.ts';
 
-/** The rest of `MOST_ROUTES` is left for routes that appear during the rollout. */
-const BUSIEST_ROUTES = 20;
-/** An incident that began so shortly before the rollout is not the new version's. */
-const LATELY_MS: Ms = 2 * 60_000;
+/**
+ * Only this many of the busiest request routes are tracked from the start, which leaves room for routes that appear
+ * during the rollout.
+ */
+const MAX_INITIAL_ROUTES = 20;
+/**
+ * The baseline also considers this recent window, so that an incident that began just before the rollout is not blamed
+ * on the new version.
+ */
+const RECENT_WINDOW_MS: Ms = 2 * 60_000;
 
 type Labels = ReadonlyMap<string, string>;
 
-const statusLabelOf = (series: readonly Labels[]): string | null =>
+const findStatusLabel = (series: readonly Labels[]): string | null =>
   series.flatMap((labels) => [...labels]).find(([name, value]) => isStatusLabel(name) && isStatus(value))?.[0] ?? null;
 
-/** Linkerd's inbound proxy counts for its pod, probes included. */
-const podLabelOf = (selector: string): string | null =>
+/**
+ * Returns the label that identifies the pod, or null. Linkerd's inbound proxy counts requests per pod, including health
+ * probes.
+ */
+const findPodLabel = (selector: string): string | null =>
   /(\w+)=~"\{\{pods\}\}"/.exec(selector)?.[1] ?? (selector.includes('direction="inbound"') ? 'pod' : null);
 
-const busiestRoutes = (series: readonly Series[], routeLabels: readonly string[]): readonly string[] =>
+const sortRoutesByRequestCount = (series: readonly Series[], routeLabels: readonly string[]): readonly string[] =>
   [...Map.groupBy(series, ({ id }) => routeOf(labelsOf(id), routeLabels))]
-    .map(([route, own]) => ({ route, requests: own.reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0) }))
+    .map(([route, routeSeries]) => ({
+      route,
+      requests: routeSeries.reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0),
+    }))
     .sort((a, b) => b.requests - a.requests)
     .map(({ route }) => route);
 
-/** Where labels are paths, a probe is counted under its path or not at all. Where they are names, it may be under any. */
-const probesOf = (
-  declared: readonly PodProbe[],
+/**
+ * Selects the health probes that the request counters may include. If route labels are paths, a probe appears under its
+ * own path or not at all. If they are handler names, it may appear under any name.
+ */
+const selectCountedProbes = (
+  podProbes: readonly PodProbe[],
   routeLabels: readonly string[],
   routes: readonly string[],
 ): readonly Probe[] => {
   if (arePaths(routeLabels))
-    return declared.flatMap(({ path, everyMs, isStartup }) =>
+    return podProbes.flatMap(({ path, everyMs, isStartup }) =>
       !isProbeRoute(path) && routes.includes(path) ? [{ route: path, everyMs, isStartup }] : [],
     );
   return routes.some(isProbeRoute)
     ? []
-    : declared.map(({ everyMs, isStartup }) => ({ route: null, everyMs, isStartup }));
+    : podProbes.map(({ everyMs, isStartup }) => ({ route: null, everyMs, isStartup }));
 };
 
-/** Completes the signals of a preset's metric from stable's series. `history` null: the source keeps none. */
+/**
+ * Completes the signals of a preset's metric from stable's series. `history` is null if the metrics provider keeps
+ * none.
+ */
 export const withSeriesRead = (
   metric: EvidenceSpec,
   { history, current }: { readonly history: Sample | null; readonly current: Sample | null },
-  declared: readonly PodProbe[],
+  podProbes: readonly PodProbe[],
 ): EvidenceSpec => {
   if (metric.signals === undefined) return metric;
-  const past = requestSeries(history).length > 0 ? history : null;
-  const series = requestSeries(past ?? current);
+  const usableHistory = requestSeries(history).length > 0 ? history : null;
+  const series = requestSeries(usableHistory ?? current);
   const labels = series.map(({ id }) => labelsOf(id));
   const routeLabels = routeLabelsOf(labels);
-  const routes = busiestRoutes(series, routeLabels);
-  const podLabel = podLabelOf(metric.kind === 'counted' ? metric.requests : metric.histogram);
-  const named = routes.filter((route) => !isProbeRoute(route)).slice(0, BUSIEST_ROUTES);
-  const read: Signals = { ...metric.signals, statusLabel: statusLabelOf(labels), podLabel, routeLabels, routes: named };
-  if (podLabel === null || !isOn(metric.signals, 'exclude-probes')) return { ...metric, signals: read };
-  const probed = { ...read, probes: countedProbes(past, read, probesOf(declared, routeLabels, routes)) };
-  const areApart = arePaths(routeLabels) || routes.some(isProbeRoute);
-  return { ...metric, signals: areApart ? probed : { ...probed, scrapes: countsScrapes(past, probed) } };
+  const routes = sortRoutesByRequestCount(series, routeLabels);
+  const podLabel = findPodLabel(metric.kind === 'counted' ? metric.requests : metric.histogram);
+  const trackedRoutes = routes.filter((route) => !isProbeRoute(route)).slice(0, MAX_INITIAL_ROUTES);
+  const signals: Signals = {
+    ...metric.signals,
+    statusLabel: findStatusLabel(labels),
+    podLabel,
+    routeLabels,
+    routes: trackedRoutes,
+  };
+  if (podLabel === null || !isOn(metric.signals, 'exclude-probes')) return { ...metric, signals };
+  const signalsWithProbes = {
+    ...signals,
+    probes: countedProbes(usableHistory, signals, selectCountedProbes(podProbes, routeLabels, routes)),
+  };
+  const areProbesSeparable = arePaths(routeLabels) || routes.some(isProbeRoute);
+  return {
+    ...metric,
+    signals: areProbesSeparable
+      ? signalsWithProbes
+      : { ...signalsWithProbes, scrapes: countsScrapes(usableHistory, signalsWithProbes) },
+  };
 };
 
-/** `history`: of users. `bounds`: of the metric's streams, null for failures. */
+/**
+ * Adds stable's normal ratio of failed or slow requests. `history` must exclude health probes. `bounds` holds the
+ * latency bucket bounds, or null for the error rate.
+ */
 export const withBaseline = (
   metric: EvidenceSpec,
   history: Sample | null,
@@ -78,10 +113,13 @@ export const withBaseline = (
   const baseline = bounds.flatMap((bound) => {
     const ticks = podTicks(history, bound);
     const end = ticks.reduce((newest, { to }) => Math.max(newest, to), 0);
-    const [all, lately] = [total(ticks), total(ticks.filter(({ to }) => to > end - LATELY_MS))];
-    return all.requests === 0
+    const [overallTotals, recentTotals] = [total(ticks), total(ticks.filter(({ to }) => to > end - RECENT_WINDOW_MS))];
+    return overallTotals.requests === 0
       ? []
-      : Math.max(all.failures / all.requests, lately.failures / Math.max(1, lately.requests));
+      : Math.max(
+          overallTotals.failures / overallTotals.requests,
+          recentTotals.failures / Math.max(1, recentTotals.requests),
+        );
   });
   return { ...metric, signals: { ...metric.signals, baseline } };
 };

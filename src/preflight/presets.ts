@@ -24,145 +24,178 @@ import {
   whereOf,
 } from './preset-findings.ts';
 
-/** As presets of pods select them. */
-const USUAL = 'namespace="{{namespace}}", pod=~"{{pods}}"';
+/** The label matchers with which presets select a version's pods. */
+const STANDARD_POD_MATCHERS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
 /**
- * The first are those of the scrape configuration that most people copy, and of Flagger's Prometheus (its chart,
- * templates/prometheus.yaml). The others come where one page tells of many pods, as a collector's does:
- * https://github.com/prometheus-community/helm-charts/issues/1368.
+ * Alternative pod labels. The first pair comes from the most widely copied scrape configuration, and from Flagger's
+ * Prometheus chart (templates/prometheus.yaml). The second appears when one metrics endpoint reports on many pods, as a
+ * collector does: https://github.com/prometheus-community/helm-charts/issues/1368
  */
-const OTHERS = [
+const ALTERNATIVE_POD_MATCHERS = [
   'kubernetes_namespace="{{namespace}}", kubernetes_pod_name=~"{{pods}}"',
   'exported_namespace="{{namespace}}", exported_pod=~"{{pods}}"',
 ];
 
-/** Also those of OpenTelemetry's collector, and of scrape configurations that people have written themselves. */
-const POD_LABELS: readonly string[] = [
-  USUAL,
-  ...OTHERS,
+/** All known pod label matchers, including those of the OpenTelemetry Collector and of custom scrape configurations. */
+const ALL_POD_MATCHERS: readonly string[] = [
+  STANDARD_POD_MATCHERS,
+  ...ALTERNATIVE_POD_MATCHERS,
   'k8s_namespace_name="{{namespace}}", k8s_pod_name=~"{{pods}}"',
   'namespace="{{namespace}}", pod_name=~"{{pods}}"',
 ];
 
-interface OtherLabels {
+interface AlternativePodLabels {
   readonly pods: string;
-  /** Any counter of the presets by these labels: one question tells whether the others are worth asking. */
+  /**
+   * Selects any preset counter with these labels. This single query shows whether the presets are worth querying one by
+   * one.
+   */
   readonly any: string;
 }
 
-const usualOf = ({ variants }: Preset): readonly PresetVariant[] =>
-  variants.filter(({ requests }) => requests.includes(USUAL));
+const listStandardLabelVariants = ({ variants }: Preset): readonly PresetVariant[] =>
+  variants.filter(({ requests }) => requests.includes(STANDARD_POD_MATCHERS));
 
-/** Alternative labels under which the provider may have stable's pods. */
-const byOtherLabels = (presets: readonly Preset[]): readonly OtherLabels[] => {
-  const names = [...new Set(presets.flatMap(usualOf).map(({ requests }) => metricOf(requests)))];
-  return names.length === 0 ? [] : OTHERS.map((pods) => ({ pods, any: `{__name__=~"${names.join('|')}", ${pods}}` }));
+/** Lists the alternative labels under which the metrics provider may store stable's pods. */
+const listAlternativePodLabels = (presets: readonly Preset[]): readonly AlternativePodLabels[] => {
+  const names = [...new Set(presets.flatMap(listStandardLabelVariants).map(({ requests }) => metricOf(requests)))];
+  return names.length === 0
+    ? []
+    : ALTERNATIVE_POD_MATCHERS.map((pods) => ({ pods, any: `{__name__=~"${names.join('|')}", ${pods}}` }));
 };
 
-/** The presets of pods, with other labels in the place of the usual ones. */
-const asOtherLabels = (presets: readonly Preset[], { pods }: OtherLabels): readonly Preset[] =>
+/** Returns the pod-based presets, with the standard pod labels replaced by these alternative ones. */
+const withAlternativePodLabels = (presets: readonly Preset[], { pods }: AlternativePodLabels): readonly Preset[] =>
   presets.flatMap((preset) => {
-    const variants = usualOf(preset).map(({ requests, failures, histogram, ...rest }) => ({
+    const variants = listStandardLabelVariants(preset).map(({ requests, failures, histogram, ...rest }) => ({
       ...rest,
-      requests: requests.replace(USUAL, pods),
-      failures: failures.replace(USUAL, pods),
-      histogram: histogram?.replace(USUAL, pods) ?? null,
+      requests: requests.replace(STANDARD_POD_MATCHERS, pods),
+      failures: failures.replace(STANDARD_POD_MATCHERS, pods),
+      histogram: histogram?.replace(STANDARD_POD_MATCHERS, pods) ?? null,
     }));
     return variants.length === 0 ? [] : [{ ...preset, variants }];
   });
 
-// Apps name their counters as they like, so that no list of names is ever complete: here the source says what there is.
+// Apps name their counters freely, so no list of names is complete. The functions below discover counters from the
+// metrics provider.
 
-/** Stable's series that a selector matches, with the metric name in the id. Empty if the provider does not respond. */
-type Browse = (selector: string) => Promise<readonly Series[]>;
+/**
+ * Returns stable's series that match a selector, with the metric name in each id. The result is empty if the provider
+ * does not respond.
+ */
+type SeriesBrowser = (selector: string) => Promise<readonly Series[]>;
 
-const PLAINLY = { onNoData: 'wait', dryRun: false, replicaLabels: [], ceiling: null, floor: null, slo: null } as const;
+const DEFAULT_METRIC_OPTIONS = {
+  onNoData: 'wait',
+  dryRun: false,
+  replicaLabels: [],
+  ceiling: null,
+  floor: null,
+  slo: null,
+} as const;
 
 export const browsing =
   (
     source: Pick<MetricsProvider, 'sample'>,
     bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
     { now, signal }: { readonly now: Ms; readonly signal: AbortSignal },
-  ): Browse =>
+  ): SeriesBrowser =>
   async (selector) => {
-    const queries = bind([{ kind: 'counted', name: selector, requests: selector, failures: selector, ...PLAINLY }]);
-    const named = queries.map((query) => ({ ...query, named: true as const }));
-    const samples = await source.sample(named, now, now, signal);
+    const queries = bind([
+      { kind: 'counted', name: selector, requests: selector, failures: selector, ...DEFAULT_METRIC_OPTIONS },
+    ]);
+    const namedQueries = queries.map((query) => ({ ...query, named: true as const }));
+    const samples = await source.sample(namedQueries, now, now, signal);
     return samples.flatMap((sample) => (sample.kind === 'counters' ? sample.requests : []));
   };
 
-/** Something of stable's pods that counts by the status of HTTP. */
-interface OwnCounter extends PresetVariant {
-  /** By its name it counts what the app answers. Another may count what the app asks of others, and show no bad version. */
+/** A counter of stable's pods that has an HTTP status label. */
+interface AppCounter extends PresetVariant {
+  /**
+   * True if the name shows that the counter counts incoming requests. A counter of outgoing requests might not reveal a
+   * bad version.
+   */
   readonly isServed: boolean;
 }
 
-const COUNTERS = '.*(http|request|response).*_(total|count)|.*([cC]ode|[sS]tatus)(_total)?';
-/** Names become part of queries and messages. */
-const PLAIN = /^[A-Za-z_]\w{0,119}$/;
-/** Calls to others, scrapes, sizes, and counters of failures alone. */
-const OF_OTHER_THINGS =
+const REQUEST_COUNTER_NAME_PATTERN = '.*(http|request|response).*_(total|count)|.*([cC]ode|[sS]tatus)(_total)?';
+/** Metric and label names are restricted to safe characters, because they are inserted into queries and messages. */
+const SAFE_PROMETHEUS_NAME = /^[A-Za-z_]\w{0,119}$/;
+/** Matches counters of outgoing calls, scrapes, sizes and failures only, which cannot serve as a request total. */
+const UNRELATED_COUNTER_NAME =
   /client|outgoing|outbound|egress|upstream|external|promhttp|size|bytes|active|error|fail|exception/i;
-const SERVED = /^(?:https?_)?(?:requests?|responses?)_|(?:^|_)(?:server|incoming|inbound)_/;
+const INCOMING_COUNTER_NAME = /^(?:https?_)?(?:requests?|responses?)_|(?:^|_)(?:server|incoming|inbound)_/;
 
-export const ownCounters = async (browse: Browse, deployment: string): Promise<readonly OwnCounter[]> => {
-  for (const pods of POD_LABELS) {
-    const found = countersIn(await browse(`{__name__=~"${COUNTERS}", ${pods}}`), pods, deployment);
-    if (found.length > 0) return found;
+export const ownCounters = async (browse: SeriesBrowser, deployment: string): Promise<readonly AppCounter[]> => {
+  for (const pods of ALL_POD_MATCHERS) {
+    const counters = extractAppCounters(
+      await browse(`{__name__=~"${REQUEST_COUNTER_NAME_PATTERN}", ${pods}}`),
+      pods,
+      deployment,
+    );
+    if (counters.length > 0) return counters;
   }
   return [];
 };
 
 type Labels = Readonly<Record<string, string>>;
 
-const countersIn = (series: readonly Series[], pods: string, deployment: string): readonly OwnCounter[] => {
-  const all = series.map(({ id }): Labels => Object.fromEntries(JSON.parse(id) as [string, string][]));
-  const names = [...new Set(all.map((labels) => labels['__name__'] ?? ''))]
-    .filter((name) => PLAIN.test(name) && !OF_OTHER_THINGS.test(withoutApp(name, deployment)))
+const extractAppCounters = (series: readonly Series[], pods: string, deployment: string): readonly AppCounter[] => {
+  const labelSets = series.map(({ id }): Labels => Object.fromEntries(JSON.parse(id) as [string, string][]));
+  const names = [...new Set(labelSets.map((labels) => labels['__name__'] ?? ''))]
+    .filter((name) => SAFE_PROMETHEUS_NAME.test(name) && !UNRELATED_COUNTER_NAME.test(stripAppPrefix(name, deployment)))
     .sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
   return names.flatMap((name) => {
-    const status = statusLabel(all.filter((labels) => labels['__name__'] === name));
+    const status = findStatusLabelWithSuccesses(labelSets.filter((labels) => labels['__name__'] === name));
     if (status === undefined) return [];
     return {
       calls: 'http',
       requests: `${name}{${pods}, ${status}!=""}`,
       failures: `${name}{${pods}, ${status}=~"${HTTP_ERRORS}"}`,
-      ...timesOf(name, names, pods),
-      isServed: /_(?:total|count)$/.test(name) && SERVED.test(withoutApp(name, deployment)),
+      ...findMatchingHistogram(name, names, pods),
+      isServed: /_(?:total|count)$/.test(name) && INCOMING_COUNTER_NAME.test(stripAppPrefix(name, deployment)),
     };
   });
 };
 
-const withoutApp = (name: string, deployment: string): string => {
+const stripAppPrefix = (name: string, deployment: string): string => {
   const prefix = `${deployment.replaceAll(/\W/g, '_')}_`;
   return name.startsWith(prefix) ? name.slice(prefix.length) : name;
 };
 
-/** One in which some requests went well: where none did, it is no counter of all of them. */
-const statusLabel = (all: readonly Labels[]): string | undefined =>
-  all
+/** Finds a status label that has a 2xx or 3xx value. A counter without successes does not count all requests. */
+const findStatusLabelWithSuccesses = (labelSets: readonly Labels[]): string | undefined =>
+  labelSets
     .flatMap((labels) => Object.entries(labels))
     .find(
-      ([label, value]) => PLAIN.test(label) && isStatusLabel(label) && [2, 3].includes(statusClass(value) ?? 0),
+      ([label, value]) =>
+        SAFE_PROMETHEUS_NAME.test(label) && isStatusLabel(label) && [2, 3].includes(statusClass(value) ?? 0),
     )?.[0];
 
-/** The histogram that begins as the counter does. */
-const timesOf = (name: string, names: readonly string[], pods: string): Pick<PresetVariant, 'histogram' | 'unit'> => {
-  const stem = (one: string): string => one.replace(/(?:request|response).*/, '');
-  const timer = [name, ...names].find(
-    (one) => /_(?:s|secs?|seconds|ms|millis|milliseconds)_count$/.test(one) && stem(one) === stem(name),
+/** Finds the latency histogram whose name has the same prefix as the counter. */
+const findMatchingHistogram = (
+  name: string,
+  names: readonly string[],
+  pods: string,
+): Pick<PresetVariant, 'histogram' | 'unit'> => {
+  const getNamePrefix = (metricName: string): string => metricName.replace(/(?:request|response).*/, '');
+  const durationCounter = [name, ...names].find(
+    (metricName) =>
+      /_(?:s|secs?|seconds|ms|millis|milliseconds)_count$/.test(metricName) &&
+      getNamePrefix(metricName) === getNamePrefix(name),
   );
-  return timer === undefined
+  return durationCounter === undefined
     ? { histogram: null, unit: null }
     : {
-        histogram: `${timer.replace(/_count$/, '_bucket')}{${pods}}`,
-        unit: /_s[a-z]*_count$/.test(timer) ? 's' : 'ms',
+        histogram: `${durationCounter.replace(/_count$/, '_bucket')}{${pods}}`,
+        unit: /_s[a-z]*_count$/.test(durationCounter) ? 's' : 'ms',
       };
 };
 
 /**
- * Whether the provider has data of stable for a metric. `metric-not-found` means no. A finding that `allow` accepts
- * means that the data would not show failures. Any other finding means that the query failed or the data is unusable.
+ * Returns whether the metrics provider has data for stable. A `metric-not-found` finding means no. A finding that
+ * `allow` accepts means that the data would not show failures. Any other finding means that the query failed or the
+ * data is unusable.
  */
 export type Probe = (metric: MetricSpec) => Promise<boolean | Finding>;
 
@@ -173,132 +206,152 @@ export type Probe = (metric: MetricSpec) => Promise<boolean | Finding>;
  * unreachable.
  */
 export const resolvePresets = async (
-  asked: readonly AskedMetric[],
+  configuredMetrics: readonly AskedMetric[],
   presets: readonly Preset[],
   target: Target,
   probe: Probe,
-  browse: Browse = async () => [],
+  browse: SeriesBrowser = async () => [],
 ): Promise<ResolvedPresets> => {
   const metrics: MetricSpec[] = [];
   const findings: Finding[] = [];
-  const ask: Probe = async (metric) => {
-    const answer = await probe(metric);
-    return typeof answer === 'object' && answer.code === 'metric-not-found' && !isBlind(answer) ? false : answer;
+  const probeForData: Probe = async (metric) => {
+    const probeResult = await probe(metric);
+    return typeof probeResult === 'object' &&
+      probeResult.code === 'metric-not-found' &&
+      !isMissingStatusFinding(probeResult)
+      ? false
+      : probeResult;
   };
-  for (const spec of asked) {
+  for (const spec of configuredMetrics) {
     if (spec.kind !== 'preset') {
       metrics.push(spec);
       continue;
     }
-    const resolved = await resolveOne(spec, presets, target, ask, browse);
-    metrics.push(...resolved.metrics);
-    findings.push(...resolved.findings);
-    if (resolved.isUnreachable) break;
+    const resolution = await resolvePreset(spec, presets, target, probeForData, browse);
+    metrics.push(...resolution.metrics);
+    findings.push(...resolution.findings);
+    if (resolution.isUnreachable) break;
   }
-  return { metrics, findings: [...findings, ...repeatedNames(metrics)] };
+  return { metrics, findings: [...findings, ...checkDuplicateMetricNames(metrics)] };
 };
 
-const OWN_HISTOGRAM = 'For latency, add a metric with your own `histogram`.';
+const CUSTOM_HISTOGRAM_ADVICE = 'For latency, add a metric with your own `histogram`.';
 
-const isBlind = ({ allow }: Finding): boolean => allow !== undefined;
+const isMissingStatusFinding = ({ allow }: Finding): boolean => allow !== undefined;
 
-const resolveOne = async (
+const resolvePreset = async (
   spec: PresetSpec,
   presets: readonly Preset[],
   target: Target,
   probe: Probe,
-  browse: Browse,
+  browse: SeriesBrowser,
 ): Promise<Resolved> => {
   const isAuto = spec.preset === AUTO;
   const candidates = isAuto ? presets : presets.filter(({ name }) => name === spec.preset);
-  const usual = await probePresets(spec, candidates, target, probe, browse);
-  if (!Array.isArray(usual)) return usual;
-  for (const labels of byOtherLabels(candidates)) {
+  const standardResult = await resolveFirstPresetWithData(spec, candidates, target, probe, browse);
+  if (!Array.isArray(standardResult)) return standardResult;
+  for (const labels of listAlternativePodLabels(candidates)) {
     const selectors = { requests: labels.any, failures: labels.any };
-    if ((await probe(countedOf(spec, spec.name, selectors, target))) !== true) continue;
-    const other = await probePresets(spec, asOtherLabels(candidates, labels), target, probe, browse);
-    if (!Array.isArray(other)) return other;
+    if ((await probe(buildErrorRateMetric(spec, spec.name, selectors, target))) !== true) continue;
+    const alternativeResult = await resolveFirstPresetWithData(
+      spec,
+      withAlternativePodLabels(candidates, labels),
+      target,
+      probe,
+      browse,
+    );
+    if (!Array.isArray(alternativeResult)) return alternativeResult;
   }
-  if (!isAuto) return notUsable(spec, presets, usual[0] ?? null);
-  return (await byOwnCounter(spec, target, probe, browse)) ?? nothingFound(spec, usual);
+  if (!isAuto) return notUsable(spec, presets, standardResult[0] ?? null);
+  return (await resolveFromAppCounters(spec, target, probe, browse)) ?? nothingFound(spec, standardResult);
 };
 
-/** Where no preset knows the names. null: stable's pods count nothing by a status. */
-const byOwnCounter = async (
+/**
+ * Resolves `preset: auto` from the app's own counters if no preset matches. Returns null if stable's pods have no
+ * counter with a status label.
+ */
+const resolveFromAppCounters = async (
   spec: PresetSpec,
   target: Target,
   probe: Probe,
-  browse: Browse,
+  browse: SeriesBrowser,
 ): Promise<Resolved | null> => {
-  const counters = callsOf(target) === 'grpc' ? [] : await ownCounters(browse, target.deployment);
+  const counters = detectRouteProtocols(target) === 'grpc' ? [] : await ownCounters(browse, target.deployment);
   const variant = counters.find(({ isServed }) => isServed);
   if (variant === undefined) return ownUnclear(spec, counters);
-  const preset = { name: 'http', advice: OWN_HISTOGRAM };
-  return withLatency(spec, { preset, variant }, target, probe, ownChosen(spec, variant));
+  const preset = { name: 'http', advice: CUSTOM_HISTOGRAM_ADVICE };
+  return buildPresetMetrics(spec, { preset, variant }, target, probe, ownChosen(spec, variant));
 };
 
-/** The metrics of the first preset with data; otherwise what was queried. */
-const probePresets = async (
+/** Returns the metrics of the first preset that has data, or else the reason why each preset is unusable. */
+const resolveFirstPresetWithData = async (
   spec: PresetSpec,
   candidates: readonly Preset[],
   target: Target,
   probe: Probe,
-  browse: Browse,
+  browse: SeriesBrowser,
 ): Promise<Resolved | Polled[]> => {
-  const polled: Polled[] = [];
+  const misses: Polled[] = [];
   for (const preset of candidates) {
-    const one = await probePreset(spec, preset, target, probe);
-    if (one.kind === 'unasked') return { metrics: [], findings: [one.finding], isUnreachable: true };
-    if (one.kind === 'found') return withOwnLatency(spec, one, target, probe, browse);
-    polled.push(one);
+    const outcome = await findPresetVariantWithData(spec, preset, target, probe);
+    if (outcome.kind === 'unasked') return { metrics: [], findings: [outcome.finding], isUnreachable: true };
+    if (outcome.kind === 'found') return buildMetricsWithAppHistogram(spec, outcome, target, probe, browse);
+    misses.push(outcome);
   }
-  return polled;
+  return misses;
 };
 
-interface Found {
+interface PresetMatch {
   readonly kind: 'found';
   readonly preset: Preset;
   readonly variant: PresetVariant;
 }
 
-/** The first variant of a preset that has data for stable. */
-const probePreset = async (
+/** Finds the first variant of a preset that has data for stable. */
+const findPresetVariantWithData = async (
   spec: PresetSpec,
   preset: Preset,
   target: Target,
   probe: Probe,
-): Promise<Found | Polled | { readonly kind: 'unasked'; readonly finding: Finding }> => {
-  const why = whyNotSeparate(preset, target);
-  // A named preset always reports the reason; `auto` only if the provider has such series.
-  if (why !== null && (spec.preset !== AUTO || preset.variants.length > 0)) return { kind: 'blended', preset, why };
-  const variants = preset.variants.filter((variant) => misfit(variant, target) === null);
-  const blind: string[] = [];
+): Promise<PresetMatch | Polled | { readonly kind: 'unasked'; readonly finding: Finding }> => {
+  const inseparableReason = whyNotSeparate(preset, target);
+  // An explicitly named preset always reports why it cannot distinguish the versions. With `auto`, a preset without
+  // variants reports it only if the provider has its series.
+  if (inseparableReason !== null && (spec.preset !== AUTO || preset.variants.length > 0))
+    return { kind: 'blended', preset, why: inseparableReason };
+  const variants = preset.variants.filter((variant) => explainUnsuitableVariant(variant, target) === null);
+  const noStatusReasons: string[] = [];
   for (const variant of variants) {
-    const answer = await probe(countedOf(spec, spec.name, variant, target));
-    if (typeof answer === 'object' && !isBlind(answer)) return { kind: 'unasked', finding: answer };
-    if (typeof answer === 'object') blind.push(answer.message.replace(/\.$/, ''));
-    else if (answer) return { kind: 'found', preset, variant };
+    const probeResult = await probe(buildErrorRateMetric(spec, spec.name, variant, target));
+    if (typeof probeResult === 'object' && !isMissingStatusFinding(probeResult))
+      return { kind: 'unasked', finding: probeResult };
+    if (typeof probeResult === 'object') noStatusReasons.push(probeResult.message.replace(/\.$/, ''));
+    else if (probeResult) return { kind: 'found', preset, variant };
   }
   const { blended } = preset;
   const counters = [...new Set(variants.map(({ requests }) => metricOf(requests)))];
-  if (blended === null) return { kind: 'empty', preset, counters, blind };
+  if (blended === null) return { kind: 'empty', preset, counters, blind: noStatusReasons };
   const selectors = { requests: blended.requests, failures: blended.requests };
-  const answer = await probe(countedOf(spec, spec.name, selectors, target));
-  if (typeof answer === 'object') return { kind: 'unasked', finding: answer };
-  return answer ? { kind: 'blended', preset, why: blended.why } : { kind: 'empty', preset, counters, blind };
+  const probeResult = await probe(buildErrorRateMetric(spec, spec.name, selectors, target));
+  if (typeof probeResult === 'object') return { kind: 'unasked', finding: probeResult };
+  return probeResult
+    ? { kind: 'blended', preset, why: blended.why }
+    : { kind: 'empty', preset, counters, blind: noStatusReasons };
 };
 
-/** Why nothing that a preset counts could tell canary from stable for this target, in words; null: something can. */
+/**
+ * Explains why none of a preset's metrics can distinguish canary from stable for this target. Returns null if one can.
+ */
 export const whyNotSeparate = (preset: Preset, target: Target): string | null => {
   if (preset.variants.length === 0)
     return preset.blended?.why ?? `${preset.title} does not break down its metrics by version`;
-  const reasons = preset.variants.map((variant) => misfit(variant, target));
+  const reasons = preset.variants.map((variant) => explainUnsuitableVariant(variant, target));
   return reasons.includes(null) ? null : [...new Set(reasons)].join('; ');
 };
 
-const misfit = (variant: PresetVariant, target: Target): string | null => {
-  const used = placeholdersIn(variant.requests).map(({ name }) => name);
-  const isByService = !used.includes('pods') && !used.includes('deployment');
+const explainUnsuitableVariant = (variant: PresetVariant, target: Target): string | null => {
+  const placeholders = placeholdersIn(variant.requests).map(({ name }) => name);
+  const isByService = !placeholders.includes('pods') && !placeholders.includes('deployment');
   if (isByService && target.subsets !== undefined)
     return `requests are counted per Service, and Service ${target.service} also selects other workloads' pods`;
   if (isByService && (target.canaryService === null || target.selectors !== undefined)) {
@@ -306,66 +359,74 @@ const misfit = (variant: PresetVariant, target: Target): string | null => {
       ? 'requests are counted per Service, and the workload has no Service'
       : `requests are counted per Service, and both versions are behind Service ${target.service}`;
   }
-  return callsOf(target) === 'grpc' && variant.calls === 'http'
+  return detectRouteProtocols(target) === 'grpc' && variant.calls === 'http'
     ? 'the metrics do not show which gRPC calls failed'
     : null;
 };
 
-/** The routes' protocols. An HTTPRoute may carry gRPC too, and pods without a route anything, so the metrics decide. */
-const callsOf = ({ routes }: Target): 'grpc' | 'both' | 'open' => {
-  const ofGrpc = routes.filter(({ kind }) => kind === 'GRPCRoute').length;
-  if (ofGrpc === 0) return 'open';
-  return ofGrpc === routes.length ? 'grpc' : 'both';
+/**
+ * Returns the routes' protocols. An HTTPRoute or a workload without a route may carry gRPC too, so the result is then
+ * `open` and the metrics decide.
+ */
+const detectRouteProtocols = ({ routes }: Target): 'grpc' | 'both' | 'open' => {
+  const grpcRouteCount = routes.filter(({ kind }) => kind === 'GRPCRoute').length;
+  if (grpcRouteCount === 0) return 'open';
+  return grpcRouteCount === routes.length ? 'grpc' : 'both';
 };
 
-const withLatency = async (
+const buildPresetMetrics = async (
   spec: PresetSpec,
   { preset, variant }: { readonly preset: Named; readonly variant: PresetVariant },
   target: Target,
   probe: Probe,
-  selected: Finding = chosenFinding(spec, preset, variant),
+  selectionFinding: Finding = chosenFinding(spec, preset, variant),
 ): Promise<Resolved> => {
-  // A metric that was given no name of its own has that of the preset.
+  // A metric without its own `name` is named after the preset.
   const name = spec.name === AUTO ? preset.name : spec.name;
-  const latency = latencyOf(spec, `${name}: latency`, variant, target);
-  const answer = latency === null ? false : await probe(latency);
-  if (typeof answer === 'object') return { metrics: [], findings: [answer], isUnreachable: true };
-  const chosen = [
-    ...(spec.preset === AUTO ? [selected] : []),
-    ...(callsOf(target) === 'both' && variant.calls !== 'any' ? [onlyHalf(spec, preset, variant.calls)] : []),
+  const latency = buildLatencyMetric(spec, `${name}: latency`, variant, target);
+  const probeResult = latency === null ? false : await probe(latency);
+  if (typeof probeResult === 'object') return { metrics: [], findings: [probeResult], isUnreachable: true };
+  const notes = [
+    ...(spec.preset === AUTO ? [selectionFinding] : []),
+    ...(detectRouteProtocols(target) === 'both' && variant.calls !== 'any'
+      ? [onlyHalf(spec, preset, variant.calls)]
+      : []),
   ];
-  if (latency !== null && answer) {
-    const metrics = [countedOf(spec, `${name}: failures`, variant, target), latency];
-    return { metrics, findings: chosen, isUnreachable: false };
+  if (latency !== null && probeResult) {
+    const metrics = [buildErrorRateMetric(spec, `${name}: failures`, variant, target), latency];
+    return { metrics, findings: notes, isUnreachable: false };
   }
-  const metrics = [countedOf(spec, name, variant, target)];
-  return { metrics, findings: [...chosen, noLatency(spec, preset, variant)], isUnreachable: false };
+  const metrics = [buildErrorRateMetric(spec, name, variant, target)];
+  return { metrics, findings: [...notes, noLatency(spec, preset, variant)], isUnreachable: false };
 };
 
-/** Pods that have the usual counter may have another name for their histogram. They are scraped: that is no advice. */
-const withOwnLatency = async (
+/**
+ * Builds a preset's metrics, falling back to the app's own histogram, which may have a non-standard name. The preset's
+ * advice on scraping is replaced, because the pods are evidently scraped.
+ */
+const buildMetricsWithAppHistogram = async (
   spec: PresetSpec,
-  found: Found,
+  match: PresetMatch,
   target: Target,
   probe: Probe,
-  browse: Browse,
+  browse: SeriesBrowser,
 ): Promise<Resolved> => {
-  if (found.preset.kind !== 'application') return withLatency(spec, found, target, probe);
-  const { variant } = found;
-  const preset = { name: found.preset.name, advice: OWN_HISTOGRAM };
-  const usual = await withLatency(spec, { preset, variant }, target, probe);
-  if (usual.metrics.length !== 1) return usual;
+  if (match.preset.kind !== 'application') return buildPresetMetrics(spec, match, target, probe);
+  const { variant } = match;
+  const preset = { name: match.preset.name, advice: CUSTOM_HISTOGRAM_ADVICE };
+  const standardResult = await buildPresetMetrics(spec, { preset, variant }, target, probe);
+  if (standardResult.metrics.length !== 1) return standardResult;
   const counters = await ownCounters(browse, target.deployment);
-  const own = counters.find(({ requests }) => metricOf(requests) === metricOf(variant.requests));
-  if (own?.histogram == null) return usual;
-  const timed = { ...variant, histogram: own.histogram, unit: own.unit };
-  return withLatency(spec, { preset, variant: timed }, target, probe);
+  const appCounter = counters.find(({ requests }) => metricOf(requests) === metricOf(variant.requests));
+  if (appCounter?.histogram == null) return standardResult;
+  const variantWithHistogram = { ...variant, histogram: appCounter.histogram, unit: appCounter.unit };
+  return buildPresetMetrics(spec, { preset, variant: variantWithHistogram }, target, probe);
 };
 
-const repeatedNames = (metrics: readonly MetricSpec[]): readonly Finding[] => {
+const checkDuplicateMetricNames = (metrics: readonly MetricSpec[]): readonly Finding[] => {
   const names = metrics.map(({ name }) => name);
-  const repeated = [...new Set(names.filter((name, index) => names.indexOf(name) !== index))];
-  return repeated.map((name) =>
+  const duplicateNames = [...new Set(names.filter((name, index) => names.indexOf(name) !== index))];
+  return duplicateNames.map((name) =>
     finding(
       'metrics-duplicate-name',
       whereOf({ name }),
@@ -375,10 +436,10 @@ const repeatedNames = (metrics: readonly MetricSpec[]): readonly Finding[] => {
   );
 };
 
-// The metrics that one spelling of a preset becomes.
+// The functions below build the metrics for one variant of a preset.
 
-/** `preset-signals.ts` completes it from stable's series. */
-const UNREAD = {
+/** The initial signals of a preset's metric. `preset-signals.ts` completes them from stable's series. */
+const EMPTY_SIGNALS = {
   statusLabel: null,
   podLabel: null,
   routeLabels: [],
@@ -388,16 +449,16 @@ const UNREAD = {
   baseline: [],
 } as const;
 
-type Common = Pick<CountedSpec, 'onNoData' | 'dryRun' | 'replicaLabels' | 'signals'>;
+type SharedMetricOptions = Pick<CountedSpec, 'onNoData' | 'dryRun' | 'replicaLabels' | 'signals'>;
 
-const commonOf = ({ onNoData, dryRun, replicaLabels, off = [] }: PresetSpec): Common => ({
+const getSharedMetricOptions = ({ onNoData, dryRun, replicaLabels, off = [] }: PresetSpec): SharedMetricOptions => ({
   onNoData,
   dryRun,
   replicaLabels,
-  signals: { ...UNREAD, off },
+  signals: { ...EMPTY_SIGNALS, off },
 });
 
-const countedOf = (
+const buildErrorRateMetric = (
   spec: PresetSpec,
   name: string,
   { canary, unanswered, ...stable }: Pick<PresetVariant, 'requests' | 'failures' | 'canary' | 'unanswered'>,
@@ -405,35 +466,65 @@ const countedOf = (
 ): CountedSpec => {
   const statuses =
     unanswered === undefined || spec.off?.includes('unanswered') ? HTTP_ERRORS : `${HTTP_ERRORS}|${unanswered}`;
-  const ofArm = ({ requests, failures }: Pick<PresetVariant, 'requests' | 'failures'>) => ({
-    requests: withRoutes(requests, target),
-    failures: withRoutes(failures.replace(`"${HTTP_ERRORS}"`, `"${statuses}"`), target),
+  const buildVersionSelectors = ({ requests, failures }: Pick<PresetVariant, 'requests' | 'failures'>) => ({
+    requests: expandRoutePlaceholders(requests, target),
+    failures: expandRoutePlaceholders(failures.replace(`"${HTTP_ERRORS}"`, `"${statuses}"`), target),
   });
   const { ceiling, floor, slo } = spec;
-  const own = canary === undefined ? {} : { canary: ofArm(canary) };
-  return { kind: 'counted', name, ...commonOf(spec), ceiling, floor, slo, ...ofArm(stable), ...own };
+  const canaryOverride = canary === undefined ? {} : { canary: buildVersionSelectors(canary) };
+  return {
+    kind: 'counted',
+    name,
+    ...getSharedMetricOptions(spec),
+    ceiling,
+    floor,
+    slo,
+    ...buildVersionSelectors(stable),
+    ...canaryOverride,
+  };
 };
 
-const latencyOf = (spec: PresetSpec, name: string, variant: PresetVariant, target: Target): LatencySpec | null => {
+const buildLatencyMetric = (
+  spec: PresetSpec,
+  name: string,
+  variant: PresetVariant,
+  target: Target,
+): LatencySpec | null => {
   if (variant.histogram === null) return null;
   const { canary, unit } = variant;
-  const isOther = spec.boundUnit === 's' && unit === 'ms';
-  const bound = isOther && spec.bound !== null ? Number((spec.bound * 1000).toPrecision(12)) : spec.bound;
-  const histogram = withRoutes(variant.histogram, target);
-  const own = canary?.histogram == null ? {} : { canaryHistogram: withRoutes(canary.histogram, target) };
+  const needsConversionToMs = spec.boundUnit === 's' && unit === 'ms';
+  const bound = needsConversionToMs && spec.bound !== null ? Number((spec.bound * 1000).toPrecision(12)) : spec.bound;
+  const histogram = expandRoutePlaceholders(variant.histogram, target);
+  const canaryOverride =
+    canary?.histogram == null ? {} : { canaryHistogram: expandRoutePlaceholders(canary.histogram, target) };
   const limits = { ceiling: null, floor: null, slo: null };
-  return { kind: 'latency', name, ...commonOf(spec), ...limits, histogram, ...own, bound, unit };
+  return {
+    kind: 'latency',
+    name,
+    ...getSharedMetricOptions(spec),
+    ...limits,
+    histogram,
+    ...canaryOverride,
+    bound,
+    unit,
+  };
 };
 
-/** The placeholder is one name; of several routes all count. Names hold no character of a regular expression but the dot. */
-const withRoutes = (selector: string, { routes, namespace }: Target): string => {
+/**
+ * Expands `{{route}}` and its namespace to match every route of the rollout. Route names need no regex escaping,
+ * because their only special character is the dot.
+ */
+const expandRoutePlaceholders = (selector: string, { routes, namespace }: Target): string => {
   const namespaces = [...new Set(routes.map((route) => route.namespace))].join('|');
-  const placed = [namespace, ''].includes(namespaces)
+  const namespacedSelector = [namespace, ''].includes(namespaces)
     ? selector
-    : selector.replace(ROUTE_NAMESPACE, namespaces.includes('|') ? `(${namespaces})` : namespaces);
+    : selector.replace(ROUTE_NAMESPACE_PLACEHOLDER, namespaces.includes('|') ? `(${namespaces})` : namespaces);
   return routes.length < 2
-    ? placed
-    : placed.replaceAll('{{route}}', routes.map(({ name }) => name.replace(/[^A-Za-z0-9-]/g, '.')).join('|'));
+    ? namespacedSelector
+    : namespacedSelector.replaceAll(
+        '{{route}}',
+        routes.map(({ name }) => name.replace(/[^A-Za-z0-9-]/g, '.')).join('|'),
+      );
 };
 
-const ROUTE_NAMESPACE = /\{\{namespace\}\}(?=[^{]*\{\{route\}\})/g;
+const ROUTE_NAMESPACE_PLACEHOLDER = /\{\{namespace\}\}(?=[^{]*\{\{route\}\})/g;

@@ -9,92 +9,96 @@ import type { Cohort } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
 import { withStickyCookie } from './sticky.ts';
 
-type Resolved = UnroutedTarget;
-type Analysed = { readonly metrics: readonly unknown[] };
+type PreviewTarget = UnroutedTarget;
+type SpecWithMetrics = { readonly metrics: readonly unknown[] };
 
-const WHERE = 'preview';
+const PREVIEW_INPUT = 'preview';
 
-const named = (routers: readonly TrafficRouter[], { kind }: Cohort): string =>
+const formatSupportingRouters = (routers: readonly TrafficRouter[], { kind }: Cohort): string =>
   routers
     .filter(({ abilities }) => abilities[kind])
     .map(({ name }) => `\`${name}\``)
     .join(', ');
 
-/** The canary's pods answer the testers too: what they try out would speak for or against the version. */
-const counted = (cohort: Cohort, why: string): Finding =>
+/** Reports that canary pods would also serve the testers, whose requests would then influence the canary analysis. */
+const buildPreviewCountedFinding = (cohort: Cohort, reason: string): Finding =>
   finding(
     'preview-counted',
-    WHERE,
-    `${why}, so canary pods would serve requests with ${cohortText(cohort)}, and those requests would count in the canary analysis.`,
+    PREVIEW_INPUT,
+    `${reason}, so canary pods would serve requests with ${cohortText(cohort)}, and those requests would count in the canary analysis.`,
     'Remove `preview`. Allowing this is only safe if testers send very few requests that may fail.',
     { allow: 'counted-preview' },
   );
 
-/** The preview target, as far as this router supports it. */
-const previewFor = (
-  target: Resolved,
-  spec: Pick<Spec, 'preview' | 'match'> & Analysed,
+/** Adapts the target's preview to the router's capabilities, and reports an unsupported `preview` or `match`. */
+const configurePreview = (
+  target: PreviewTarget,
+  spec: Pick<Spec, 'preview' | 'match'> & SpecWithMetrics,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
-): { readonly target: Resolved; readonly findings: readonly Finding[] } => {
-  const { preview, ...rest } = target;
+): { readonly target: PreviewTarget; readonly findings: readonly Finding[] } => {
+  const { preview, ...targetWithoutPreview } = target;
   const cohort = spec.match ?? spec.preview;
   if (cohort === undefined) return { target, findings: [] };
-  // What keeps its versions itself has neither a pod nor a Service for them.
-  const hasPlace = spec.match === undefined ? preview !== undefined : target.canaryService !== null;
-  if (!hasPlace || router.preview === undefined || !router.abilities[cohort.kind]) {
-    const why = `Router \`${router.name}\` cannot match requests by ${cohortText(cohort)}.`;
-    const advice = `Supported routers: ${named(routers, cohort)}. With any router, you can reach the new version with \`kubectl port-forward\` to the canary Deployment.`;
-    const where = spec.match === undefined ? WHERE : 'match';
-    return { target: rest, findings: [finding('preview-unsupported', where, why, advice)] };
+  // A workload that manages its own revisions, such as a Knative Service, has no pod or Service for testers.
+  const hasPreviewBackend = spec.match === undefined ? preview !== undefined : target.canaryService !== null;
+  if (!hasPreviewBackend || router.preview === undefined || !router.abilities[cohort.kind]) {
+    const reason = `Router \`${router.name}\` cannot match requests by ${cohortText(cohort)}.`;
+    const advice = `Supported routers: ${formatSupportingRouters(routers, cohort)}. With any router, you can reach the new version with \`kubectl port-forward\` to the canary Deployment.`;
+    const where = spec.match === undefined ? PREVIEW_INPUT : 'match';
+    return { target: targetWithoutPreview, findings: [finding('preview-unsupported', where, reason, advice)] };
   }
   if (spec.match !== undefined)
-    return { target: { ...rest, preview: { cohort, own: null, match: true } }, findings: [] };
+    return { target: { ...targetWithoutPreview, preview: { cohort, own: null, match: true } }, findings: [] };
   if (router.preview.ownPod && preview?.own !== null) return { target, findings: [] };
-  const why = router.preview.ownPod
+  const reason = router.preview.ownPod
     ? 'With `canary-deployment`, no separate preview pod is created'
     : `Router \`${router.name}\` supports only one canary per route`;
-  // Without metrics no request is counted.
-  const findings = spec.metrics.length === 0 ? [] : [counted(cohort, why)];
-  return { target: { ...rest, preview: { cohort, own: null } }, findings };
+  // Without metrics there is no canary analysis for testers' requests to distort.
+  const findings = spec.metrics.length === 0 ? [] : [buildPreviewCountedFinding(cohort, reason)];
+  return { target: { ...targetWithoutPreview, preview: { cohort, own: null } }, findings };
 };
 
-/** The routing options beside the weights. */
+/**
+ * Applies `preview`, `match`, `mirror` and `sticky` to the target, and reports those that the router does not support.
+ */
 export const withPreviewAndMirror = (
-  target: Resolved,
-  spec: Pick<Spec, 'mirror' | 'preview' | 'match' | 'sticky' | 'timeoutMs' | 'surroundings'> & Analysed,
+  target: PreviewTarget,
+  spec: Pick<Spec, 'mirror' | 'preview' | 'match' | 'sticky' | 'timeoutMs' | 'surroundings'> & SpecWithMetrics,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
-): ReturnType<typeof previewFor> => {
-  const preview = previewFor(target, spec, router, routers);
-  const mirror = mirrorFor(preview.target, spec, router, routers);
+): ReturnType<typeof configurePreview> => {
+  const preview = configurePreview(target, spec, router, routers);
+  const mirror = configureMirror(preview.target, spec, router, routers);
   const sticky = withStickyCookie(mirror.target, spec, router, routers);
   return { target: sticky.target, findings: [...preview.findings, ...mirror.findings, ...sticky.findings] };
 };
 
-/** With the address by which testers reach it, now that the routes were read. */
+/** Adds the address at which testers reach the preview. The routes must already be in the cache. */
 export const withAddress = (target: Target, router: TrafficRouter, cache: ObjectCache): Target => {
   const { preview, service, routes } = target;
   if (preview === undefined || service === null) return target;
   const [address] = routes.flatMap((ref) => {
     const object = objectIn(cache, ref);
-    const found = object === null ? null : (router.preview?.address(object, service) ?? null);
-    // A path may be a pattern: its host is an address all the same.
-    return found === null ? [] : [found, found.split('/')[0] ?? ''].filter((one) => PLAIN_ADDRESS.test(one));
+    const routeAddress = object === null ? null : (router.preview?.address(object, service) ?? null);
+    // If the route's path is a pattern, the host alone is used as the address.
+    return routeAddress === null
+      ? []
+      : [routeAddress, routeAddress.split('/')[0] ?? ''].filter((candidate) => PLAIN_ADDRESS.test(candidate));
   });
   return address === undefined ? target : { ...target, preview: { ...preview, address } };
 };
 
-/** Copies of requests for the canary before its first user, as this router can send them. */
-const mirrorFor = (
-  target: Resolved,
+/** Enables traffic mirroring to the canary, or reports that the router does not support it. */
+const configureMirror = (
+  target: PreviewTarget,
   { mirror }: Pick<Spec, 'mirror'>,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
-): { readonly target: Resolved; readonly findings: readonly Finding[] } => {
+): { readonly target: PreviewTarget; readonly findings: readonly Finding[] } => {
   if (mirror === undefined) return { target, findings: [] };
   if (!router.abilities.mirror) {
-    const can = routers.filter(({ abilities }) => abilities.mirror).map(({ name }) => `\`${name}\``);
+    const supportingRouters = routers.filter(({ abilities }) => abilities.mirror).map(({ name }) => `\`${name}\``);
     return {
       target,
       findings: [
@@ -102,17 +106,17 @@ const mirrorFor = (
           'mirror-unsupported',
           'mirror',
           `Router \`${router.name}\` cannot mirror a percentage of requests.`,
-          `Remove \`mirror\`. Supported routers: ${can.join(', ')}.`,
+          `Remove \`mirror\`. Supported routers: ${supportingRouters.join(', ')}.`,
         ),
       ],
     };
   }
-  const twice = finding(
+  const sideEffectsFinding = finding(
     'mirror-repeated-requests',
     'mirror',
     `The new version would receive copies of ${formatWeight(mirror)} of requests and repeat their side effects, including orders and payments.`,
     'Allow this only if every request is idempotent, or the new version writes to a separate data store.',
     { allow: 'repeated-requests' },
   );
-  return { target: { ...target, mirrors: true }, findings: [twice] };
+  return { target: { ...target, mirrors: true }, findings: [sideEffectsFinding] };
 };

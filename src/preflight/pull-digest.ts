@@ -1,5 +1,5 @@
-// Asks a kubelet which digest an image has. The node pulls with stable's credentials, so the runner needs no access to
-// the registry.
+// Resolves an image's digest by having a kubelet pull it. The node uses stable's pull credentials, so the runner needs
+// no access to the registry.
 import { asKind } from '../kube/objects/built-in.ts';
 import { fitName, MARK_PREFIX, shortHash } from '../kube/objects/fencing-tokens.ts';
 import { registryDigest } from '../kube/objects/image-id.ts';
@@ -25,12 +25,15 @@ export interface Pulling {
   readonly stable: Deployment;
 }
 
-const LABEL = `${MARK_PREFIX}pull`;
+const PULL_POD_LABEL = `${MARK_PREFIX}pull`;
 const POLL_MS: Ms = 1_000;
-const deadline = (): AbortSignal => AbortSignal.timeout(15_000);
+const createRequestTimeout = (): AbortSignal => AbortSignal.timeout(15_000);
 
-/** What decides where stable's pods run, which credentials pull their images, and whether admission accepts them. */
-const COPIED = [
+/**
+ * The pod spec fields that determine where stable's pods run, which credentials pull their images, and whether
+ * admission accepts them.
+ */
+const COPIED_POD_FIELDS = [
   'imagePullSecrets',
   'serviceAccountName',
   'nodeSelector',
@@ -40,23 +43,27 @@ const COPIED = [
   'priorityClassName',
 ];
 
-/** A proxy would only delay the pull. */
+/** Disables sidecar injection, because a mesh proxy would only delay the image pull. */
 const NO_SIDECAR = {
   labels: { 'sidecar.istio.io/inject': 'false', 'kuma.io/sidecar-injection': 'disabled' },
   annotations: { 'linkerd.io/inject': 'disabled', 'consul.hashicorp.com/connect-inject': 'false' },
 };
 
-const only = (fields: unknown, names: readonly string[]): Fields =>
+const pickFields = (fields: unknown, names: readonly string[]): Fields =>
   Object.fromEntries(names.map((name) => [name, fieldsOf(fields)[name]]));
 
-/** It has none of stable's labels, environment or volumes, and runs `true` instead of the app. */
-const podSpec = ({ stable, timeoutMs }: Pulling, { list, index }: Container, image: string): Fields => {
+/**
+ * Builds a pod spec that only pulls the image. The pod has none of stable's labels, environment or volumes, and runs
+ * `true` instead of the app.
+ */
+const buildPullPodSpec = ({ stable, timeoutMs }: Pulling, { list, index }: Container, image: string): Fields => {
   const spec = fieldsOf(stable.template['spec']);
   const { resources, securityContext } = items(spec[list])[index] ?? {};
-  const sized = (kind: string): Fields => only(fieldsOf(resources)[kind], ['cpu', 'memory', 'ephemeral-storage']);
+  const pickResources = (kind: string): Fields =>
+    pickFields(fieldsOf(resources)[kind], ['cpu', 'memory', 'ephemeral-storage']);
   return {
-    ...only(spec, COPIED),
-    affinity: only(spec['affinity'], ['nodeAffinity']),
+    ...pickFields(spec, COPIED_POD_FIELDS),
+    affinity: pickFields(spec['affinity'], ['nodeAffinity']),
     automountServiceAccountToken: false,
     restartPolicy: 'Never',
     terminationGracePeriodSeconds: 0,
@@ -67,14 +74,14 @@ const podSpec = ({ stable, timeoutMs }: Pulling, { list, index }: Container, ima
         image,
         imagePullPolicy: 'Always',
         command: ['true'],
-        resources: { requests: sized('requests'), limits: sized('limits') },
+        resources: { requests: pickResources('requests'), limits: pickResources('limits') },
         securityContext,
       },
     ],
   };
 };
 
-const create = (
+const createKubeObject = (
   { cluster }: Pulling,
   ref: ObjectRef,
   metadata: Fields,
@@ -84,73 +91,90 @@ const create = (
   const body = toJson({ apiVersion, kind, metadata: { name, namespace, ...metadata }, ...rest });
   return cluster.send(
     { verb: 'create', ref, contentType: 'application/json', body },
-    { dryRun: false, signal: deadline() },
+    { dryRun: false, signal: createRequestTimeout() },
   );
 };
 
-/** The Role does not allow deleting pods. An empty ConfigMap of the same name owns the pod, and takes it along. */
-const remove = async ({ cluster, namespace }: Pulling, name: string, uid: string | undefined): Promise<void> => {
+/**
+ * The Role does not allow deleting pods. Instead, an empty ConfigMap owns the pod, and deleting it garbage-collects the
+ * pod.
+ */
+const deletePullPod = async ({ cluster, namespace }: Pulling, name: string, uid: string | undefined): Promise<void> => {
   if (uid === undefined) return;
   const body = { preconditions: { uid }, propagationPolicy: 'Background' };
   await cluster.send(
     { verb: 'delete', ref: objectRef(CONFIG_MAP, namespace, name), contentType: 'application/json', body },
-    { dryRun: false, signal: deadline() },
+    { dryRun: false, signal: createRequestTimeout() },
   );
 };
 
-/** Removes what killed runs left. A pod that is younger than the timeout may belong to a run that is still waiting. */
-const removeLeftovers = async (pulling: Pulling, selector: string): Promise<void> => {
-  const { cluster, clock, namespace, timeoutMs } = pulling;
-  const found = await cluster.list(listRef(POD, namespace, selector), deadline());
-  for (const { metadata } of found.kind === 'ok' ? found.value : [])
+/**
+ * Deletes the pull pods that killed runs left behind. A pod younger than the timeout is kept, because another run may
+ * still be waiting for it.
+ */
+const deleteLeftoverPullPods = async (context: Pulling, selector: string): Promise<void> => {
+  const { cluster, clock, namespace, timeoutMs } = context;
+  const podList = await cluster.list(listRef(POD, namespace, selector), createRequestTimeout());
+  for (const { metadata } of podList.kind === 'ok' ? podList.value : [])
     if (clock.now() - Date.parse(metadata.creationTimestamp ?? '') > timeoutMs)
-      await remove(pulling, metadata.name, metadata.ownerReferences?.[0]?.uid);
+      await deletePullPod(context, metadata.name, metadata.ownerReferences?.[0]?.uid);
 };
 
-/** null: not known yet. containerd reports the image also when it has no `true` and the container fails to start. */
-const digestIn = (pod: KubeObject): Result<string, string> | null => {
+/**
+ * Returns the pulled digest, an error, or null while the pull is in progress. containerd reports the digest even if the
+ * image has no `true` binary and the container fails to start.
+ */
+const readPulledDigest = (pod: KubeObject): Result<string, string> | null => {
   const status = containerStatusesOf(pod).find(({ name }) => name === 'pull');
   const id = status?.imageID ?? '';
   const digest = registryDigest(id);
   if (digest !== null) return ok(digest);
-  const isOver = id !== '' || hasFinished(pod) || status?.state?.waiting?.reason === 'CreateContainerError';
+  const isPullOver = id !== '' || hasFinished(pod) || status?.state?.waiting?.reason === 'CreateContainerError';
   const { message = 'the node does not report a registry digest' } = asKind('Pod', pod).status ?? {};
-  const why = cannotStart([pod])?.replace(/^container pull: /, '') ?? (isOver ? message : null);
-  return why === null ? null : problem(plain(why));
+  const reason = cannotStart([pod])?.replace(/^container pull: /, '') ?? (isPullOver ? message : null);
+  return reason === null ? null : problem(plain(reason));
 };
 
-const awaitDigest = async (pulling: Pulling, name: string, selector: string): Promise<Result<string, string>> => {
-  const { cluster, clock, cancelled, namespace, timeoutMs } = pulling;
-  const until = clock.now() + timeoutMs;
+const waitForPulledDigest = async (
+  context: Pulling,
+  name: string,
+  selector: string,
+): Promise<Result<string, string>> => {
+  const { cluster, clock, cancelled, namespace, timeoutMs } = context;
+  const deadline = clock.now() + timeoutMs;
   for (;;) {
-    const found = await cluster.list(listRef(POD, namespace, selector), deadline());
-    const pods = found.kind === 'ok' ? found.value.filter(({ metadata }) => metadata.name === name) : [];
-    const digest = pods[0] === undefined ? null : digestIn(pods[0]);
+    const podList = await cluster.list(listRef(POD, namespace, selector), createRequestTimeout());
+    const pods = podList.kind === 'ok' ? podList.value.filter(({ metadata }) => metadata.name === name) : [];
+    const digest = pods[0] === undefined ? null : readPulledDigest(pods[0]);
     if (digest !== null) return digest;
-    if (found.kind === 'forbidden') return problem(found.message);
-    if (cancelled.aborted || clock.now() >= until) {
-      const why = found.kind === 'ok' ? podTrouble(pods) : found.message;
+    if (podList.kind === 'forbidden') return problem(podList.message);
+    if (cancelled.aborted || clock.now() >= deadline) {
+      const reason = podList.kind === 'ok' ? podTrouble(pods) : podList.message;
       return problem(
-        `the pull did not finish within ${formatDuration(timeoutMs)}${why === null ? '' : ` (${plain(why)})`}`,
+        `the pull did not finish within ${formatDuration(timeoutMs)}${reason === null ? '' : ` (${plain(reason)})`}`,
       );
     }
     await clock.sleepUntil(clock.now() + POLL_MS, cancelled).catch(() => undefined);
   }
 };
 
-/** The digest that a node gets when it pulls `image` as this container of stable would, or why there is none. */
+/**
+ * Returns the digest that a node resolves when it pulls `image` like this container of stable, or the reason why the
+ * pull failed.
+ */
 export const pullDigest = async (
-  pulling: Pulling,
+  context: Pulling,
   container: Container,
   image: string,
 ): Promise<Result<string, string>> => {
-  const { namespace, stable, rolloutId, clock } = pulling;
+  const { namespace, stable, rolloutId, clock } = context;
   const hash = shortHash(stable.name);
-  const labels = { [MANAGED_BY]: MANAGER, [LABEL]: hash };
-  // It does not begin with the Deployment's name, by which queries select its pods.
+  const labels = { [MANAGED_BY]: MANAGER, [PULL_POD_LABEL]: hash };
+  // The pod's name must not start with the Deployment's name, because metric queries select stable's pods by that
+  // prefix.
   const name = fitName(`canary-pull-${stable.name}-${shortHash(`${rolloutId} ${image} ${clock.now()}`)}`, 63);
-  await removeLeftovers(pulling, `${LABEL}=${hash}`);
-  const owner = await create(pulling, objectRef(CONFIG_MAP, namespace, name), { labels }, {});
+  await deleteLeftoverPullPods(context, `${PULL_POD_LABEL}=${hash}`);
+  const owner = await createKubeObject(context, objectRef(CONFIG_MAP, namespace, name), { labels }, {});
   if (owner.kind !== 'ok') return problem(plain(owner.message));
   try {
     const metadata = {
@@ -158,10 +182,12 @@ export const pullDigest = async (
       annotations: NO_SIDECAR.annotations,
       ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid: owner.value.metadata.uid }],
     };
-    const spec = podSpec(pulling, container, image);
-    const pod = await create(pulling, objectRef(POD, namespace, name), metadata, { spec });
-    return pod.kind === 'ok' ? await awaitDigest(pulling, name, `${LABEL}=${hash}`) : problem(plain(pod.message));
+    const spec = buildPullPodSpec(context, container, image);
+    const pod = await createKubeObject(context, objectRef(POD, namespace, name), metadata, { spec });
+    return pod.kind === 'ok'
+      ? await waitForPulledDigest(context, name, `${PULL_POD_LABEL}=${hash}`)
+      : problem(plain(pod.message));
   } finally {
-    await remove(pulling, name, owner.value.metadata.uid);
+    await deletePullPod(context, name, owner.value.metadata.uid);
   }
 };

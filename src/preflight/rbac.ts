@@ -21,19 +21,20 @@ import { missingNamespace } from './validate-namespace.ts';
 
 // Checks RBAC permissions, and prints the Role for missing ones.
 
-/** Above a Role and its RoleBinding. */
-const APPLY = 'Ask a cluster admin to apply this Role and RoleBinding:';
-const APPLY_ALL = 'Ask a cluster admin to apply these Roles and RoleBindings:';
+/** The advice that is printed above a Role and its RoleBinding. */
+const APPLY_ROLE_ADVICE = 'Ask a cluster admin to apply this Role and RoleBinding:';
+const APPLY_ROLES_ADVICE = 'Ask a cluster admin to apply these Roles and RoleBindings:';
 
-/** Resources; more are in the Role below. */
-const MOST_NAMED = 3;
+/** A message names at most this many resources. The printed Role lists all of them. */
+const MAX_NAMED_RESOURCES = 3;
 
 /** The denied verbs on one resource. */
-type Missing = Permission & { readonly namespace: string };
+type DeniedPermission = Permission & { readonly namespace: string };
 
 /**
- * Checks all permissions at once with SelfSubjectAccessReview. Returns one finding, with a Role and RoleBinding for the
- * missing ones in each namespace. `isDenied`: a call was already denied, so missing conditional ones are enough.
+ * Checks all permissions at once with SelfSubjectAccessReview. Reports the missing ones in one finding, with a Role and
+ * RoleBinding for each namespace. If `isDenied` is set, an API call was already denied, so missing conditional
+ * permissions alone are reported too.
  */
 export const checkRbac = async (
   cluster: Cluster,
@@ -42,47 +43,69 @@ export const checkRbac = async (
   signal: AbortSignal,
   { isDenied = false }: { readonly isDenied?: boolean } = {},
 ): Promise<readonly Finding[]> => {
-  const placed = permissions.map((one) => ({ ...one, namespace: one.namespace ?? namespace }));
-  const tiers = tiersOf(placed);
-  const missing = await missingPermissions(cluster, tiers.required, namespace, signal);
-  if (!('denied' in missing)) return [missing.problem];
-  if (missing.denied.length === 0 && !isDenied) return [];
-  const possible = await missingPermissions(cluster, tiers.conditional, namespace, signal);
-  if (!('denied' in possible)) return [possible.problem];
-  const named = missing.denied.length === 0 ? possible.denied : missing.denied;
-  if (named.length === 0) return [];
-  const user = await actorOf(cluster, signal);
-  if (user === NOBODY) return [unknownCredentials(cluster)];
-  const countIn = (one: string, all: readonly Permission[]): number =>
-    countOf(all.filter((each) => each.namespace === one));
-  const closed = byNamespace(missing.denied, namespace)
-    .map(([one]) => one)
-    .filter((one) => countIn(one, missing.denied) === countIn(one, tiers.required));
-  const wrong = await Promise.all(closed.map((one) => wrongNamespace(cluster, one, user, signal)));
-  const isRight = (one: Pick<Missing, 'namespace'>): boolean => (wrong[closed.indexOf(one.namespace)] ?? null) === null;
+  const namespacedPermissions = permissions.map((permission) => ({
+    ...permission,
+    namespace: permission.namespace ?? namespace,
+  }));
+  const tiers = tiersOf(namespacedPermissions);
+  const requiredResult = await missingPermissions(cluster, tiers.required, namespace, signal);
+  if (!('denied' in requiredResult)) return [requiredResult.problem];
+  if (requiredResult.denied.length === 0 && !isDenied) return [];
+  const conditionalResult = await missingPermissions(cluster, tiers.conditional, namespace, signal);
+  if (!('denied' in conditionalResult)) return [conditionalResult.problem];
+  const reportedPermissions = requiredResult.denied.length === 0 ? conditionalResult.denied : requiredResult.denied;
+  if (reportedPermissions.length === 0) return [];
+  const user = await readAuthenticatedUser(cluster, signal);
+  if (user === ANONYMOUS_USER) return [buildAnonymousUserFinding(cluster)];
+  const countVerbsInNamespace = (namespaceName: string, permissionList: readonly Permission[]): number =>
+    countVerbs(permissionList.filter((permission) => permission.namespace === namespaceName));
+  const fullyDeniedNamespaces = byNamespace(requiredResult.denied, namespace)
+    .map(([namespaceName]) => namespaceName)
+    .filter(
+      (namespaceName) =>
+        countVerbsInNamespace(namespaceName, requiredResult.denied) ===
+        countVerbsInNamespace(namespaceName, tiers.required),
+    );
+  const namespaceFindings = await Promise.all(
+    fullyDeniedNamespaces.map((namespaceName) => checkWrongNamespace(cluster, namespaceName, user, signal)),
+  );
+  const hasValidNamespace = (permission: Pick<DeniedPermission, 'namespace'>): boolean =>
+    (namespaceFindings[fullyDeniedNamespaces.indexOf(permission.namespace)] ?? null) === null;
   // Credentials with no permissions in a namespace also lack the optional ones.
-  const granted = [
-    ...missing.denied,
-    ...possible.denied.map((one) => ({ ...conditional(one, one.why), namespace: one.namespace })),
-    ...placed.filter((one) => closed.includes(one.namespace)),
+  const permissionsToGrant = [
+    ...requiredResult.denied,
+    ...conditionalResult.denied.map((permission) => ({
+      ...conditional(permission, permission.why),
+      namespace: permission.namespace,
+    })),
+    ...namespacedPermissions.filter((permission) => fullyDeniedNamespaces.includes(permission.namespace)),
   ];
-  const grant = named.some(isRight)
-    ? [missingFinding(named.filter(isRight), granted.filter(isRight), namespace, user)]
+  const roleFindings = reportedPermissions.some(hasValidNamespace)
+    ? [
+        buildMissingRbacFinding(
+          reportedPermissions.filter(hasValidNamespace),
+          permissionsToGrant.filter(hasValidNamespace),
+          namespace,
+          user,
+        ),
+      ]
     : [];
-  const misnamed = wrong.filter((one) => one !== null);
-  return isRight({ namespace }) ? [...grant, ...misnamed] : [...misnamed, ...grant];
+  const wrongNamespaceFindings = namespaceFindings.filter((namespaceFinding) => namespaceFinding !== null);
+  return hasValidNamespace({ namespace })
+    ? [...roleFindings, ...wrongNamespaceFindings]
+    : [...wrongNamespaceFindings, ...roleFindings];
 };
 
-const countOf = (denied: readonly Permission[]): number => denied.reduce((sum, { verbs }) => sum + verbs.length, 0);
+const countVerbs = (denied: readonly Permission[]): number => denied.reduce((sum, { verbs }) => sum + verbs.length, 0);
 
-/** Of these permissions, those verbs that are refused. */
+/** Returns the permissions that RBAC denies, each reduced to its denied verbs. */
 export const missingPermissions = async (
   cluster: Cluster,
   permissions: readonly Permission[],
   namespace: string,
   signal: AbortSignal,
-): Promise<{ readonly denied: readonly Missing[] } | { readonly problem: Finding }> => {
-  const questions = permissions.flatMap((permission) =>
+): Promise<{ readonly denied: readonly DeniedPermission[] } | { readonly problem: Finding }> => {
+  const accessReviews = permissions.flatMap((permission) =>
     permission.verbs.map((verb): AccessQuestion & { readonly permission: Permission } => ({
       permission,
       verb,
@@ -92,119 +115,136 @@ export const missingPermissions = async (
       name: permission.name ?? null,
     })),
   );
-  const answers = await cluster.can(questions, signal);
-  if (answers.kind !== 'ok') {
-    const problem = problemFinding(answers, 'SelfSubjectAccessReview', cluster.server);
-    // Every API server has this kind.
+  const response = await cluster.can(accessReviews, signal);
+  if (response.kind !== 'ok') {
+    const problem = problemFinding(response, 'SelfSubjectAccessReview', cluster.server);
+    // Every Kubernetes API server serves SelfSubjectAccessReview, so a 404 means that the server address is wrong.
     const advice = `No Kubernetes API server was found at ${cluster.server}. Check \`server\` in the kubeconfig, including its path.`;
-    return { problem: answers.kind === 'missing' ? { ...problem, advice } : problem };
+    return { problem: response.kind === 'missing' ? { ...problem, advice } : problem };
   }
-  const refused = questions.filter((_, index) => answers.value[index] !== true);
-  const denied = permissions.flatMap((permission): readonly Missing[] => {
-    const verbs = refused.filter((question) => question.permission === permission).map(({ verb }) => verb);
-    const { optional: _optional, ...needed } = permission;
-    return verbs.length === 0 ? [] : [{ ...needed, verbs, namespace: permission.namespace ?? namespace }];
+  const deniedReviews = accessReviews.filter((_, index) => response.value[index] !== true);
+  const denied = permissions.flatMap((permission): readonly DeniedPermission[] => {
+    const verbs = deniedReviews
+      .filter((accessReview) => accessReview.permission === permission)
+      .map(({ verb }) => verb);
+    const { optional: _optional, ...requiredPart } = permission;
+    return verbs.length === 0 ? [] : [{ ...requiredPart, verbs, namespace: permission.namespace ?? namespace }];
   });
   return { denied };
 };
 
-const unknownCredentials = ({ server }: Cluster): Finding =>
+const buildAnonymousUserFinding = ({ server }: Cluster): Finding =>
   finding(
     'rbac-anonymous',
     'kubeconfig',
-    `${server} does not recognize these credentials and treats them as ${NOBODY}.`,
+    `${server} does not recognize these credentials and treats them as ${ANONYMOUS_USER}.`,
     'Check that the kubeconfig has a token or client certificate for this cluster.',
   );
 
 /**
- * If everything is denied, the namespace may not exist, or be a typo for one that these credentials can use. null: the
- * name looks correct.
+ * Checks a namespace in which every permission is denied. It may not exist, or may be a typo for one that the
+ * credentials can use. Returns null if the name looks correct.
  */
-const wrongNamespace = async (
+const checkWrongNamespace = async (
   cluster: Cluster,
   namespace: string,
   user: string | null,
   signal: AbortSignal,
 ): Promise<Finding | null> => {
-  const gone = await missingNamespace(cluster, namespace, signal);
-  if (gone !== null) return gone;
-  const home = /^system:serviceaccount:([^:]+):/.exec(user ?? '')?.[1];
-  const near = nearest(
+  const missingFinding = await missingNamespace(cluster, namespace, signal);
+  if (missingFinding !== null) return missingFinding;
+  const serviceAccountNamespace = /^system:serviceaccount:([^:]+):/.exec(user ?? '')?.[1];
+  const nearestName = nearest(
     namespace,
-    [cluster.defaultNamespace, home ?? ''].filter((one) => one !== '' && one !== namespace),
+    [cluster.defaultNamespace, serviceAccountNamespace ?? ''].filter(
+      (namespaceName) => namespaceName !== '' && namespaceName !== namespace,
+    ),
   );
-  if (near === null) return null;
-  const question = {
+  if (nearestName === null) return null;
+  const accessReview = {
     verb: 'get',
     group: groupOf(DEPLOYMENT),
     resource: DEPLOYMENT.plural,
-    namespace: near,
+    namespace: nearestName,
     name: null,
   };
-  const answer = await cluster.can([question], signal);
-  if (answer.kind !== 'ok' || answer.value[0] !== true) return null;
+  const response = await cluster.can([accessReview], signal);
+  if (response.kind !== 'ok' || response.value[0] !== true) return null;
   return finding(
     'rbac-wrong-namespace',
     `Namespace ${namespace}`,
-    `These credentials have no RBAC permissions in namespace ${namespace}, but do have some in ${near}.`,
-    `Did you mean "${near}"?`,
+    `These credentials have no RBAC permissions in namespace ${namespace}, but do have some in ${nearestName}.`,
+    `Did you mean "${nearestName}"?`,
   );
 };
 
-const missingText = (denied: readonly Permission[]): string => {
+const formatDeniedPermissions = (denied: readonly Permission[]): string => {
   const names = denied.map(
     ({ resource, verbs, name }) => `${resource}${name === undefined ? '' : ` (${name})`}: ${verbs.join(', ')}`,
   );
-  const more = names.length > MOST_NAMED ? `; and ${names.length - MOST_NAMED} more` : '';
-  return `${names.slice(0, MOST_NAMED).join('; ')}${more}`;
+  const omittedText = names.length > MAX_NAMED_RESOURCES ? `; and ${names.length - MAX_NAMED_RESOURCES} more` : '';
+  return `${names.slice(0, MAX_NAMED_RESOURCES).join('; ')}${omittedText}`;
 };
 
-const missingFinding = (
-  denied: readonly Missing[],
-  granted: readonly Permission[],
+const buildMissingRbacFinding = (
+  denied: readonly DeniedPermission[],
+  permissionsToGrant: readonly Permission[],
   namespace: string,
   user: string | null,
 ): Finding => {
-  const places = byNamespace(denied, namespace);
-  const grants = byNamespace(granted, namespace).map(([one, own]) => grantYaml(own, one, user));
+  const deniedByNamespace = byNamespace(denied, namespace);
+  const grants = byNamespace(permissionsToGrant, namespace).map(([namespaceName, namespacePermissions]) =>
+    grantYaml(namespacePermissions, namespaceName, user),
+  );
   return finding(
     'rbac-missing',
-    `Namespace ${places[0]?.[0] ?? namespace}`,
-    places.map(([one, own]) => `Missing RBAC permissions in namespace ${one} on ${missingText(own)}.`).join(' '),
-    `${grants.length === 1 ? APPLY : APPLY_ALL}\n${grants.join('---\n')}`,
+    `Namespace ${deniedByNamespace[0]?.[0] ?? namespace}`,
+    deniedByNamespace
+      .map(
+        ([namespaceName, namespacePermissions]) =>
+          `Missing RBAC permissions in namespace ${namespaceName} on ${formatDeniedPermissions(namespacePermissions)}.`,
+      )
+      .join(' '),
+    `${grants.length === 1 ? APPLY_ROLE_ADVICE : APPLY_ROLES_ADVICE}\n${grants.join('---\n')}`,
   );
 };
 
-/** A permission with only `list` is for route discovery: see `permissions` of the port. */
-const isForFinding = ({ verbs }: Permission): boolean => verbs.every((verb) => verb === 'list');
+/**
+ * A router permission with only the `list` verb is needed just for route discovery. See `TrafficRouter.permissions`.
+ */
+const isDiscoveryOnlyPermission = ({ verbs }: Permission): boolean => verbs.every((verb) => verb === 'list');
 
 /**
- * The router's permissions on the kinds in `words`. `found`: whether the routes were discovered; named routes do not
- * need `list`.
+ * Lists the router's RBAC permissions for the route kinds in `routePrefixes`. The `list` permission is included only
+ * for discovered routes, because named routes do not need it.
  */
 export const routePermissions = (
   { kinds, permissions }: TrafficRouter,
-  words: readonly string[],
-  found: boolean,
+  routePrefixes: readonly string[],
+  isRouteDiscovered: boolean,
 ): readonly Permission[] =>
   permissions.filter((permission) => {
-    const ofKinds = kinds.filter((kind) => kind.plural === permission.resource && groupOf(kind) === permission.group);
-    if (ofKinds.length === 0) return true;
-    const isChosen = ofKinds.some(({ aliases }) => aliases.some((alias) => words.includes(alias)));
-    return isChosen && (found || !isForFinding(permission));
+    const matchingKinds = kinds.filter(
+      (kind) => kind.plural === permission.resource && groupOf(kind) === permission.group,
+    );
+    if (matchingKinds.length === 0) return true;
+    const isChosen = matchingKinds.some(({ aliases }) => aliases.some((alias) => routePrefixes.includes(alias)));
+    return isChosen && (isRouteDiscovered || !isDiscoveryOnlyPermission(permission));
   });
 
 /** The router's permissions for the routes that `route` names, each in its own namespace. */
 export const namedRoutePermissions = (router: TrafficRouter, choice: Spec['route']): readonly Permission[] => {
   if (choice?.kind !== 'objects') return routePermissions(router, [], false);
-  const ofAll = routePermissions(router, [], false);
+  const sharedPermissions = routePermissions(router, [], false);
   const byNamespace = Map.groupBy(choice.routes, ({ namespace }) => namespace);
   return [...byNamespace].flatMap(([namespace, routes]) =>
     routePermissions(
       router,
       routes.map(({ kind }) => kind),
       false,
-    ).map((one) => (namespace === undefined || ofAll.includes(one) ? one : { ...one, namespace })),
+    ).map((permission) =>
+      namespace === undefined || sharedPermissions.includes(permission) ? permission : { ...permission, namespace },
+    ),
   );
 };
 
@@ -212,49 +252,49 @@ export const namedRoutePermissions = (router: TrafficRouter, choice: Spec['route
 export const previewPermissions = (
   { preview, match }: Pick<Spec, 'preview' | 'match'>,
   router: TrafficRouter,
-  words: readonly string[],
+  routePrefixes: readonly string[],
 ): readonly Permission[] =>
   (match ?? preview) === undefined || router.preview === undefined
     ? []
-    : routePermissions({ ...router, permissions: router.preview.permissions }, words, false);
+    : routePermissions({ ...router, permissions: router.preview.permissions }, routePrefixes, false);
 
-interface LateInput {
+interface TargetRbacInput {
   readonly spec: Pick<Spec, 'route' | 'preview' | 'match'>;
   readonly cluster: Cluster;
   readonly namespace: string;
   readonly signal: AbortSignal;
 }
 
-const AUTOSCALERS = ['HorizontalPodAutoscaler', 'ScaledObject'];
+const AUTOSCALER_KINDS = ['HorizontalPodAutoscaler', 'ScaledObject'];
 
-const permissionOn = (ref: ObjectRef, verbs: readonly string[], why: string): Permission => ({
+const buildPermission = (ref: ObjectRef, verbs: readonly string[], why: string): Permission => ({
   group: groupOf(ref),
   resource: ref.plural,
   verbs,
   why,
 });
 
-/** What is optional in the Role until something scales stable. */
-const autoscalerPermissions = ({ autoscaler, companions }: Target): readonly Permission[] =>
+/** Lists the RBAC permissions that become required if stable has an autoscaler. They are otherwise optional. */
+const listAutoscalerPermissions = ({ autoscaler, companions }: Target): readonly Permission[] =>
   mergePermissions([
     ...(autoscaler === null
       ? []
-      : [permissionOn(autoscaler.ref, ['get', 'patch'], "pin stable's autoscaler during the rollout")]),
+      : [buildPermission(autoscaler.ref, ['get', 'patch'], "pin stable's autoscaler during the rollout")]),
     ...companions
-      .filter(({ ref }) => AUTOSCALERS.includes(ref.kind))
+      .filter(({ ref }) => AUTOSCALER_KINDS.includes(ref.kind))
       .map(({ ref }) =>
-        permissionOn(ref, ['get', 'create', 'patch', 'delete'], "create and delete the canary's autoscaler"),
+        buildPermission(ref, ['get', 'create', 'patch', 'delete'], "create and delete the canary's autoscaler"),
       ),
   ]);
 
-/** The permissions for policies that are copied by default. */
-const permissionsForCopies = ({ companions }: Target): readonly Permission[] =>
+/** Lists the RBAC permissions to create and delete the canary's copies of policies and other resources. */
+const listCopiedResourcePermissions = ({ companions }: Target): readonly Permission[] =>
   copyPermissions([...new Set(companions.flatMap(({ ref }) => copiedKindOf(ref) ?? []))]);
 
 /** The permissions for stable's autoscaler and for the canary's copies of policies. */
 export const permissionsOfTarget = (target: Target): readonly Permission[] => [
-  ...autoscalerPermissions(target),
-  ...permissionsForCopies(target),
+  ...listAutoscalerPermissions(target),
+  ...listCopiedResourcePermissions(target),
 ];
 
 /** Checks the permissions that stable's autoscaler requires. Returns one finding, with a Role. */
@@ -264,38 +304,38 @@ export const checkAutoscalerRbac = async (
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
   const { namespace, deployment } = target;
-  const missing = await missingPermissions(cluster, autoscalerPermissions(target), namespace, signal);
-  if (!('denied' in missing)) return [missing.problem];
-  const [first] = missing.denied;
+  const result = await missingPermissions(cluster, listAutoscalerPermissions(target), namespace, signal);
+  if (!('denied' in result)) return [result.problem];
+  const [first] = result.denied;
   if (first === undefined) return [];
-  const names = missing.denied.map(({ verbs, resource }) => `${resource}: ${verbs.join(', ')}`).join('; ');
+  const names = result.denied.map(({ verbs, resource }) => `${resource}: ${verbs.join(', ')}`).join('; ');
   return [
     finding(
       'rbac-autoscaler',
       first.resource,
       `Deployment ${namespace}/${deployment} has an autoscaler, which could scale stable down during the rollout. Missing RBAC permissions in namespace ${namespace} on ${names}.`,
-      `${APPLY}\n${grantYaml(missing.denied, namespace, await actorOf(cluster, signal))}`,
+      `${APPLY_ROLE_ADVICE}\n${grantYaml(result.denied, namespace, await readAuthenticatedUser(cluster, signal))}`,
     ),
   ];
 };
 
 /** Checks the permissions that depend on the target: those on a discovered route and on stable's autoscaler. */
 export const checkLateRbac = async (
-  { spec, cluster, namespace, signal }: LateInput,
+  { spec, cluster, namespace, signal }: TargetRbacInput,
   target: Target,
   permissions: readonly Permission[],
   { router, words }: Pick<Chosen, 'router' | 'words'>,
 ): Promise<{ readonly found: readonly Finding[]; readonly needed: readonly Permission[] }> => {
-  const ofRoute = [
+  const routeRbac = [
     ...(spec.route === null ? routePermissions(router, words, true) : []),
     ...previewPermissions(spec, router, words),
   ];
-  const needed = [...permissions, ...ofRoute, ...permissionsOfTarget(target)];
-  const found = await Promise.all([
-    ofRoute.length === 0 ? [] : checkRbac(cluster, ofRoute, namespace, signal),
+  const neededPermissions = [...permissions, ...routeRbac, ...permissionsOfTarget(target)];
+  const findingLists = await Promise.all([
+    routeRbac.length === 0 ? [] : checkRbac(cluster, routeRbac, namespace, signal),
     checkAutoscalerRbac(cluster, target, signal),
   ]);
-  return { found: found.flat(), needed };
+  return { found: findingLists.flat(), needed: neededPermissions };
 };
 
 const SELF_SUBJECT_REVIEW: ResourceKind = {
@@ -304,19 +344,22 @@ const SELF_SUBJECT_REVIEW: ResourceKind = {
   plural: 'selfsubjectreviews',
 };
 
-/** RBAC's refusal: k8s.io/apiserver pkg/endpoints/handlers/responsewriters/errors.go, `forbiddenMessage`. */
-const REFUSED = /(?:^|: |is forbidden: )User "([^"\\]+)" cannot /;
+/**
+ * Extracts the user name from an RBAC 403 message. See `forbiddenMessage` in k8s.io/apiserver
+ * pkg/endpoints/handlers/responsewriters/errors.go.
+ */
+const FORBIDDEN_USER_PATTERN = /(?:^|: |is forbidden: )User "([^"\\]+)" cannot /;
 
 /** The API server's user name for unauthenticated requests. */
-const NOBODY = 'system:anonymous';
+const ANONYMOUS_USER = 'system:anonymous';
 
 /**
- * The authenticated user name, or null. The request persists nothing (kubernetes
+ * Returns the authenticated user's name, or null. A SelfSubjectReview persists nothing (kubernetes
  * pkg/registry/authentication/selfsubjectreview/rest.go), and a 403 response names the user too.
  */
-const actorOf = async (cluster: Pick<Cluster, 'send'>, signal: AbortSignal): Promise<string | null> => {
+const readAuthenticatedUser = async (cluster: Pick<Cluster, 'send'>, signal: AbortSignal): Promise<string | null> => {
   const { apiVersion, kind } = SELF_SUBJECT_REVIEW;
-  const answer = await cluster.send(
+  const response = await cluster.send(
     {
       verb: 'create',
       ref: objectRef(SELF_SUBJECT_REVIEW, '', ''),
@@ -325,6 +368,6 @@ const actorOf = async (cluster: Pick<Cluster, 'send'>, signal: AbortSignal): Pro
     },
     { dryRun: true, signal },
   );
-  if (answer.kind !== 'ok') return REFUSED.exec(answer.message)?.[1] ?? null;
-  return textOf(fieldsOf(fieldsOf(answer.value['status'])['userInfo'])['username']);
+  if (response.kind !== 'ok') return FORBIDDEN_USER_PATTERN.exec(response.message)?.[1] ?? null;
+  return textOf(fieldsOf(fieldsOf(response.value['status'])['userInfo'])['username']);
 };

@@ -4,66 +4,78 @@ import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { ClusterRule, Situation } from '../ports/rule.ts';
 import { mergeCaches } from '../rollout/reconciler/observe.ts';
 
-type Listed = CallResult<readonly KubeObject[]>;
+type ListResponse = CallResult<readonly KubeObject[]>;
 
-/** Looks for every check, from what was read and from lists of their own. What cannot be read is reported as not checked. */
+/**
+ * Runs every cluster check on the cached objects and on the lists that the check requests. Kinds that cannot be listed
+ * are reported as not checked.
+ */
 export const runRules = async (
   cluster: Cluster,
-  rules: readonly ClusterRule[],
-  situation: Situation,
+  checks: readonly ClusterRule[],
+  context: Situation,
   cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
-  const required = new Set(rules.flatMap(({ reads }) => reads(situation, cache)).map(refKey));
-  const wanted = rules.flatMap(({ reads, optional }) => [
-    ...reads(situation, cache),
-    ...(optional?.(situation, cache) ?? []),
+  const requiredKeys = new Set(checks.flatMap(({ reads }) => reads(context, cache)).map(refKey));
+  const allRefs = checks.flatMap(({ reads, optional }) => [
+    ...reads(context, cache),
+    ...(optional?.(context, cache) ?? []),
   ]);
-  const unique = [...new Map(wanted.map((ref) => [refKey(ref), ref])).values()];
-  const missing = unique.filter((ref) => !cache.lists.has(refKey(ref)));
-  const answers = await Promise.all(
-    missing.map(async (ref) => ({ ref, answer: await listServed(cluster, ref, signal) })),
+  const uniqueRefs = [...new Map(allRefs.map((ref) => [refKey(ref), ref])).values()];
+  const uncachedRefs = uniqueRefs.filter((ref) => !cache.lists.has(refKey(ref)));
+  const responses = await Promise.all(
+    uncachedRefs.map(async (ref) => ({ ref, answer: await listInServedVersion(cluster, ref, signal) })),
   );
   const lists = new Map(
-    answers.flatMap(({ ref, answer }) => {
-      const listed = listIn(answer);
-      return listed === null ? [] : [[refKey(ref), listed] as const];
+    responses.flatMap(({ ref, answer }) => {
+      const objects = getListedObjects(answer);
+      return objects === null ? [] : [[refKey(ref), objects] as const];
     }),
   );
-  const all = mergeCaches(cache, { objects: new Map(), lists });
-  const unread = answers.filter(({ ref, answer }) => required.has(refKey(ref)) && listIn(answer) === null);
-  return [...rules.flatMap((rule) => rule.find(situation, all)), ...notChecked(unread)];
+  const mergedCache = mergeCaches(cache, { objects: new Map(), lists });
+  const unreadableLists = responses.filter(
+    ({ ref, answer }) => requiredKeys.has(refKey(ref)) && getListedObjects(answer) === null,
+  );
+  return [...checks.flatMap((check) => check.find(context, mergedCache)), ...reportUnreadableKinds(unreadableLists)];
 };
 
 /**
- * A kind may be served in a different version. A kind that is not served at all still returns 403 without permissions,
- * so discovery decides.
+ * Lists a kind, retrying in another API version if the cluster serves only that. Without RBAC permissions, even a kind
+ * that is not served returns 403, so API discovery decides whether it exists.
  */
-const listServed = async (cluster: Cluster, ref: ListRef, signal: AbortSignal): Promise<Listed> => {
-  const answer = await cluster.list(ref, signal);
-  if (answer.kind !== 'missing' && answer.kind !== 'forbidden') return answer;
-  const versions = await cluster.discover([ref], signal);
-  if (versions.kind !== 'ok') return answer;
-  const [found = []] = versions.value;
-  const [served] = found;
-  if (served === undefined) return { kind: 'missing', message: `${ref.plural} are not served` };
-  const isOther = answer.kind === 'missing' && !found.includes(ref.apiVersion);
-  return isOther ? cluster.list({ ...ref, apiVersion: served }, signal) : answer;
+const listInServedVersion = async (cluster: Cluster, ref: ListRef, signal: AbortSignal): Promise<ListResponse> => {
+  const response = await cluster.list(ref, signal);
+  if (response.kind !== 'missing' && response.kind !== 'forbidden') return response;
+  const discovery = await cluster.discover([ref], signal);
+  if (discovery.kind !== 'ok') return response;
+  const [servedVersions = []] = discovery.value;
+  const [servedVersion] = servedVersions;
+  if (servedVersion === undefined) return { kind: 'missing', message: `${ref.plural} are not served` };
+  const needsOtherVersion = response.kind === 'missing' && !servedVersions.includes(ref.apiVersion);
+  return needsOtherVersion ? cluster.list({ ...ref, apiVersion: servedVersion }, signal) : response;
 };
 
-/** null: it may be there, and could not be read. A kind that is not served has no objects. */
-const listIn = (answer: Listed): readonly KubeObject[] | null =>
-  answer.kind === 'ok' ? answer.value : answer.kind === 'missing' ? [] : null;
+/**
+ * Returns the listed objects, or null if the kind may exist but could not be read. A kind that is not served has no
+ * objects.
+ */
+const getListedObjects = (response: ListResponse): readonly KubeObject[] | null =>
+  response.kind === 'ok' ? response.value : response.kind === 'missing' ? [] : null;
 
 /**
- * One finding for all unreadable kinds. Leaving an optional permission out of the Role is a choice, so it is a note. It is a
+ * Returns one finding for all unreadable kinds. It is a note if the Role just omits an optional permission. It is a
  * warning if a read failed for another reason, or if the canary could run outside stable's network policies.
  */
-const notChecked = (unread: readonly { readonly ref: ListRef; readonly answer: Listed }[]): readonly Finding[] => {
-  if (unread.length === 0) return [];
-  const kinds = [...new Set(unread.map(({ ref }) => ref.kind))].sort().join(', ');
-  const reasons = [...new Set(unread.map(({ answer }) => answer.kind))].sort().join(', ');
-  const isNote = unread.every(({ ref, answer }) => answer.kind === 'forbidden' && !ref.kind.endsWith('NetworkPolicy'));
+const reportUnreadableKinds = (
+  unreadableLists: readonly { readonly ref: ListRef; readonly answer: ListResponse }[],
+): readonly Finding[] => {
+  if (unreadableLists.length === 0) return [];
+  const kinds = [...new Set(unreadableLists.map(({ ref }) => ref.kind))].sort().join(', ');
+  const reasons = [...new Set(unreadableLists.map(({ answer }) => answer.kind))].sort().join(', ');
+  const isNote = unreadableLists.every(
+    ({ ref, answer }) => answer.kind === 'forbidden' && !ref.kind.endsWith('NetworkPolicy'),
+  );
   return [
     finding(
       'rbac-unreadable',
@@ -75,5 +87,5 @@ const notChecked = (unread: readonly { readonly ref: ListRef; readonly answer: L
   ];
 };
 
-export const rulePermissions = (rules: readonly ClusterRule[]): readonly Permission[] =>
-  rules.flatMap(({ permissions }) => permissions);
+export const rulePermissions = (checks: readonly ClusterRule[]): readonly Permission[] =>
+  checks.flatMap(({ permissions }) => permissions);

@@ -28,51 +28,70 @@ interface CopiesInput {
   readonly signal: AbortSignal;
 }
 
-/** Listing these is optional. Unreadable kinds are omitted, and the rules report that. */
+/**
+ * Adds monitors and ResourceQuotas to the cache. Listing them is optional, so unreadable kinds are omitted and the
+ * cluster checks report that.
+ */
 const withMonitorsAndQuotas = async (
   { cluster, signal }: CopiesInput,
-  discovered: ObjectCache,
+  discoveryCache: ObjectCache,
   namespace: string,
 ): Promise<ObjectCache> => {
   const refs = [...MONITOR_KINDS.map((kind) => COPIED[kind]), RESOURCE_QUOTA].map((type) => listRef(type, namespace));
-  const read = await Promise.all(refs.map((ref) => readAll(cluster, [ref], signal)));
-  return read.reduce((all, one) => (one.kind === 'read' ? mergeCaches(one.seen, all) : all), discovered);
+  const readResults = await Promise.all(refs.map((ref) => readAll(cluster, [ref], signal)));
+  return readResults.reduce(
+    (merged, readResult) => (readResult.kind === 'read' ? mergeCaches(readResult.seen, merged) : merged),
+    discoveryCache,
+  );
 };
 
-const roomIn = (quota: KubeObject, existing: number): number => {
+const countRemainingServiceQuota = (quota: KubeObject, existingCount: number): number => {
   const { spec, status } = asKind('ResourceQuota', quota);
   const limits = status?.hard ?? spec?.hard;
-  const left = (name: string): number =>
+  const countRemaining = (name: string): number =>
     (quantityOf(limits?.[name]) ?? Number.POSITIVE_INFINITY) -
-    Math.max(quantityOf(status?.used?.[name]) ?? 0, existing);
-  return Math.min(left('services'), left('count/services'));
+    Math.max(quantityOf(status?.used?.[name]) ?? 0, existingCount);
+  return Math.min(countRemaining('services'), countRemaining('count/services'));
 };
 
-/** Each dry run is counted by itself: with room for one more Service, both the canary's and the copy would pass it. */
-const withoutRoom = (cache: ObjectCache, target: Target, copies: readonly CopiedResource[]): string | null => {
+/**
+ * Explains which ResourceQuota cannot fit all new Services, or returns null. Dry runs miss this, because each is
+ * counted alone: with room for one Service, both the canary's and the copy would be accepted.
+ */
+const explainServiceQuotaShortage = (
+  cache: ObjectCache,
+  target: Target,
+  copies: readonly CopiedResource[],
+): string | null => {
   const { namespace, canaryService, preview } = target;
-  const others = [canaryService, preview?.own ?? null].filter((one) => one !== null).length;
-  const needed = others + copies.filter(({ ref }) => ref.kind === SERVICE.kind).length;
-  const existing = listIn(cache, listRef(SERVICE, namespace)).length;
-  const full = listIn(cache, listRef(RESOURCE_QUOTA, namespace)).find((quota) => roomIn(quota, existing) < needed);
-  return full === undefined ? null : `ResourceQuota ${full.metadata.name} does not allow ${needed} more Services`;
+  const otherServiceCount = [canaryService, preview?.own ?? null].filter((service) => service !== null).length;
+  const neededCount = otherServiceCount + copies.filter(({ ref }) => ref.kind === SERVICE.kind).length;
+  const existingCount = listIn(cache, listRef(SERVICE, namespace)).length;
+  const exhaustedQuota = listIn(cache, listRef(RESOURCE_QUOTA, namespace)).find(
+    (quota) => countRemainingServiceQuota(quota, existingCount) < neededCount,
+  );
+  return exhaustedQuota === undefined
+    ? null
+    : `ResourceQuota ${exhaustedQuota.metadata.name} does not allow ${neededCount} more Services`;
 };
 
-/** No answer is no refusal: the dry run of the whole plan asks again, more than once. */
-const isRefusal = ({ kind }: CallResult<unknown>): boolean => kind !== 'unreachable' && kind !== 'throttled';
+/** A timeout or throttling is not a rejection. The dry run of the whole plan retries the request later. */
+const isDefiniteRejection = ({ kind }: CallResult<unknown>): boolean => kind !== 'unreachable' && kind !== 'throttled';
 
-const refusalOf = async (
+const dryRunScrapeCopies = async (
   { cluster, workload, signal }: CopiesInput,
   cache: ObjectCache,
   target: Target,
   companions: readonly CopiedResource[],
 ): Promise<string | null> => {
   const guard = guardOf(target.namespace, target.deployment, DRY_TOKEN, target.rolloutId);
-  const planned = workload.plan(cache, { ...target, companions }, { kind: 'companions' }, guard);
-  if (!planned.ok) return planned.problem;
-  const answers = await Promise.all(planned.value.map((request) => cluster.send(request, { dryRun: true, signal })));
-  const [refused] = answers.flatMap((answer) => (answer.kind !== 'ok' && isRefusal(answer) ? [answer] : []));
-  return refused === undefined ? null : problemFinding(refused, '', cluster.server).message;
+  const writes = workload.plan(cache, { ...target, companions }, { kind: 'companions' }, guard);
+  if (!writes.ok) return writes.problem;
+  const responses = await Promise.all(writes.value.map((request) => cluster.send(request, { dryRun: true, signal })));
+  const [rejection] = responses.flatMap((response) =>
+    response.kind !== 'ok' && isDefiniteRejection(response) ? [response] : [],
+  );
+  return rejection === undefined ? null : problemFinding(rejection, '', cluster.server).message;
 };
 
 /**
@@ -82,43 +101,47 @@ const refusalOf = async (
 export const withScrapedCopies = async (
   input: CopiesInput,
   request: WorkloadRequest,
-  discovered: ObjectCache,
+  discoveryCache: ObjectCache,
   target: Target,
 ): Promise<{ readonly target: Target; readonly findings: readonly Finding[] }> => {
   const { spec, workload } = input;
-  const hasSecond = workload.services(discovered, request).some((name) => name !== target.service);
-  if (spec.metrics.length === 0 || !hasSecond) return { target, findings: [] };
-  const cache = await withMonitorsAndQuotas(input, discovered, target.namespace);
+  const hasSecondService = workload.services(discoveryCache, request).some((name) => name !== target.service);
+  if (spec.metrics.length === 0 || !hasSecondService) return { target, findings: [] };
+  const cache = await withMonitorsAndQuotas(input, discoveryCache, target.namespace);
   const copies = workload.scrapedCopies?.(cache, request, target) ?? [];
   if (copies.length === 0) return { target, findings: [] };
-  const why = withoutRoom(cache, target, copies) ?? (await refusalOf(input, cache, target, copies));
-  if (why === null) return { target: { ...target, companions: [...target.companions, ...copies] }, findings: [] };
+  const reason =
+    explainServiceQuotaShortage(cache, target, copies) ?? (await dryRunScrapeCopies(input, cache, target, copies));
+  if (reason === null) return { target: { ...target, companions: [...target.companions, ...copies] }, findings: [] };
   const where = copies.map(({ ref }) => refText(ref)).join(', ');
-  const message = `Cannot create ${where}, which is needed to scrape the canary: ${why}`;
+  const message = `Cannot create ${where}, which is needed to scrape the canary: ${reason}`;
   return { target, findings: [finding('scrape-copy-refused', where, message)] };
 };
 
-// Chooses the policies to copy for the canary when `copy` does not list them.
+// The functions below choose the policies to copy for the canary when `copy` does not list them.
 
-/** Only one router reads this kind, so other users should not need the permission to list it. */
-const ON_REQUEST_ONLY: readonly CopiedKind[] = ['ApisixUpstream'];
+/**
+ * These kinds are copied only if `copy` lists them. Only one router reads them, so other users should not need the
+ * permission to list them.
+ */
+const OPT_IN_COPY_KINDS: readonly CopiedKind[] = ['ApisixUpstream'];
 
-/** Whether there is anything to copy, and RBAC allows creating and deleting copies. */
-const mayCopy = async (
+/** True if the namespace has objects of this kind, and RBAC allows creating and deleting copies. */
+const canCopyKind = async (
   cluster: Cluster,
   kind: CopiedKind,
   namespace: string,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const listed = await cluster.list(listRef(COPIED[kind], namespace), signal);
-  if (listed.kind !== 'ok' || listed.value.length === 0) return false;
-  const missing = await missingPermissions(cluster, copyPermissions([kind]), namespace, signal);
-  return 'denied' in missing && missing.denied.length === 0;
+  const response = await cluster.list(listRef(COPIED[kind], namespace), signal);
+  if (response.kind !== 'ok' || response.value.length === 0) return false;
+  const rbacResult = await missingPermissions(cluster, copyPermissions([kind]), namespace, signal);
+  return 'denied' in rbacResult && rbacResult.denied.length === 0;
 };
 
 /**
- * Adds the kinds that are copied by default, since a stable-only policy would otherwise reject the release. Objects in
- * `allow` are not copied, and kinds without permissions are left to the rules.
+ * Adds the policy kinds that are copied by default, because a policy that covers only stable would otherwise reject the
+ * release. Objects in `allow` are not copied. Kinds without RBAC permissions are left to the cluster checks.
  */
 export const withDefaultCopies = async (
   cluster: Cluster,
@@ -127,22 +150,22 @@ export const withDefaultCopies = async (
   signal: AbortSignal,
 ): Promise<WorkloadRequest> => {
   const kinds = copiedByDefault(request);
-  const may = await Promise.all(kinds.map((kind) => mayCopy(cluster, kind, request.namespace, signal)));
+  const copyableFlags = await Promise.all(kinds.map((kind) => canCopyKind(cluster, kind, request.namespace, signal)));
   return withCopies(
     request,
-    kinds.filter((_, index) => may[index]),
+    kinds.filter((_, index) => copyableFlags[index]),
     allow,
   );
 };
 
 export const copiedByDefault = ({ copy }: WorkloadRequest): readonly CopiedKind[] =>
-  COPIED_KINDS.filter((kind) => !copy.includes(kind) && !ON_REQUEST_ONLY.includes(kind));
+  COPIED_KINDS.filter((kind) => !copy.includes(kind) && !OPT_IN_COPY_KINDS.includes(kind));
 
 export const withCopies = (
   request: WorkloadRequest,
   kinds: readonly CopiedKind[],
   allow: readonly string[],
 ): WorkloadRequest => {
-  const left = allow.filter((entry) => kinds.some((kind) => entry.startsWith(`${COPIED[kind].kind}/`)));
-  return { ...request, copy: [...request.copy, ...kinds], left };
+  const excludedObjects = allow.filter((entry) => kinds.some((kind) => entry.startsWith(`${COPIED[kind].kind}/`)));
+  return { ...request, copy: [...request.copy, ...kinds], left: excludedObjects };
 };

@@ -1,4 +1,4 @@
-// Pre-flight of `route: selector`: the fallback from route discovery, and the selector of each version.
+// Pre-flight checks for `route: selector`: the fallback from route discovery, and the Service selector of each version.
 import { type Finding, finding } from '../findings/finding.ts';
 import { DEPLOYMENT, listIn, listRef, type ObjectCache, objectIn, POD } from '../kube/objects/objects.ts';
 import { type Labels, matches, serviceSelector } from '../kube/objects/selecting.ts';
@@ -11,13 +11,20 @@ import { podLabels } from '../workloads/deployment/canary/coverage.ts';
 import { deploymentOf } from '../workloads/deployment/read/shape.ts';
 import { whereOf } from './preset-findings.ts';
 
-/** The spec with `route: selector`, if discovery found no route and blue-green may do without one. Otherwise null. */
+/**
+ * Returns the spec with `route: selector` if discovery found no route and a blue-green release can do without one.
+ * Otherwise returns null.
+ */
 export const selectorFallback = (
   spec: Spec,
-  noRoute: Finding,
+  routeFinding: Finding,
 ): { readonly spec: Spec; readonly note: Finding } | null => {
-  // A route may exist among the kinds that RBAC hides.
-  if (spec.fallsBackToSelector !== true || noRoute.rule !== 'route-none-found' || noRoute.code === 'forbidden')
+  // There is no fallback if RBAC prevented listing some route kinds, because a route may exist among them.
+  if (
+    spec.fallsBackToSelector !== true ||
+    routeFinding.rule !== 'route-none-found' ||
+    routeFinding.code === 'forbidden'
+  )
     return null;
   const steps = spec.steps.map((step) => (step.weight < ALL_TRAFFIC ? { ...step, weight: 0 } : step));
   const { until } = spec.conduct;
@@ -25,31 +32,33 @@ export const selectorFallback = (
   const note = finding(
     'selector-chosen',
     'route',
-    `${noRoute.message} Blue-green switches the Service's selector instead, from 0% to 100% in one step.`,
+    `${routeFinding.message} Blue-green switches the Service's selector instead, from 0% to 100% in one step.`,
     'Set `route: selector` to skip route discovery.',
   );
   return { spec: { ...spec, route: { kind: 'selector' }, steps }, note };
 };
 
 /**
- * Keeps to the keys that the Service has. Helm, kubectl and GitOps tools reset those and keep any others, which could leave a
- * selector that matches no pod. Keys are added only where the canary cannot be told from other pods without them.
+ * Builds the Service selector for the canary from the keys that the Service already has. Helm, kubectl and GitOps tools
+ * reset those keys but keep added ones, which could leave a selector that matches no pod. Keys are added only if the
+ * canary cannot otherwise be distinguished from other pods.
  */
-const canarySelector = (cache: ObjectCache, target: Target, stable: Labels): Labels => {
+const buildCanaryServiceSelector = (cache: ObjectCache, target: Target, stable: Labels): Labels => {
   const labels = podLabels(cache, target)?.canary ?? {};
-  const narrow = Object.fromEntries(Object.entries(labels).filter(([key]) => Object.hasOwn(stable, key)));
-  const ofPair = target.pair === null ? {} : deploymentIn(cache, target, 'canary')?.selector.matchLabels;
-  const full = { ...narrow, ...ofPair, ...target.relabel };
-  const existing = [
-    ...listIn(cache, listRef(DEPLOYMENT, target.namespace)).map((one) => deploymentOf(one).labels),
+  const narrowSelector = Object.fromEntries(Object.entries(labels).filter(([key]) => Object.hasOwn(stable, key)));
+  const canaryDeploymentLabels =
+    target.pair === null ? {} : deploymentIn(cache, target, 'canary')?.selector.matchLabels;
+  const fullSelector = { ...narrowSelector, ...canaryDeploymentLabels, ...target.relabel };
+  const existingLabelSets = [
+    ...listIn(cache, listRef(DEPLOYMENT, target.namespace)).map((deployment) => deploymentOf(deployment).labels),
     ...listIn(cache, listRef(POD, target.namespace)).map(({ metadata }) => metadata.labels ?? {}),
   ];
-  const selected = (matchLabels: Labels): number =>
-    existing.filter((one) => matches({ matchLabels, matchExpressions: [] }, one)).length;
-  return selected(narrow) > selected(full) ? full : narrow;
+  const countMatches = (matchLabels: Labels): number =>
+    existingLabelSets.filter((podLabelSet) => matches({ matchLabels, matchExpressions: [] }, podLabelSet)).length;
+  return countMatches(narrowSelector) > countMatches(fullSelector) ? fullSelector : narrowSelector;
 };
 
-/** With both selectors of the Service, for `route: selector`. */
+/** Adds the Service selectors for stable and for the canary, if the rollout uses `route: selector`. */
 export const withSelectors = (target: Target, cache: ObjectCache): Target => {
   const service =
     target.router === 'selector' && target.service !== null
@@ -58,14 +67,21 @@ export const withSelectors = (target: Target, cache: ObjectCache): Target => {
   const stable = service === null ? undefined : serviceSelector(service)?.matchLabels;
   return stable === undefined
     ? target
-    : { ...target, selectors: { stable, canary: canarySelector(cache, target, stable) } };
+    : { ...target, selectors: { stable, canary: buildCanaryServiceSelector(cache, target, stable) } };
 };
 
-/** Only a warning: `{{service}}` is right for a label that Prometheus adds when it scrapes through the canary Service. */
-const metricsByService = ({ metrics }: Spec, { selectors, service, canaryService }: Target): readonly Finding[] =>
+/**
+ * Warns about metrics that select by `{{service}}`. It is not an error, because the label is correct if Prometheus adds
+ * it while scraping through the canary Service.
+ */
+const checkMetricsSelectedByService = (
+  { metrics }: Spec,
+  { selectors, service, canaryService }: Target,
+): readonly Finding[] =>
   metrics.flatMap((metric) => {
-    const used = placeholdersIn(JSON.stringify(metric)).map(({ name }) => name);
-    const isByService = used.includes('service') && !used.includes('pods') && !used.includes('deployment');
+    const placeholders = placeholdersIn(JSON.stringify(metric)).map(({ name }) => name);
+    const isByService =
+      placeholders.includes('service') && !placeholders.includes('pods') && !placeholders.includes('deployment');
     if (selectors === undefined || !isByService || metric.endpoint !== undefined) return [];
     return finding(
       'selector-metric-by-service',
@@ -75,7 +91,7 @@ const metricsByService = ({ metrics }: Spec, { selectors, service, canaryService
     );
   });
 
-const heldConnections = ({ conduct }: Spec, { selectors }: Target): readonly Finding[] =>
+const checkHoldKeepsConnections = ({ conduct }: Spec, { selectors }: Target): readonly Finding[] =>
   selectors === undefined || conduct.onFailure !== 'hold'
     ? []
     : [
@@ -87,8 +103,8 @@ const heldConnections = ({ conduct }: Spec, { selectors }: Target): readonly Fin
         ),
       ];
 
-/** Warnings about inputs that work differently with `route: selector`. */
+/** Returns warnings about inputs that work differently with `route: selector`. */
 export const selectorWarnings = (spec: Spec, target: Target): readonly Finding[] => [
-  ...metricsByService(spec, target),
-  ...heldConnections(spec, target),
+  ...checkMetricsSelectedByService(spec, target),
+  ...checkHoldKeepsConnections(spec, target),
 ];

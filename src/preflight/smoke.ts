@@ -20,7 +20,7 @@ import type { Plan, PlannedCheck, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { askPods } from '../rollout/reconciler/smoke.ts';
 
-const PERMISSION: Permission = {
+const POD_PROXY_PERMISSION: Permission = {
   group: '',
   resource: 'pods/proxy',
   verbs: ['get'],
@@ -28,60 +28,76 @@ const PERMISSION: Permission = {
 };
 
 export const smokePermissions = ({ smoke, jobs = [] }: Pick<Spec, 'smoke' | 'jobs'>): readonly Permission[] => [
-  ...(smoke.length === 0 ? [] : [PERMISSION]),
+  ...(smoke.length === 0 ? [] : [POD_PROXY_PERMISSION]),
   ...(jobs.length === 0 ? [] : [CHECK_JOB_PERMISSION]),
 ];
 
-interface Place {
+interface PortAndScheme {
   readonly port: string;
   readonly scheme: PlannedCheck['scheme'];
 }
 
-/** Ports of these names have what browsers and curl ask for. */
-const OF_USERS = /^(?:https?|web)(?:-|$)/;
+/** Matches the names of ports that usually serve HTTP traffic to users. */
+const WEB_PORT_NAME = /^(?:https?|web)(?:-|$)/;
 
-/** Where users are served: by the Service's port for them, or its first; without a Service by the first of the containers'. */
+/**
+ * Finds the port that serves users: the Service's HTTP port, or else its first port. Without a Service, uses the first
+ * container port.
+ */
 export const placeOf = (
   { namespace, service, deployment, template, succeeds }: Target,
   cache: ObjectCache,
-): Place | null => {
+): PortAndScheme | null => {
   const stable = objectIn(cache, objectRef(DEPLOYMENT, namespace, deployment));
-  // A released template has been through the API server.
-  const pods =
+  // A released pod template was already validated by the API server, so the cast is safe.
+  const podTemplate =
     ((template ?? succeeds?.released) as PodTemplate | undefined) ??
     (stable && asKind('Deployment', stable).spec?.template);
-  const object = service === null ? null : objectIn(cache, objectRef(SERVICE, namespace, service));
-  const ports = (object && asKind('Service', object).spec?.ports) ?? [];
-  const served = ports.find(({ name = '' }) => OF_USERS.test(name)) ?? ports[0];
-  if (served !== undefined) return { port: String(served.targetPort ?? served.port), scheme: schemeOf(served) };
-  const [declared] = pods?.spec?.containers.flatMap(({ ports: own = [] }) => own) ?? [];
-  return declared === undefined ? null : { port: String(declared.containerPort), scheme: schemeOf(declared) };
+  const serviceObject = service === null ? null : objectIn(cache, objectRef(SERVICE, namespace, service));
+  const ports = (serviceObject && asKind('Service', serviceObject).spec?.ports) ?? [];
+  const servicePort = ports.find(({ name = '' }) => WEB_PORT_NAME.test(name)) ?? ports[0];
+  if (servicePort !== undefined)
+    return { port: String(servicePort.targetPort ?? servicePort.port), scheme: inferPortScheme(servicePort) };
+  const [containerPort] =
+    podTemplate?.spec?.containers.flatMap(({ ports: containerPorts = [] }) => containerPorts) ?? [];
+  return containerPort === undefined
+    ? null
+    : { port: String(containerPort.containerPort), scheme: inferPortScheme(containerPort) };
 };
 
-/** https://kubernetes.io/docs/concepts/services-networking/service/#application-protocol */
-const schemeOf = ({ name = '', appProtocol }: Pick<ServicePort, 'name' | 'appProtocol'>): PlannedCheck['scheme'] =>
+/**
+ * Infers HTTPS from the port's `appProtocol` or name:
+ * https://kubernetes.io/docs/concepts/services-networking/service/#application-protocol
+ */
+const inferPortScheme = ({
+  name = '',
+  appProtocol,
+}: Pick<ServicePort, 'name' | 'appProtocol'>): PlannedCheck['scheme'] =>
   appProtocol === 'https' || /^https(?:-|$)/.test(name) ? 'https' : 'http';
 
 export const withPort = <Request extends Pick<SmokeCheck, 'port' | 'scheme'>>(
   check: Request,
-  place: Place | null,
-): (Request & Place) | null => {
-  const port = check.port ?? place?.port ?? null;
-  const scheme = check.scheme ?? (check.port === null ? place?.scheme : undefined) ?? 'http';
+  defaultPort: PortAndScheme | null,
+): (Request & PortAndScheme) | null => {
+  const port = check.port ?? defaultPort?.port ?? null;
+  const scheme = check.scheme ?? (check.port === null ? defaultPort?.scheme : undefined) ?? 'http';
   return port === null ? null : { ...check, port, scheme };
 };
 
-/** The user's checks with the ports that they ask. Those that no port is known for are reported by `tryChecks`. */
+/**
+ * Returns the user's HTTP checks with their ports filled in. Checks without a known port are dropped, and
+ * `runSmokeTestsOnStable` reports them.
+ */
 export const plannedChecks = (
   { smoke }: Pick<Spec, 'smoke'>,
   target: Target,
   cache: ObjectCache,
 ): readonly PlannedCheck[] => {
-  const place = placeOf(target, cache);
-  return smoke.map((check) => withPort(check, place)).filter((check) => check !== null);
+  const defaultPort = placeOf(target, cache);
+  return smoke.map((check) => withPort(check, defaultPort)).filter((check) => check !== null);
 };
 
-interface Input {
+interface SmokeTestInput {
   readonly spec: Pick<Spec, 'smoke'>;
   readonly cluster: Cluster;
   readonly workload: Workload;
@@ -94,7 +110,7 @@ interface Input {
  * failure only warns.
  */
 export const tryChecks = async (
-  { spec, cluster, workload, signal, clock }: Input,
+  { spec, cluster, workload, signal, clock }: SmokeTestInput,
   { target, smoke = [] }: Pick<Plan, 'target' | 'smoke'>,
   cache: ObjectCache,
 ): Promise<readonly Finding[]> => {
@@ -110,7 +126,7 @@ export const tryChecks = async (
   if (smoke.length === 0) return [];
   const outcome = await askPods({ cluster, workload, clock }, { target, smoke }, 'stable', cache, signal);
   if (outcome.kind === 'passed') return [];
-  const found = finding(
+  const failureFinding = finding(
     'check-fails-on-stable',
     'checks',
     outcome.kind === 'failed'
@@ -118,5 +134,5 @@ export const tryChecks = async (
       : `The checks could not be run against stable: ${outcome.why}`,
     'Ignore this if only the new version is expected to pass. Otherwise fix the check, or the canary will be rolled back.',
   );
-  return [predictingRollback(found, 'check')];
+  return [predictingRollback(failureFinding, 'check')];
 };

@@ -5,17 +5,19 @@ import type { UnroutedTarget } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { stickyCookie } from '../rollout/model/sticky.ts';
 
-const unsupported = (router: TrafficRouter, routers: readonly TrafficRouter[]): Finding => {
-  const supported = routers.flatMap(({ name, sticky }) => (sticky === undefined ? [] : [`\`${name}\` (${sticky})`]));
+const buildStickyUnsupportedFinding = (router: TrafficRouter, routers: readonly TrafficRouter[]): Finding => {
+  const supportingRouters = routers.flatMap(({ name, sticky }) =>
+    sticky === undefined ? [] : [`\`${name}\` (${sticky})`],
+  );
   return finding(
     'sticky-unsupported',
     'sticky',
     `Router \`${router.name}\` does not support \`sticky\`.`,
-    `Remove \`sticky\`. Supported routers: ${supported.join(', ')}.`,
+    `Remove \`sticky\`. Supported routers: ${supportingRouters.join(', ')}.`,
   );
 };
 
-const inPlace = (): Finding =>
+const buildStickyInPlaceUpdateFinding = (): Finding =>
   finding(
     'sticky-update-in-place',
     'sticky',
@@ -30,9 +32,9 @@ export const withStickyCookie = (
   routers: readonly TrafficRouter[],
 ): { readonly target: UnroutedTarget; readonly findings: readonly Finding[] } => {
   if (spec.sticky !== true) return { target, findings: [] };
-  if (router.sticky === undefined) return { target, findings: [unsupported(router, routers)] };
+  if (router.sticky === undefined) return { target, findings: [buildStickyUnsupportedFinding(router, routers)] };
   return {
     target: { ...target, sticky: stickyCookie(target, spec.timeoutMs) },
-    findings: spec.surroundings.promoteAt === 'last-step' ? [inPlace()] : [],
+    findings: spec.surroundings.promoteAt === 'last-step' ? [buildStickyInPlaceUpdateFinding()] : [],
   };
 };

@@ -5,17 +5,23 @@ import { requestedImages } from '../kube/objects/manifest.ts';
 import type { Outcome, Subject } from '../rollout/model/outcome.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 
-/** The cluster knows an image by its name: another one under the same name changes nothing that could be rolled out. */
-const pushedAgain = (spec: Spec): readonly Finding[] => {
+/**
+ * Warns about a mutable tag. Kubernetes compares images by name, so a new build pushed under the same tag triggers no
+ * rollout.
+ */
+const checkMutableImageTag = (spec: Spec): readonly Finding[] => {
   const image = requestedImages(spec).find(isMoving);
   if (image === undefined) return [];
-  const text = `If ${image} was pushed again, that build was NOT released.`;
-  const next = 'Give each build a unique tag, such as the commit SHA, or use its digest.';
-  return [finding('image-mutable-tag', 'image', text, next)];
+  const message = `If ${image} was pushed again, that build was NOT released.`;
+  const advice = 'Give each build a unique tag, such as the commit SHA, or use its digest.';
+  return [finding('image-mutable-tag', 'image', message, advice)];
 };
 
-/** Stable already runs what was requested. `left`: differences that a release would not apply. */
-export const unchanged = (spec: Spec, subject: Subject, left: readonly Finding[]): Outcome => ({
+/**
+ * Builds the outcome for a release that stable already runs. `unreleasedFindings` reports differences that the release
+ * would not apply.
+ */
+export const unchanged = (spec: Spec, subject: Subject, unreleasedFindings: readonly Finding[]): Outcome => ({
   kind: 'unchanged',
   reason: {
     code: 'already-running',
@@ -23,5 +29,5 @@ export const unchanged = (spec: Spec, subject: Subject, left: readonly Finding[]
     metric: null,
   },
   subject,
-  findings: withoutAcknowledged([...pushedAgain(spec), ...left], spec.surroundings.allow),
+  findings: withoutAcknowledged([...checkMutableImageTag(spec), ...unreleasedFindings], spec.surroundings.allow),
 });
