@@ -8,60 +8,69 @@ import { createSamplePod } from './canary/copy.ts';
 import { type Amounts, largerOf, type PodResources, podResources, sumOf, times } from './read/pod-resources.ts';
 import { type Deployment, fenceposts } from './read/shape.ts';
 
-/** The most that a rollout runs at a time, counted with stable. */
+/** The peak number of pods and resources that a rollout needs, including stable's. */
 export interface Demand {
   readonly pods: number;
   readonly requests: Amounts;
-  /** Of that, what stable does not run now. */
+  /** The part of the peak that comes on top of the pods that are already running. */
   readonly added: PodResources & { readonly pods: number };
-  /** One pod of the new version. */
+  /** The requests and limits of one pod of the new version. */
   readonly pod: PodResources;
 }
 
-/** The new version's pod, as the API server admitted it where that is known: defaults and injected containers count. */
+/**
+ * Returns the pod spec of the new version. The result of the dry run is preferred, because it includes defaults and
+ * injected containers.
+ */
 export const newPodSpec = (cache: ObjectCache, target: Target, stable: Deployment): Partial<PodSpec> => {
   const sample = createSamplePod(stable, target);
   return podSpecOf(objectIn(cache, sample.ref) ?? sample.body);
 };
 
-/** The largest canary: enough for all traffic where it takes all before stable is updated. */
+/**
+ * Returns the canary's largest replica count. This is at least stable's size if the canary takes all traffic before
+ * stable is updated.
+ */
 export const largestCanary = ({ abilities, promoteAt, stableReplicas, steps }: Plan): number =>
   Math.max(
     abilities.allTraffic && promoteAt === 'all-traffic' ? stableReplicas : 0,
     ...steps.map(({ canaryReplicas }) => canaryReplicas),
   );
 
-const positive = (amounts: Amounts): Amounts =>
+const clampAmountsToZero = (amounts: Amounts): Amounts =>
   new Map([...amounts].map(([name, amount]) => [name, Math.max(0, amount)]));
 
-/** Stable as at the start, the largest canary beside it, and what a rolling update of stable adds; null without stable. */
+/**
+ * Adds up stable at its initial size, the largest canary, any preview pod and stable's `maxSurge`. Returns null if
+ * stable does not exist.
+ */
 export const demandOf = (cache: ObjectCache, plan: Plan): Demand | null => {
   const stable = deploymentIn(cache, plan.target, 'stable');
   if (stable === null) return null;
   const { surge } = fenceposts({ ...stable, replicas: plan.stableReplicas });
-  const before = podResources(
+  const stablePod = podResources(
     podSpecOf({ spec: podsIn(cache, plan.target, 'stable')[0]?.['spec'] ?? stable.template['spec'] }),
   );
   const pod = podResources(newPodSpec(cache, plan.target, stable));
-  const canary = Math.max(0, largestCanary(plan) - (plan.target.pair?.replicas ?? 0));
-  const preview = plan.target.preview?.own == null ? 0 : 1;
-  const extra = canary + preview + surge;
-  const added = (part: keyof PodResources): Amounts => {
-    const growth = positive(sumOf(pod[part], times(before[part], -1)));
-    return sumOf(times(pod[part], extra), times(growth, plan.stableReplicas));
+  const addedCanaryPods = Math.max(0, largestCanary(plan) - (plan.target.pair?.replicas ?? 0));
+  const previewPods = plan.target.preview?.own == null ? 0 : 1;
+  const addedPods = addedCanaryPods + previewPods + surge;
+  const computeAddedResources = (part: keyof PodResources): Amounts => {
+    const growth = clampAmountsToZero(sumOf(pod[part], times(stablePod[part], -1)));
+    return sumOf(times(pod[part], addedPods), times(growth, plan.stableReplicas));
   };
   return {
-    pods: plan.stableReplicas + largestCanary(plan) + preview + surge,
+    pods: plan.stableReplicas + largestCanary(plan) + previewPods + surge,
     requests: sumOf(
-      times(pod.requests, largestCanary(plan) + preview + surge),
-      times(largerOf(before.requests, pod.requests), plan.stableReplicas),
+      times(pod.requests, largestCanary(plan) + previewPods + surge),
+      times(largerOf(stablePod.requests, pod.requests), plan.stableReplicas),
     ),
-    added: { pods: extra, requests: added('requests'), limits: added('limits') },
+    added: { pods: addedPods, requests: computeAddedResources('requests'), limits: computeAddedResources('limits') },
     pod,
   };
 };
 
-/** As people ask for it: pods, cores and bytes. */
+/** Reports the rollout's peak demand as a pod count, CPU cores and bytes of memory. */
 export const peakOf = (cache: ObjectCache, plan: Plan): Peak => {
   const demand = demandOf(cache, plan);
   return {

@@ -17,23 +17,23 @@ import { selects, serviceSelector } from './read/selectors.ts';
 import { type Deployment, items, plain, texts } from './read/shape.ts';
 
 export interface ServiceChoice {
-  /** null: none is needed, or none was found (then a finding says so). */
+  /** Stable's Service. Null if no Service is needed, or if none was found, which a finding then reports. */
   readonly service: KubeObject | null;
   readonly findings: readonly Finding[];
 }
 
-const refused = (...args: Parameters<typeof finding>): ServiceChoice => ({
+const rejectServiceChoice = (...args: Parameters<typeof finding>): ServiceChoice => ({
   service: null,
   findings: [finding(...args)],
 });
 
-const names = (services: readonly KubeObject[]): string =>
+const formatServiceNames = (services: readonly KubeObject[]): string =>
   services
     .map(({ metadata }) => metadata.name)
     .sort()
     .join(', ');
 
-/** The labels that a Service asks for and these pods lack. */
+/** Lists the labels that a Service's selector requires and the Deployment's pods lack. */
 export const lacking = (
   service: KubeObject,
   { labels }: Deployment,
@@ -44,197 +44,230 @@ export const labelText = (labels: ReturnType<typeof lacking>): string =>
   plain(labels.map(([key, value]) => `${key}=${value}`).join(', '));
 
 /**
- * One that would select them but for labels of which they have none at all, as another tool leaves them in a selector:
- * Argo Rollouts its `rollouts-pod-template-hash`. Where only values differ, the Service is another app's.
+ * Describes a Service that would select stable's pods, except that it also requires label keys that the pods lack.
+ * Other tools leave such labels in a selector, such as Argo Rollouts' `rollouts-pod-template-hash`. If only the values
+ * differ, the Service belongs to another app.
  */
-const nearlyTheirs = (discovery: Discovery, stable: Deployment): string | null => {
-  const near = discovery.services.find((service) => {
-    const labels = lacking(service, stable);
-    const required = Object.keys(serviceSelector(service)?.matchLabels ?? {}).length;
-    return labels.length > 0 && labels.length < required && labels.every(([key]) => !(key in stable.labels));
+const describeNearlyMatchingService = (discovery: Discovery, stable: Deployment): string | null => {
+  const nearMatch = discovery.services.find((service) => {
+    const missingLabels = lacking(service, stable);
+    const selectorSize = Object.keys(serviceSelector(service)?.matchLabels ?? {}).length;
+    return (
+      missingLabels.length > 0 &&
+      missingLabels.length < selectorSize &&
+      missingLabels.every(([key]) => !(key in stable.labels))
+    );
   });
-  return near === undefined
-    ? ofTheSameName(discovery, stable)
-    : `Service ${near.metadata.name} almost matches, but also requires ${labelText(lacking(near, stable))}, which the pods lack. Remove that from its selector.`;
+  return nearMatch === undefined
+    ? describeSameNameService(discovery, stable)
+    : `Service ${nearMatch.metadata.name} almost matches, but also requires ${labelText(lacking(nearMatch, stable))}, which the pods lack. Remove that from its selector.`;
 };
 
-const ofTheSameName = (discovery: Discovery, stable: Deployment): string | null => {
+const describeSameNameService = (discovery: Discovery, stable: Deployment): string | null => {
   const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);
   if (service === undefined) return null;
-  const required = lacking(service, stable);
-  if (required.length === 0)
+  const missingLabels = lacking(service, stable);
+  if (missingLabels.length === 0)
     return `Service ${stable.name} has no selector. Set it to the pods' labels (${labelText(Object.entries(stable.labels))}).`;
-  const had = Object.entries(stable.labels).filter(([key]) => required.some(([other]) => other === key));
-  const instead = had.length === 0 ? 'lack that label' : `have ${labelText(had)}`;
-  return `Service ${stable.name} selects ${labelText(required)}, but the pods ${instead}. Fix its selector, or set \`deployment\` to the Deployment that it selects.`;
+  const conflictingLabels = Object.entries(stable.labels).filter(([key]) =>
+    missingLabels.some(([other]) => other === key),
+  );
+  const mismatchText = conflictingLabels.length === 0 ? 'lack that label' : `have ${labelText(conflictingLabels)}`;
+  return `Service ${stable.name} selects ${labelText(missingLabels)}, but the pods ${mismatchText}. Fix its selector, or set \`deployment\` to the Deployment that it selects.`;
 };
 
-const findNamed = (
+const findServiceByName = (
   discovery: Discovery,
   stable: Deployment,
   name: string,
-  selecting: readonly KubeObject[],
+  matchingServices: readonly KubeObject[],
 ): ServiceChoice => {
   const where = `Service ${discovery.request.namespace}/${name}`;
   const service = discovery.services.find(({ metadata }) => metadata.name === name);
   if (service === undefined) {
-    const known = discovery.services.map(({ metadata }) => metadata.name);
-    const advice = suggestion(name, known, 'The namespace', 'The namespace has no Service.');
-    return refused('service-missing', where, `${where} does not exist.`, advice);
+    const serviceNames = discovery.services.map(({ metadata }) => metadata.name);
+    const advice = suggestion(name, serviceNames, 'The namespace', 'The namespace has no Service.');
+    return rejectServiceChoice('service-missing', where, `${where} does not exist.`, advice);
   }
   if (selects(service, stable.labels)) return { service, findings: [] };
-  const wanted = lacking(service, stable);
-  const none =
-    wanted.length === 0
+  const missingLabels = lacking(service, stable);
+  const noMatchAdvice =
+    missingLabels.length === 0
       ? 'No Service in the namespace selects them.'
-      : `It selects ${labelText(wanted)}, which the pods lack.`;
-  const others = selecting.length === 0 ? none : `These Services select them: ${names(selecting)}.`;
+      : `It selects ${labelText(missingLabels)}, which the pods lack.`;
+  const advice =
+    matchingServices.length === 0
+      ? noMatchAdvice
+      : `These Services select them: ${formatServiceNames(matchingServices)}.`;
   const message =
     serviceSelector(service) === null
       ? `${where} has no selector, so its endpoints cannot be copied for the canary.`
       : `${where} does not select the pods of Deployment ${stable.name}.`;
-  return refused('service-selector-mismatch', where, message, others);
+  return rejectServiceChoice('service-selector-mismatch', where, message, advice);
 };
 
-const selectingOf = (discovery: Discovery, stable: Deployment): readonly KubeObject[] =>
+const listServicesSelectingStable = (discovery: Discovery, stable: Deployment): readonly KubeObject[] =>
   discovery.services.filter((service) => !isOfRollout(service, discovery.request) && selects(service, stable.labels));
 
 export const services: Workload['services'] = (cache, request) => {
   const discovery = discoveryOf(cache, request);
-  return discovery.stable === null ? [] : selectingOf(discovery, discovery.stable).map(({ metadata }) => metadata.name);
+  return discovery.stable === null
+    ? []
+    : listServicesSelectingStable(discovery, discovery.stable).map(({ metadata }) => metadata.name);
 };
-
-/** A headless Service names pods for each other or for a scraper: it is meant where there is no other. */
-const isHeadless = (service: KubeObject): boolean => asKind('Service', service).spec?.clusterIP === 'None';
 
 /**
- * The only plausible Service, if no route identified one (`preflight/choose-route.ts`). With `route: replicas`,
- * Services with the same selector are equivalent.
+ * A headless Service usually exists for peer discovery or scraping, so it is chosen only if there is no other Service.
  */
-const likeliest = (
+const isHeadlessService = (service: KubeObject): boolean => asKind('Service', service).spec?.clusterIP === 'None';
+
+/**
+ * Narrows down the candidate Services when no route identified one (`preflight/choose-route.ts`). With `route:
+ * replicas`, Services with the same selector are equivalent.
+ */
+const selectPlausibleServices = (
   discovery: Discovery,
   stable: Deployment,
-  selecting: readonly KubeObject[],
+  matchingServices: readonly KubeObject[],
 ): readonly KubeObject[] => {
-  const serving = selecting.filter((service) => !isHeadless(service));
-  const rest = serving.length === 0 ? selecting : serving;
-  const selectors = new Set(rest.map((service) => canonical(serviceSelector(service))));
-  if (discovery.request.unit === 'requests' || selectors.size > 1) return rest;
-  const [first] = [...rest].sort((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1));
-  const [chosen = first] = rest.filter(({ metadata }) => metadata.name === stable.name);
-  return chosen === undefined ? [] : [chosen];
+  const nonHeadless = matchingServices.filter((service) => !isHeadlessService(service));
+  const candidates = nonHeadless.length === 0 ? matchingServices : nonHeadless;
+  const selectors = new Set(candidates.map((service) => canonical(serviceSelector(service))));
+  if (discovery.request.unit === 'requests' || selectors.size > 1) return candidates;
+  const [first] = [...candidates].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  const [preferredService = first] = candidates.filter(({ metadata }) => metadata.name === stable.name);
+  return preferredService === undefined ? [] : [preferredService];
 };
 
-const selectsAny = ({ deployments, pods }: Discovery, service: KubeObject): boolean =>
+const serviceSelectsAnyPods = ({ deployments, pods }: Discovery, service: KubeObject): boolean =>
   [...deployments, ...pods.map(({ metadata }) => metadata)].some(({ labels = {} }) => selects(service, labels));
 
-const FOR_WORKERS = 'Routing requires a Service. For queue workers, use `route: replicas`.';
-const MOST_IDLE = 3;
+const QUEUE_WORKER_ADVICE = 'Routing requires a Service. For queue workers, use `route: replicas`.';
+const MAX_LISTED_EMPTY_SERVICES = 3;
 
-/** A Service that selects no pods may be intended for these, whatever its name. */
-const ofIdleServices = (discovery: Discovery, stable: Deployment): string => {
-  const idle = discovery.services
-    .filter((service) => lacking(service, stable).length > 0 && !selectsAny(discovery, service))
-    .slice(0, MOST_IDLE)
+/** A Service that selects no pods may have been intended for stable, whatever its name. */
+const describeServicesWithoutPods = (discovery: Discovery, stable: Deployment): string => {
+  const descriptions = discovery.services
+    .filter((service) => lacking(service, stable).length > 0 && !serviceSelectsAnyPods(discovery, service))
+    .slice(0, MAX_LISTED_EMPTY_SERVICES)
     .map(
       (service) =>
         `Service ${service.metadata.name} requires ${labelText(lacking(service, stable))} and selects no pods`,
     );
-  return idle.length === 0
-    ? FOR_WORKERS
-    : `${idle.join('; ')}. If it should select this Deployment, fix its selector. The pods have ${labelText(Object.entries(stable.labels))}. ${FOR_WORKERS}`;
+  return descriptions.length === 0
+    ? QUEUE_WORKER_ADVICE
+    : `${descriptions.join('; ')}. If it should select this Deployment, fix its selector. The pods have ${labelText(Object.entries(stable.labels))}. ${QUEUE_WORKER_ADVICE}`;
 };
 
-/** Pods without a Service are treated as workers, but an empty Service with their name was intended for them. */
-const leadsNowhere = (discovery: Discovery, stable: Deployment): readonly Finding[] => {
+/**
+ * Pods without a Service are treated as queue workers. An empty Service with the Deployment's name suggests a broken
+ * selector instead.
+ */
+const checkSameNameServiceHasPods = (discovery: Discovery, stable: Deployment): readonly Finding[] => {
   const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);
   if (service === undefined || lacking(service, stable).length === 0) return [];
-  if (selectsAny(discovery, service)) return [];
+  if (serviceSelectsAnyPods(discovery, service)) return [];
   const where = `Service ${discovery.request.namespace}/${stable.name}`;
   const message = `${where} selects no pods, so neither version gets requests through it.`;
-  return [finding('service-selects-no-pods', where, message, ofTheSameName(discovery, stable))];
+  return [finding('service-selects-no-pods', where, message, describeSameNameService(discovery, stable))];
 };
 
-const findByLabels = (discovery: Discovery, stable: Deployment, selecting: readonly KubeObject[]): ServiceChoice => {
+const findServiceByPodLabels = (
+  discovery: Discovery,
+  stable: Deployment,
+  matchingServices: readonly KubeObject[],
+): ServiceChoice => {
   const where = `Deployment ${discovery.request.namespace}/${stable.name}`;
-  const [only, ...others] = likeliest(discovery, stable, selecting);
-  if (only !== undefined && others.length === 0) return { service: only, findings: [] };
-  if (only !== undefined) {
-    const message = `${selecting.length} Services select the pods of ${where}: ${names(selecting)}.`;
-    const without =
+  const [firstCandidate, ...others] = selectPlausibleServices(discovery, stable, matchingServices);
+  if (firstCandidate !== undefined && others.length === 0) return { service: firstCandidate, findings: [] };
+  if (firstCandidate !== undefined) {
+    const message = `${matchingServices.length} Services select the pods of ${where}: ${formatServiceNames(matchingServices)}.`;
+    const replicasHint =
       discovery.request.unit === 'pods' ? '' : ' Without a route, set `route: replicas` to split by pod count.';
-    return refused(
+    return rejectServiceChoice(
       'service-ambiguous',
       where,
       message,
-      `Set \`service\` to the Service that the route points to.${without}`,
+      `Set \`service\` to the Service that the route points to.${replicasHint}`,
     );
   }
-  if (discovery.request.unit === 'pods') return { service: null, findings: leadsNowhere(discovery, stable) };
-  return refused(
+  if (discovery.request.unit === 'pods')
+    return { service: null, findings: checkSameNameServiceHasPods(discovery, stable) };
+  return rejectServiceChoice(
     'service-none-found',
     where,
     `No Service in namespace ${discovery.request.namespace} selects the pods of ${where}.`,
-    nearlyTheirs(discovery, stable) ?? ofIdleServices(discovery, stable),
+    describeNearlyMatchingService(discovery, stable) ?? describeServicesWithoutPods(discovery, stable),
   );
 };
 
-/** The Service whose traffic is stable's; found by its selector unless it is named. */
+/** Finds the Service that sends traffic to stable, by name if `service` is set, and otherwise by its selector. */
 export const findService = (discovery: Discovery, stable: Deployment): ServiceChoice => {
-  const selecting = selectingOf(discovery, stable);
+  const matchingServices = listServicesSelectingStable(discovery, stable);
   const { service: name } = discovery.request;
-  return name === null ? findByLabels(discovery, stable, selecting) : findNamed(discovery, stable, name, selecting);
+  return name === null
+    ? findServiceByPodLabels(discovery, stable, matchingServices)
+    : findServiceByName(discovery, stable, name, matchingServices);
 };
 
-const isOfJob = (pod: KubeObject): boolean => controllerOf(pod)?.kind === 'Job';
+const isJobPod = (pod: KubeObject): boolean => controllerOf(pod)?.kind === 'Job';
 
-/** A second Deployment of the same app, for a share of the pods: what people have where the number of pods is the weight. */
-const isCanaryOf = (stable: Deployment, other: Deployment): boolean =>
+/** A second Deployment with the same image repository is probably the user's own replica-based canary. */
+const sharesImageRepository = (stable: Deployment, other: Deployment): boolean =>
   other.containers.some(({ image }) =>
-    stable.containers.some((one) => repositoryOf(one.image) === repositoryOf(image)),
+    stable.containers.some((container) => repositoryOf(container.image) === repositoryOf(image)),
   );
 
 export const hasPorts = ({ template }: Deployment): boolean =>
   entriesOf(podSpecOf(template).containers).some(({ ports }) => entriesOf(ports).length > 0);
 
-const ofDeployments = ({ request }: Discovery, stable: Deployment, others: readonly Deployment[]): string => {
-  const own = `the route to a Service that selects only this Deployment's pods. To create one, run \`kubectl -n ${request.namespace} expose deployment ${stable.name} --name=${stable.name}-only\`.`;
-  const [first, ...more] = others;
-  if (first === undefined) return `Point ${own}`;
-  const withImage = request.version.kind === 'manifest' ? ', with `image` instead of `manifest`' : '';
-  if (more.length === 0 && request.unit === 'pods' && isCanaryOf(stable, first))
-    return `If ${first.name} is your canary, set \`canary-deployment: ${first.name}\`${withImage}.`;
-  if (request.unit === 'requests' && isCanaryOf(stable, first) && hasPorts(first))
-    return `If ${first.name} is another version with its own users, give each version its own route backend (a Service, or an Istio subset). If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. If it should not get requests, point ${own}`;
-  return `If ${first.name} is a background worker, use a named port in the Service (\`targetPort: http\`) and in the serving pods. If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. Otherwise, point ${own}`;
+const buildSharedServiceAdvice = (
+  { request }: Discovery,
+  stable: Deployment,
+  others: readonly Deployment[],
+): string => {
+  const dedicatedServiceAdvice = `the route to a Service that selects only this Deployment's pods. To create one, run \`kubectl -n ${request.namespace} expose deployment ${stable.name} --name=${stable.name}-only\`.`;
+  const [first, ...rest] = others;
+  if (first === undefined) return `Point ${dedicatedServiceAdvice}`;
+  const imageHint = request.version.kind === 'manifest' ? ', with `image` instead of `manifest`' : '';
+  if (rest.length === 0 && request.unit === 'pods' && sharesImageRepository(stable, first))
+    return `If ${first.name} is your canary, set \`canary-deployment: ${first.name}\`${imageHint}.`;
+  if (request.unit === 'requests' && sharesImageRepository(stable, first) && hasPorts(first))
+    return `If ${first.name} is another version with its own users, give each version its own route backend (a Service, or an Istio subset). If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. If it should not get requests, point ${dedicatedServiceAdvice}`;
+  return `If ${first.name} is a background worker, use a named port in the Service (\`targetPort: http\`) and in the serving pods. If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. Otherwise, point ${dedicatedServiceAdvice}`;
 };
 
-const OF_JOBS =
+const JOB_PODS_ADVICE =
   "They belong to a Job, and receive some requests because the Service has a numeric targetPort. Change the labels in the Job's pod template, or use a named port: `targetPort: http`.";
 
-/** Whom else the Service sends requests: Deployments with replicas, and pods of none of them. */
-const othersBehind = (
+/**
+ * Finds the other recipients of the Service's traffic: Deployments that have replicas, and stray pods that belong to
+ * none of them.
+ */
+const findOtherWorkloadsBehindService = (
   discovery: Discovery,
   stable: Deployment,
   service: KubeObject,
 ): { readonly others: readonly Deployment[]; readonly strays: readonly KubeObject[] } => {
-  const ours = discovery.deployments.filter(
+  const canaryDeployments = discovery.deployments.filter(
     ({ name, object }) => isOfRollout(object, discovery.request) || name === discovery.request.canaryDeployment,
   );
   const others = discovery.deployments.filter(
-    (one) =>
-      one.name !== stable.name &&
-      !ours.includes(one) &&
-      one.replicas > 0 &&
-      selects(service, one.labels) &&
-      getsTraffic(service, one.template['spec']),
+    (deployment) =>
+      deployment.name !== stable.name &&
+      !canaryDeployments.includes(deployment) &&
+      deployment.replicas > 0 &&
+      selects(service, deployment.labels) &&
+      getsTraffic(service, deployment.template['spec']),
   );
-  const explained = new Set(
-    [stable, ...ours, ...others].flatMap((one) => podsOf(one, discovery.replicaSets, discovery.pods)),
+  const knownPods = new Set(
+    [stable, ...canaryDeployments, ...others].flatMap((deployment) =>
+      podsOf(deployment, discovery.replicaSets, discovery.pods),
+    ),
   );
   const strays = discovery.pods.filter(
     (pod) =>
-      !explained.has(pod) &&
+      !knownPods.has(pod) &&
       pod.metadata.deletionTimestamp === undefined &&
       !hasFinished(pod) &&
       selects(service, pod.metadata.labels ?? {}) &&
@@ -244,33 +277,39 @@ const othersBehind = (
 };
 
 /**
- * A Service that also selects pods of others: its traffic is not stable's alone, so neither a share of it nor a
- * comparison with stable would mean anything.
+ * Reports a Service that also selects other workloads' pods. Its traffic does not all go to stable, so neither a canary
+ * weight nor a comparison with stable would be meaningful.
  */
-const sharedServiceFindings = (discovery: Discovery, stable: Deployment, service: KubeObject): readonly Finding[] => {
-  const { others, strays } = othersBehind(discovery, stable, service);
-  const found = [
+const checkServiceNotShared = (discovery: Discovery, stable: Deployment, service: KubeObject): readonly Finding[] => {
+  const { others, strays } = findOtherWorkloadsBehindService(discovery, stable, service);
+  const workloadNames = [
     ...others.map(({ name }) => `Deployment ${name}`),
     ...strays.slice(0, 3).map((pod) => `pod ${pod.metadata.name}`),
   ];
-  if (found.length === 0) return [];
+  if (workloadNames.length === 0) return [];
   const where = `Service ${discovery.request.namespace}/${service.metadata.name}`;
-  const message = `${where} selects the pods of Deployment ${stable.name} and also those of ${found.join(', ')}, so not all of its traffic goes to stable.`;
-  const advice = others.length === 0 && strays.every(isOfJob) ? OF_JOBS : ofDeployments(discovery, stable, others);
+  const message = `${where} selects the pods of Deployment ${stable.name} and also those of ${workloadNames.join(', ')}, so not all of its traffic goes to stable.`;
+  const advice =
+    others.length === 0 && strays.every(isJobPod)
+      ? JOB_PODS_ADVICE
+      : buildSharedServiceAdvice(discovery, stable, others);
   return [finding('service-shared', where, message, advice)];
 };
 
 export interface Sharing {
-  /** Absent: the Service is stable's alone, or a finding refuses it. */
+  /** Unset if the Service selects only stable's pods, or if a finding rejects the shared Service. */
   readonly subsets?: Subsets;
   readonly findings: readonly Finding[];
 }
 
-const BY_PODS =
+const METRICS_BY_PODS_ADVICE =
   'Select metrics by `{{pods}}` or `{{deployment}}`. With `{{service}}`, the other pods would count as stable.';
 
-/** Where the versions have subsets, the others are neither workers nor idle: what is missing is the route by them. */
-const withSubset = (refusal: Finding, { request }: Discovery, { own }: Subsets): Finding =>
+/**
+ * If Istio subsets separate the versions, the other pods are neither workers nor idle. The advice is then to route by
+ * subset.
+ */
+const withSubsetRoutingAdvice = (refusal: Finding, { request }: Discovery, { own }: Subsets): Finding =>
   request.unit === 'pods'
     ? refusal
     : {
@@ -278,7 +317,10 @@ const withSubset = (refusal: Finding, { request }: Discovery, { own }: Subsets):
         advice: `Route by subsets in a VirtualService, and set \`route\` to it. Then only traffic to \`subset: ${plain(own[0] ?? '')}\` is split. For other routers, give these pods their own Service.`,
       };
 
-/** A Service with the pods of others is served where the router sends by subsets, and one of these is stable's alone. */
+/**
+ * A Service that also selects other workloads' pods is supported only if the router uses subsets, and one subset
+ * contains only stable's pods.
+ */
 export const sharingOf = (
   cache: ObjectCache,
   discovery: Discovery,
@@ -286,39 +328,53 @@ export const sharingOf = (
   service: KubeObject | null,
 ): Sharing => {
   if (service === null) return { findings: [] };
-  const refusals = sharedServiceFindings(discovery, stable, service);
+  const refusals = checkServiceNotShared(discovery, stable, service);
   const { bySubsets, canaryDeployment, namespace } = discovery.request;
-  const mayServe = refusals.length > 0 && canaryDeployment === null;
-  const subsets = mayServe ? subsetsOf(cache, discovery, stable, service) : null;
+  const canUseSubsets = refusals.length > 0 && canaryDeployment === null;
+  const subsets = canUseSubsets ? classifyIstioSubsets(cache, discovery, stable, service) : null;
   if (subsets === null) return { findings: refusals };
-  if (bySubsets !== true) return { findings: refusals.map((one) => withSubset(one, discovery, subsets)) };
+  if (bySubsets !== true)
+    return { findings: refusals.map((refusal) => withSubsetRoutingAdvice(refusal, discovery, subsets)) };
   const where = `Service ${namespace}/${service.metadata.name}`;
   const message = `${where} also selects other workloads' pods. Only traffic to subset ${plain(subsets.own.join(', '))} is split.`;
-  const advice = discovery.request.metricsByService === true ? BY_PODS : null;
+  const advice = discovery.request.metricsByService === true ? METRICS_BY_PODS_ADVICE : null;
   return { subsets, findings: [finding('service-split-by-subset', where, message, advice)] };
 };
 
-/** https://istio.io/latest/docs/reference/config/networking/destination-rule/#Subset */
-const subsetsOf = (
+/**
+ * Sorts the Service's DestinationRule subsets into those with only stable's pods and those without any. Returns null if
+ * no subset has only stable's pods.
+ * https://istio.io/latest/docs/reference/config/networking/destination-rule/#Subset
+ */
+const classifyIstioSubsets = (
   cache: ObjectCache,
   discovery: Discovery,
   stable: Deployment,
   service: KubeObject,
 ): Subsets | null => {
   const { namespace } = discovery.request;
-  const { others, strays } = othersBehind(discovery, stable, service);
-  const strangers = [...others.map(({ labels }) => labels), ...strays.map(({ metadata }) => metadata.labels ?? {})];
-  const all = listIn(cache, listRef(COPIED.DestinationRule, namespace))
+  const { others, strays } = findOtherWorkloadsBehindService(discovery, stable, service);
+  const foreignPodLabels = [
+    ...others.map(({ labels }) => labels),
+    ...strays.map(({ metadata }) => metadata.labels ?? {}),
+  ];
+  const allSubsets = listIn(cache, listRef(COPIED.DestinationRule, namespace))
     .filter((rule) => hasService(rule, service.metadata.name, namespace))
     .flatMap((rule) => items(fieldsOf(rule['spec'])['subsets']))
     .map(({ name, labels }) => ({ name: textOf(name) ?? '', labels: texts(labels) }));
-  // Several rules may define one name, each for other callers.
-  const named = (holds: (labels: Subsets['labels']) => boolean): readonly string[] =>
-    [...new Set(all.map(({ name }) => name))].filter((name) =>
-      all.every((one) => one.name !== name || holds(one.labels)),
+  // Several DestinationRules may define the same subset name for different callers, so every definition must qualify.
+  const listSubsetNamesWhere = (predicate: (labels: Subsets['labels']) => boolean): readonly string[] =>
+    [...new Set(allSubsets.map(({ name }) => name))].filter((name) =>
+      allSubsets.every((subset) => subset.name !== name || predicate(subset.labels)),
     );
-  const own = named((labels) => carries(stable.labels, labels) && !strangers.some((pod) => carries(pod, labels)));
-  const first = all.find(({ name }) => own.includes(name));
-  if (first === undefined) return null;
-  return { own, foreign: named((labels) => !carries(stable.labels, labels)), labels: first.labels };
+  const stableSubsets = listSubsetNamesWhere(
+    (labels) => carries(stable.labels, labels) && !foreignPodLabels.some((pod) => carries(pod, labels)),
+  );
+  const firstStableSubset = allSubsets.find(({ name }) => stableSubsets.includes(name));
+  if (firstStableSubset === undefined) return null;
+  return {
+    own: stableSubsets,
+    foreign: listSubsetNamesWhere((labels) => !carries(stable.labels, labels)),
+    labels: firstStableSubset.labels,
+  };
 };

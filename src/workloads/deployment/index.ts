@@ -17,8 +17,8 @@ import { releaseNotes } from './scaling.ts';
 import { sameNameWorkloads } from './validate-stable.ts';
 import { offer } from './version/manifest.ts';
 
-/** RBAC permissions in the rollout's namespace, with only the verbs that are used. */
-const permissions: readonly Permission[] = [
+/** The RBAC permissions that a Deployment rollout needs in its namespace. Only verbs that are used are listed. */
+const DEPLOYMENT_PERMISSIONS: readonly Permission[] = [
   {
     group: 'apps',
     resource: 'deployments',
@@ -53,7 +53,7 @@ const permissions: readonly Permission[] = [
   },
   { group: 'autoscaling', resource: 'horizontalpodautoscalers', verbs: ['list'], why: "find stable's autoscaler" },
   { group: 'keda.sh', resource: 'scaledobjects', verbs: ['list'], why: "find stable's KEDA ScaledObject" },
-  // Required once stable has one.
+  // The following permissions become required if stable has an autoscaler.
   {
     group: 'autoscaling',
     resource: 'horizontalpodautoscalers',
@@ -70,14 +70,20 @@ const permissions: readonly Permission[] = [
   },
 ];
 
-/** Where nothing was read of stable, the dry run of an empty Deployment's template is refused, which is the truth. */
-const nothing = (namespace: string, name: string) =>
+/**
+ * A placeholder for a Deployment that was not read. The dry run of its empty pod template fails, which is the correct
+ * result.
+ */
+const createEmptyDeployment = (namespace: string, name: string) =>
   deploymentOf({ ...objectRef(DEPLOYMENT, namespace, name), metadata: { name, namespace } });
 
-/** Deployments: the canary is a copy with other labels and images. Pure. */
+/**
+ * The workload adapter for Deployments, whose canary is a copy with different labels and images. All its methods are
+ * pure.
+ */
 export const deploymentWorkload: Workload = {
   name: 'deployment',
-  permissions,
+  permissions: DEPLOYMENT_PERMISSIONS,
   discoveryReads,
   sameNameWorkloads,
   offer,
@@ -91,7 +97,7 @@ export const deploymentWorkload: Workload = {
   samplePod: (cache, target) =>
     createSamplePod(
       deploymentIn(cache, target, target.pair === null ? 'stable' : 'canary') ??
-        nothing(target.namespace, target.deployment),
+        createEmptyDeployment(target.namespace, target.deployment),
       target,
     ),
   notes: (cache, target, stage) => (stage.kind === 'release-autoscaler' ? releaseNotes(cache, target) : []),
@@ -103,7 +109,7 @@ export const deploymentWorkload: Workload = {
   cannotUpdate,
   revisionsOfRelease: (cache, target) =>
     replicaSetsIn(cache, target, 'stable')
-      .filter((one) => isNewVersion(withTemplate(deploymentOf(one), templateOf(one)), target))
+      .filter((replicaSet) => isNewVersion(withTemplate(deploymentOf(replicaSet), templateOf(replicaSet)), target))
       .map(({ metadata }) => metadata.name),
   stable: (namespace, name) => objectRef(DEPLOYMENT, namespace, name),
   canary: (target) => deploymentRef(target, 'canary'),

@@ -1,4 +1,4 @@
-// The API requests that each stage of a Deployment's rollout needs.
+// Plans the API requests for each stage of a Deployment's rollout.
 import { hasEnvDigests, withEnvValues } from '../../kube/objects/env-digests.ts';
 import { type Guard, markOn } from '../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
@@ -21,35 +21,40 @@ import { type Deployment, toJson } from './read/shape.ts';
 import { isNewVersion, restartlessHash, templateHash, templateOf } from './read/template.ts';
 import { holdAutoscaler, raiseAutoscaler, raiseCanaryMinimum, releaseAutoscaler } from './scaling.ts';
 
-const missing = (ref: ObjectRef): Requests => problem(`${refText(ref)} does not exist.`);
+const buildObjectMissingError = (ref: ObjectRef): Requests => problem(`${refText(ref)} does not exist.`);
 
-/** Of the canary's Service; null: the user's own canary Deployment is gone. */
-const selectorFor = (
+/** Returns the selector for the canary Service, or null if the user-owned canary Deployment has been deleted. */
+const findCanaryServiceSelector = (
   cache: ObjectCache,
   target: Target,
-  stable: KubeObject,
+  stableService: KubeObject,
 ): Readonly<Record<string, string>> | null => {
-  if (target.pair === null) return canaryServiceSelector(stable, target.relabel);
-  const pair = deploymentIn(cache, target, 'canary');
-  return pair === null ? null : pairServiceSelector(pair, target.relabel);
+  if (target.pair === null) return canaryServiceSelector(stableService, target.relabel);
+  const existingCanary = deploymentIn(cache, target, 'canary');
+  return existingCanary === null ? null : pairServiceSelector(existingCanary, target.relabel);
 };
 
 /**
- * The watchdog pointed the canary Service at stable's pods. Continuing like that would analyse stable as the canary.
+ * Points the canary Service back at the canary's pods if the watchdog switched it to stable's. Otherwise stable would
+ * be analysed as the canary.
  */
-const pointBack = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
+const planCanarySelectorRestore = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
   if (target.service === null || target.canaryService === null) return ok([]);
   const ref = serviceRef(target, target.canaryService);
-  const [own, stable] = [objectIn(cache, ref), objectIn(cache, serviceRef(target, target.service))];
-  if (own === null || stable === null || canonical(serviceSelector(own)) !== canonical(serviceSelector(stable)))
+  const [canaryService, stableService] = [objectIn(cache, ref), objectIn(cache, serviceRef(target, target.service))];
+  if (
+    canaryService === null ||
+    stableService === null ||
+    canonical(serviceSelector(canaryService)) !== canonical(serviceSelector(stableService))
+  )
     return ok([]);
-  const selector = selectorFor(cache, target, stable);
+  const selector = findCanaryServiceSelector(cache, target, stableService);
   return selector === null || (observeArm(cache, target, 'canary')?.ready ?? 0) === 0
     ? problem(`${refText(ref)} points to stable, and cannot be switched back because the canary has no ready pod.`)
-    : ok([guarded(own, ref, guard, [addAt('/spec/selector', selector)])]);
+    : ok([guarded(canaryService, ref, guard, [addAt('/spec/selector', selector)])]);
 };
 
-const planService = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
+const planCanaryServiceCreation = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
   if (target.service === null || target.canaryService === null) return ok([]);
   const ref = serviceRef(target, target.canaryService);
   const existing = objectIn(cache, ref);
@@ -58,89 +63,101 @@ const planService = (cache: ObjectCache, target: Target, guard: Guard): Requests
     return isHeld(existing, guard) ? ok([]) : notOurs(ref);
   }
   const stableRef = serviceRef(target, target.service);
-  const stable = objectIn(cache, stableRef);
-  if (stable === null) return missing(stableRef);
-  if (serviceSelector(stable) === null) return problem(`${refText(stableRef)} no longer selects any pods.`);
-  const selector = selectorFor(cache, target, stable);
-  if (selector === null) return missing(deploymentRef(target, 'canary'));
-  return ok([createCanaryService(stable, { name: target.canaryService, selector }, target, guard)]);
+  const stableService = objectIn(cache, stableRef);
+  if (stableService === null) return buildObjectMissingError(stableRef);
+  if (serviceSelector(stableService) === null) return problem(`${refText(stableRef)} no longer selects any pods.`);
+  const selector = findCanaryServiceSelector(cache, target, stableService);
+  if (selector === null) return buildObjectMissingError(deploymentRef(target, 'canary'));
+  return ok([createCanaryService(stableService, { name: target.canaryService, selector }, target, guard)]);
 };
 
-const growCanary = (canary: Deployment, ref: ObjectRef, replicas: number, guard: Guard): Requests => {
+const planCanaryScaleUp = (canary: Deployment, ref: ObjectRef, replicas: number, guard: Guard): Requests => {
   if (canary.object.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is being deleted.`);
   if (!isHeld(canary.object, guard)) return notOurs(ref);
   if (canary.replicas >= replicas) return ok([]);
   return ok([guarded(canary.object, ref, guard, setReplicas(canary, replicas))]);
 };
 
-/** Its own autoscaler first: it would scale the canary back down to its minimum. */
-const planCanary = (cache: ObjectCache, target: Target, replicas: number, guard: Guard): Requests => {
-  const sized = planSize(cache, target, replicas, guard);
-  if (!sized.ok) return sized;
-  const pointed = pointBack(cache, target, guard);
-  return pointed.ok
-    ? ok([...raiseCanaryMinimum(cache, target, replicas, guard), ...sized.value, ...pointed.value])
-    : pointed;
+/**
+ * The minimum of the canary's autoscaler is raised first. Otherwise the autoscaler would scale the canary back down.
+ */
+const planCanaryStage = (cache: ObjectCache, target: Target, replicas: number, guard: Guard): Requests => {
+  const deploymentRequests = planCanaryDeployment(cache, target, replicas, guard);
+  if (!deploymentRequests.ok) return deploymentRequests;
+  const selectorRequests = planCanarySelectorRestore(cache, target, guard);
+  return selectorRequests.ok
+    ? ok([
+        ...raiseCanaryMinimum(cache, target, replicas, guard),
+        ...deploymentRequests.value,
+        ...selectorRequests.value,
+      ])
+    : selectorRequests;
 };
 
-const planSize = (cache: ObjectCache, target: Target, replicas: number, guard: Guard): Requests => {
+const planCanaryDeployment = (cache: ObjectCache, target: Target, replicas: number, guard: Guard): Requests => {
   if (target.pair !== null) return adoptPair(cache, target, target.pair, replicas, guard);
   const ref = deploymentRef(target, 'canary');
   const canary = deploymentIn(cache, target, 'canary');
-  if (canary !== null) return growCanary(canary, ref, replicas, guard);
+  if (canary !== null) return planCanaryScaleUp(canary, ref, replicas, guard);
   const stable = deploymentIn(cache, target, 'stable');
-  if (stable === null) return missing(deploymentRef(target, 'stable'));
+  if (stable === null) return buildObjectMissingError(deploymentRef(target, 'stable'));
   return ok([createCanaryDeployment(stable, target, replicas, guard)]);
 };
 
-const planUpdate = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
+const planStableUpdate = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
   const ref = deploymentRef(target, 'stable');
   const stable = deploymentIn(cache, target, 'stable');
-  if (stable === null) return missing(ref);
-  if (target.template === null) return planImages(stable, ref, target, guard);
+  if (stable === null) return buildObjectMissingError(ref);
+  if (target.template === null) return planStableImageUpdate(stable, ref, target, guard);
   if (isNewVersion(stable, target)) return ok([]);
   const operations = [testOf('/spec/template', toJson(stable.template)), addAt('/spec/template', target.template)];
   return ok([guarded(stable.object, ref, guard, operations)]);
 };
 
-type Revert = Extract<WorkloadStage, { kind: 'revert-stable' }>;
+type RevertStableStage = Extract<WorkloadStage, { kind: 'revert-stable' }>;
 
-const hasHash = (replicaSet: KubeObject, hash: string): boolean =>
-  [templateHash, restartlessHash].some((hashOf) => hashOf(templateOf(replicaSet)) === hash);
+const hasTemplateHash = (replicaSet: KubeObject, hash: string): boolean =>
+  [templateHash, restartlessHash].some((hashTemplate) => hashTemplate(templateOf(replicaSet)) === hash);
 
-/** The old version, in the form in which the new one was released; null when its ReplicaSet is gone. */
-const oldVersion = (
+/**
+ * Returns stable's old version in the form that was released: images, or a whole pod template. Returns null if the old
+ * template's ReplicaSet has been deleted.
+ */
+const findPreviousStableVersion = (
   cache: ObjectCache,
   target: Target,
-  { images, template }: Revert,
+  { images, template }: RevertStableStage,
 ): { readonly images: readonly ContainerImage[]; readonly template: Json | null } | null => {
   if (target.template === null) {
-    const released = new Set(target.images.map(({ container }) => container));
-    return { images: images.filter(({ container }) => released.has(container)), template: null };
+    const releasedContainers = new Set(target.images.map(({ container }) => container));
+    return { images: images.filter(({ container }) => releasedContainers.has(container)), template: null };
   }
-  const replicaSet = replicaSetsIn(cache, target, 'stable').find((one) => hasHash(one, template));
+  const replicaSet = replicaSetsIn(cache, target, 'stable').find((candidate) => hasTemplateHash(candidate, template));
   return replicaSet === undefined ? null : { images, template: toJson(templateOf(replicaSet)) };
 };
 
-/** Only a stable that has the new version is written: a hotfix stays. */
-const planRevert = (
+/** Stable is reverted only if it runs the released version, so a hotfix is never overwritten. */
+const planStableRevert = (
   cache: ObjectCache,
   target: Target,
   stage: Extract<WorkloadStage, { kind: 'revert-stable' }>,
   guard: Guard,
 ): Requests => {
   const stable = deploymentIn(cache, target, 'stable');
-  if (stable === null) return missing(deploymentRef(target, 'stable'));
+  if (stable === null) return buildObjectMissingError(deploymentRef(target, 'stable'));
   if (!isNewVersion(stable, target)) return ok([]);
-  const old = oldVersion(cache, target, stage);
-  return old === null
+  const previousVersion = findPreviousStableVersion(cache, target, stage);
+  return previousVersion === null
     ? problem(
         "The old version's ReplicaSet no longer exists. Deploy the old version or a fix to stable, then run `command: abort` again.",
       )
-    : planUpdate(cache, { ...target, ...old }, guard);
+    : planStableUpdate(cache, { ...target, ...previousVersion }, guard);
 };
 
-/** What keeps the Deployment controller, or our guarded patch, from rolling out the new version. */
+/**
+ * Returns the reason why stable cannot be updated: it was deleted or paused, or it lost its fencing token. Returns null
+ * if it can be updated.
+ */
 export const cannotUpdate = (cache: ObjectCache, target: Target, { holder }: Guard): string | null => {
   const name = refText(deploymentRef(target, 'stable'));
   const stable = deploymentIn(cache, target, 'stable');
@@ -151,32 +168,33 @@ export const cannotUpdate = (cache: ObjectCache, target: Target, { holder }: Gua
     : null;
 };
 
-const planImages = (stable: Deployment, ref: ObjectRef, target: Target, guard: Guard): Requests => {
+const planStableImageUpdate = (stable: Deployment, ref: ObjectRef, target: Target, guard: Guard): Requests => {
   const changes = target.images.map((wanted) => ({
     wanted,
     found: stable.containers.find(({ name }) => name === wanted.container),
   }));
-  const lost = changes.find(({ found }) => found === undefined);
-  if (lost !== undefined) return problem(`${refText(ref)} no longer has a container "${lost.wanted.container}".`);
+  const missingContainer = changes.find(({ found }) => found === undefined);
+  if (missingContainer !== undefined)
+    return problem(`${refText(ref)} no longer has a container "${missingContainer.wanted.container}".`);
   const operations = changes.flatMap(({ wanted, found }) =>
     found === undefined || isSameImage(found.image, wanted.image) ? [] : setImage(found, wanted.image),
   );
   return ok(operations.length === 0 ? [] : [guarded(stable.object, ref, guard, operations)]);
 };
 
-const planStage = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
+const planRequestsForStage = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
   switch (stage.kind) {
     case 'canary-service':
-      return planService(cache, target, guard);
+      return planCanaryServiceCreation(cache, target, guard);
     case 'canary':
-      return planCanary(cache, target, stage.replicas, guard);
+      return planCanaryStage(cache, target, stage.replicas, guard);
     case 'update-stable':
-      return planUpdate(cache, target, guard);
+      return planStableUpdate(cache, target, guard);
     case 'revert-stable':
-      return planRevert(cache, target, stage, guard);
+      return planStableRevert(cache, target, stage, guard);
     case 'remove-canary':
-      // Its pods have no users any more, and what is left of their grace period is the cluster's to wait for. Only what was
-      // made for them, such as a NetworkPolicy, has to outlive them; a Service does not.
+      // The canary's pods get no more traffic, so the rollout need not wait for them to terminate. Foreground deletion
+      // is used only if copies such as a NetworkPolicy must outlive the pods. A copied Service need not.
       return planRemoval(
         cache,
         deploymentRef(target, 'canary'),
@@ -215,14 +233,20 @@ const planStage = (cache: ObjectCache, target: Target, stage: WorkloadStage, gua
   }
 };
 
-/** Requests that bring the stage about, from this read; [] when it is so, or under way. Only objects with our mark are changed or removed. */
+/**
+ * Plans the requests that complete a stage, based on the cached objects. Returns an empty list if the stage is done or
+ * in progress. Only objects that carry this run's fencing token are changed or removed.
+ */
 export const plan = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
-  if (!hasEnvDigests(target.template)) return planStage(cache, target, stage, guard);
-  // The rollout was resumed from its saved state, and the running Deployments have the values.
-  const running = (['canary', 'stable'] as const).map((arm) => deploymentIn(cache, target, arm)?.template ?? {});
-  const template = toJson(withEnvValues(fieldsOf(target.template), running));
-  const planned = planStage(cache, { ...target, template }, stage, guard);
-  return planned.ok && hasEnvDigests(planned.value)
+  if (!hasEnvDigests(target.template)) return planRequestsForStage(cache, target, stage, guard);
+  // The saved state holds only digests of `env` values, so a resumed rollout takes the values from the running
+  // Deployments.
+  const runningTemplates = (['canary', 'stable'] as const).map(
+    (version) => deploymentIn(cache, target, version)?.template ?? {},
+  );
+  const template = toJson(withEnvValues(fieldsOf(target.template), runningTemplates));
+  const requests = planRequestsForStage(cache, { ...target, template }, stage, guard);
+  return requests.ok && hasEnvDigests(requests.value)
     ? problem('The new `env` values are not in the saved state, and there is no canary to copy them from.')
-    : planned;
+    : requests;
 };

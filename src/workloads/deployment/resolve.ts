@@ -1,4 +1,4 @@
-// Resolves a request and the namespace's objects to the rollout's target.
+// Resolves the rollout's target from the request and the objects in the namespace.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
@@ -25,31 +25,36 @@ import { lostFindings, templateOfManifest } from './version/manifest.ts';
 import { chooseVersion, movingLabels } from './version/version.ts';
 
 /**
- * Everything that must not select the canary's pods, except objects with the canary's own names, which `resolve`
- * reports.
+ * The Deployments, Services and pods that must stay separate from the canary. Objects with the canary's own names are
+ * excluded, and reported separately.
  */
-interface Others {
+interface NonCanaryObjects {
   readonly deployments: readonly Deployment[];
   readonly services: readonly KubeObject[];
   readonly pods: readonly KubeObject[];
 }
 
-const othersOf = (discovery: Discovery, service: KubeObject | null): Others => {
+const listNonCanaryObjects = (discovery: Discovery, service: KubeObject | null): NonCanaryObjects => {
   const canaryService = service === null ? null : canaryServiceName(service.metadata.name);
   const canaries = discovery.deployments.filter(({ name }) => name === discovery.canaryDeployment);
-  const canaryPods = new Set(canaries.flatMap((one) => podsOf(one, discovery.replicaSets, discovery.pods)));
+  const canaryPods = new Set(
+    canaries.flatMap((deployment) => podsOf(deployment, discovery.replicaSets, discovery.pods)),
+  );
   return {
-    deployments: discovery.deployments.filter((one) => !canaries.includes(one)),
+    deployments: discovery.deployments.filter((deployment) => !canaries.includes(deployment)),
     services: discovery.services.filter(({ metadata }) => metadata.name !== canaryService),
     pods: discovery.pods.filter((pod) => !canaryPods.has(pod) && !isLeaving(pod, discovery)),
   };
 };
 
-const isEmpty = (labels: Labels): boolean => Object.keys(labels).length === 0;
+const hasNoLabels = (labels: Labels): boolean => Object.keys(labels).length === 0;
 
-/** A copy of a template leaves these labels out, and the Service that both arms share selects by them. */
-const demanded = (stable: Deployment, shared: KubeObject | null): Labels => {
-  const selector = shared === null ? null : serviceSelector(shared);
+/**
+ * Finds the tracking labels that the shared Service's selector requires. A copied pod template normally drops them, but
+ * the canary's pods must keep these.
+ */
+const findRequiredTrackingLabels = (stable: Deployment, sharedService: KubeObject | null): Labels => {
+  const selector = sharedService === null ? null : serviceSelector(sharedService);
   return Object.fromEntries(
     Object.entries(selector?.matchLabels ?? {}).filter(
       ([key]) => isOfOriginal(key) && Object.hasOwn(stable.labels, key),
@@ -58,97 +63,110 @@ const demanded = (stable: Deployment, shared: KubeObject | null): Labels => {
 };
 
 /**
- * Labels that keep the canary's pods out of every Service that is not meant to have them and, where values can be changed
- * for it, out of every Deployment's selector. Where they cannot, a label of our own does: a Deployment takes only
- * ReplicaSets without a controller, and a ReplicaSet only pods without one (kubernetes,
- * pkg/controller/controller_ref_manager.go). `stable` has the new version's template here and in `strangerFindings`.
+ * Chooses label changes that keep the canary's pods out of every Service that should not select them and, if possible,
+ * out of every Deployment's selector. If that is impossible for the Deployments, an extra canary label is enough: a
+ * Deployment adopts only ReplicaSets without a controller, and a ReplicaSet only pods without one (kubernetes,
+ * pkg/controller/controller_ref_manager.go). `stable` has the released pod template here and in
+ * `checkCanarySelectorOverlap`.
  */
-const relabelling = (discovery: Discovery, stable: Deployment, service: KubeObject | null): Relabelling => {
-  const others = othersOf(discovery, service);
-  const shared = discovery.request.unit === 'pods' ? service : null;
-  const services = others.services.flatMap((one) => {
-    const selector = serviceSelector(one);
-    return selector === null ? [] : [{ one, what: `Service ${one.metadata.name}`, selector }];
+const chooseCanaryLabelChanges = (
+  discovery: Discovery,
+  stable: Deployment,
+  service: KubeObject | null,
+): Relabelling => {
+  const others = listNonCanaryObjects(discovery, service);
+  const sharedService = discovery.request.unit === 'pods' ? service : null;
+  const services = others.services.flatMap((candidate) => {
+    const selector = serviceSelector(candidate);
+    return selector === null ? [] : [{ one: candidate, what: `Service ${candidate.metadata.name}`, selector }];
   });
-  const foreign = services.filter(({ one }) => one !== shared);
+  const otherServices = services.filter(({ one }) => one !== sharedService);
   const deployments = [stable, ...others.deployments.filter(({ name }) => name !== stable.name)].map(
     ({ name, selector }) => ({ what: `Deployment ${name}`, selector }),
   );
-  const rules: LabelRules = {
+  const constraints: LabelRules = {
     labels: untracked(stable.labels),
     prefer: selectorKeys(stable.selector),
-    keep: services.filter(({ one }) => one === shared).map(({ selector }) => selector),
-    avoid: [...foreign, ...deployments],
+    keep: services.filter(({ one }) => one === sharedService).map(({ selector }) => selector),
+    avoid: [...otherServices, ...deployments],
   };
-  const apart = findRelabel(rules);
-  const found =
-    apart.kind === 'found' ? apart : shared === null ? findRelabel({ ...rules, avoid: foreign }) : NO_CHANGE;
-  if (found.kind === 'impossible') return found;
-  const relabel = isEmpty(found.relabel) ? CANARY_LABEL : found.relabel;
-  return { kind: 'found', relabel: { ...relabel, ...demanded(stable, shared) } };
+  const strictResult = findRelabel(constraints);
+  const result =
+    strictResult.kind === 'found'
+      ? strictResult
+      : sharedService === null
+        ? findRelabel({ ...constraints, avoid: otherServices })
+        : NO_LABEL_CHANGES;
+  if (result.kind === 'impossible') return result;
+  const relabel = hasNoLabels(result.relabel) ? CANARY_LABEL : result.relabel;
+  return { kind: 'found', relabel: { ...relabel, ...findRequiredTrackingLabels(stable, sharedService) } };
 };
 
-const NO_CHANGE: Relabelling = { kind: 'found', relabel: {} };
+const NO_LABEL_CHANGES: Relabelling = { kind: 'found', relabel: {} };
 
-/** What lists the pods of both arms, where the canary's have a label that stable's lack. */
-const armsOf = (next: Deployment, relabel: Labels): { readonly arms?: string } => {
+/**
+ * If the canary's pods have an extra label that stable's lack, a separate selector is needed to list the pods of both
+ * versions.
+ */
+const buildBothVersionsSelectorField = (releasedStable: Deployment, relabel: Labels): { readonly arms?: string } => {
   if (Object.keys(CANARY_LABEL).every((key) => !Object.hasOwn(relabel, key))) return {};
-  const selector = canaryDeploymentSelector(next, {});
+  const selector = canaryDeploymentSelector(releasedStable, {});
   return { arms: selectorKeys(selector).length === 0 ? '' : selectorText(selector) };
 };
 
 /**
- * The HPA controller multiplies by all ready pods that stable's selector matches (kubernetes, pkg/controller/podautoscaler/
- * replica_calculator.go). With the canary's among them stable grows, and where pods are the weight the canary grows with it,
- * by a metric such as memory up to the maximum: there its bounds have to be held.
+ * The HPA controller multiplies by all ready pods that stable's selector matches (kubernetes,
+ * pkg/controller/podautoscaler/replica_calculator.go). If these include the canary's pods, stable grows. If pod counts
+ * set the weight, the canary then grows too, and a metric such as memory drives both to the maximum. The HPA's bounds
+ * must be pinned in that case, so its findings cannot be allowed.
  */
-const countedTogether = (
+const removeAllowIfHpaCountsCanary = (
   discovery: Discovery,
   stable: Deployment,
   relabel: Labels | null,
-  scaling: readonly Finding[],
+  scalingFindings: readonly Finding[],
 ): readonly Finding[] =>
   discovery.request.unit === 'pods' && relabel !== null && matches(stable.selector, { ...stable.labels, ...relabel })
-    ? scaling.map(({ allow: _allow, ...rest }) => rest)
-    : scaling;
+    ? scalingFindings.map(({ allow: _allow, ...rest }) => rest)
+    : scalingFindings;
 
-const adviceFor = ({ services, request }: Discovery, what: string): string => {
-  const own = services.find(
-    ({ metadata }) => what === `Service ${metadata.name}` && metadata.labels?.[MANAGED_BY] === MANAGER,
+const buildSelectorConflictAdvice = ({ services, request }: Discovery, selectorOwner: string): string => {
+  const leftoverService = services.find(
+    ({ metadata }) => selectorOwner === `Service ${metadata.name}` && metadata.labels?.[MANAGED_BY] === MANAGER,
   );
-  return own === undefined
-    ? `Change the selector of ${what} to match a label value of its own pods.`
-    : `Another rollout created it. If none is in progress, delete it with \`kubectl -n ${request.namespace} delete service ${own.metadata.name}\`.`;
+  return leftoverService === undefined
+    ? `Change the selector of ${selectorOwner} to match a label value of its own pods.`
+    : `Another rollout created it. If none is in progress, delete it with \`kubectl -n ${request.namespace} delete service ${leftoverService.metadata.name}\`.`;
 };
 
-/** Says why no labels do. `what` is the selector that nothing gets around. */
-const noLabels = (discovery: Discovery, stable: Deployment, what: string): Finding =>
+/** Reports that no label change separates the canary's pods from the selector of `selectorOwner`. */
+const buildLabelsInseparableFinding = (discovery: Discovery, stable: Deployment, selectorOwner: string): Finding =>
   finding(
     'labels-inseparable',
     `Deployment ${discovery.request.namespace}/${stable.name}`,
-    `The canary's pods cannot be labelled in a way that separates them from ${what}.`,
-    adviceFor(discovery, what),
+    `The canary's pods cannot be labelled in a way that separates them from ${selectorOwner}.`,
+    buildSelectorConflictAdvice(discovery, selectorOwner),
   );
 
-/** Existing pods and Deployments that the canary's selectors would take for the canary's. */
-const strangerFindings = (
+/** Reports an existing pod or Deployment that the canary's selectors would also match. */
+const checkCanarySelectorOverlap = (
   discovery: Discovery,
   stable: Deployment,
   service: KubeObject | null,
   relabel: Labels,
 ): readonly Finding[] => {
-  const isCopied = service !== null && discovery.request.unit === 'requests';
+  const hasCanaryService = service !== null && discovery.request.unit === 'requests';
   const selectors: readonly LabelSelector[] = [
     canaryDeploymentSelector(stable, relabel),
-    ...(isCopied ? [{ matchLabels: canaryServiceSelector(service, relabel), matchExpressions: [] }] : []),
+    ...(hasCanaryService ? [{ matchLabels: canaryServiceSelector(service, relabel), matchExpressions: [] }] : []),
   ];
-  const { deployments, pods } = othersOf(discovery, service);
-  const found = [
+  const { deployments, pods } = listNonCanaryObjects(discovery, service);
+  const overlap = [
     ...deployments.map(({ name, labels }) => ({ what: `Deployment ${name}`, labels })),
     ...pods.map(({ metadata }) => ({ what: `pod ${metadata.name}`, labels: metadata.labels ?? {} })),
   ].find(({ labels }) => selectors.some((selector) => matches(selector, labels)));
-  if (found === undefined) return [];
-  const message = `The canary's selector would also match ${found.what}, which is not part of the canary.`;
+  if (overlap === undefined) return [];
+  const message = `The canary's selector would also match ${overlap.what}, which is not part of the canary.`;
   const advice = 'Delete it, or change its labels.';
   return [
     finding(
@@ -160,15 +178,15 @@ const strangerFindings = (
   ];
 };
 
-type Resolved = ReturnType<Workload['resolve']>;
+type ResolveResult = ReturnType<Workload['resolve']>;
 
-/** What a Deployment of this name is for where two versions are kept side by side. */
-const PAIRED = ' To use it as the canary, set `canary-deployment`.';
+/** A Deployment that already has the canary's name is often the user's own long-lived canary. */
+const USE_AS_CANARY_ADVICE = ' To use it as the canary, set `canary-deployment`.';
 
-const occupied = (discovery: Discovery, kind: string, object: KubeObject): Finding => {
+const buildNameTakenFinding = (discovery: Discovery, kind: string, object: KubeObject): Finding => {
   const { namespace } = discovery.request;
   const where = `${kind} ${namespace}/${object.metadata.name}`;
-  const remove = `kubectl -n ${namespace} delete ${kind.toLowerCase()} ${object.metadata.name}`;
+  const deleteCommand = `kubectl -n ${namespace} delete ${kind.toLowerCase()} ${object.metadata.name}`;
   if (object.metadata.deletionTimestamp !== undefined) {
     const message = `${where} is still being deleted.`;
     return finding('canary-name-terminating', where, message, 'Re-run the job once it is deleted.', {
@@ -176,86 +194,97 @@ const occupied = (discovery: Discovery, kind: string, object: KubeObject): Findi
     });
   }
   if (object.metadata.labels?.[MANAGED_BY] === MANAGER && kind in COPIED) {
-    // One policy may be for the pods of several Deployments, and its copy in the middle of another's release.
-    const advice = `Wait for that rollout to end. If none is in progress, delete it with \`${remove}\`.`;
+    // A policy may cover the pods of several Deployments, so its copy may belong to another rollout that is still
+    // running.
+    const advice = `Wait for that rollout to end. If none is in progress, delete it with \`${deleteCommand}\`.`;
     const message = `${where} was created by another rollout, and the canary's copy needs that name.`;
     return finding('canary-leftover', where, message, advice);
   }
   return object.metadata.labels?.[MANAGED_BY] === MANAGER
-    ? finding('canary-leftover', where, `${where} is left over from another rollout.`, `Delete it with \`${remove}\`.`)
+    ? finding(
+        'canary-leftover',
+        where,
+        `${where} is left over from another rollout.`,
+        `Delete it with \`${deleteCommand}\`.`,
+      )
     : finding(
         'canary-name-taken',
         where,
         `${where} already exists and was not created by this action, but the canary needs that name.`,
-        `Rename it, or delete it with \`${remove}\` if it is unused.${kind === 'Deployment' ? PAIRED : ''}`,
+        `Rename it, or delete it with \`${deleteCommand}\` if it is unused.${kind === 'Deployment' ? USE_AS_CANARY_ADVICE : ''}`,
       );
 };
 
-const existingFindings = (discovery: Discovery, canaryService: string | null): readonly Finding[] => {
+const checkCanaryNamesAvailable = (discovery: Discovery, canaryService: string | null): readonly Finding[] => {
   const isForeign = (object: KubeObject): boolean => !isOfRollout(object, discovery.request);
   return [
     ...discovery.deployments
       .filter(({ name, object }) => name === discovery.canaryDeployment && isForeign(object))
       .filter(({ name }) => name !== discovery.request.canaryDeployment)
-      .map(({ object }) => occupied(discovery, 'Deployment', object)),
+      .map(({ object }) => buildNameTakenFinding(discovery, 'Deployment', object)),
     ...discovery.services
       .filter((service) => service.metadata.name === canaryService && isForeign(service))
-      .map((service) => occupied(discovery, 'Service', service)),
+      .map((service) => buildNameTakenFinding(discovery, 'Service', service)),
   ];
 };
 
-/** The target with the copies that were asked for. */
-const withCopies = (
+/** Adds the policy and monitor copies that the `copy` input requests to the target. */
+const addPolicyCopiesToTarget = (
   cache: ObjectCache,
   discovery: Discovery,
   stable: Deployment,
   service: KubeObject | null,
-  target: NonNullable<Resolved['target']>,
-): Resolved => {
+  target: NonNullable<ResolveResult['target']>,
+): ResolveResult => {
   const { request } = discovery;
   const canary =
     target.pair === null ? null : (discovery.deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
   const { companions, findings } = copiesFor({ cache, request, target, stable, canary, service });
-  const taken = namesTaken({ cache, request }, companions).map((object) => occupied(discovery, object.kind, object));
+  const nameConflicts = namesTaken({ cache, request }, companions).map((object) =>
+    buildNameTakenFinding(discovery, object.kind, object),
+  );
   return {
     target: { ...target, companions: [...target.companions, ...companions] },
-    findings: [...findings, ...taken],
+    findings: [...findings, ...nameConflicts],
   };
 };
 
-const resolveFor = (cache: ObjectCache, discovery: Discovery, stable: Deployment): Resolved => {
+const resolveTargetForStable = (cache: ObjectCache, discovery: Discovery, stable: Deployment): ResolveResult => {
   const { request } = discovery;
   const { version, findings: versionFindings } = chooseVersion(discovery, stable);
-  const next = version?.next ?? stable;
+  const releasedStable = version?.next ?? stable;
   const { service, findings: serviceFindings } = findService(discovery, stable);
-  const { findings: ofSharing, ...shared } = sharingOf(cache, discovery, stable, service);
+  const { findings: sharingFindings, ...subsetFields } = sharingOf(cache, discovery, stable, service);
   const adoption = adoptPair(discovery, stable, version, service);
   const adopted = adoption?.adopted ?? null;
-  const made = service === null || request.unit === 'pods' ? null : canaryServiceName(service.metadata.name);
-  const canaryService = adopted === null ? made : adopted.canaryService;
+  const defaultCanaryService =
+    service === null || request.unit === 'pods' ? null : canaryServiceName(service.metadata.name);
+  const canaryService = adopted === null ? defaultCanaryService : adopted.canaryService;
   const scaling = scalingOf(discovery, stable);
-  const labels = adoption === null ? relabelling(discovery, next, service) : null;
-  const relabel = adopted?.relabel ?? (labels?.kind === 'found' ? labels.relabel : null);
+  const labelResult = adoption === null ? chooseCanaryLabelChanges(discovery, releasedStable, service) : null;
+  const relabel = adopted?.relabel ?? (labelResult?.kind === 'found' ? labelResult.relabel : null);
   const findings = [
     ...healthFindings(discovery, stable),
     ...ownerFindings(discovery, stable),
-    ...countedTogether(discovery, stable, relabel, scaling.findings),
+    ...removeAllowIfHpaCountsCanary(discovery, stable, relabel, scaling.findings),
     ...versionFindings,
     ...serviceFindings,
-    ...ofSharing,
-    ...lostFindings(discovery, stable, next, service),
+    ...sharingFindings,
+    ...lostFindings(discovery, stable, releasedStable, service),
     ...(adoption?.findings ?? []),
-    ...existingFindings(discovery, canaryService),
-    ...(labels?.kind === 'impossible' ? [noLabels(discovery, stable, labels.what)] : []),
-    ...(labels?.kind === 'found' ? strangerFindings(discovery, next, service, labels.relabel) : []),
-    ...(labels?.kind === 'found' ? movingLabels(discovery, stable, next, labels.relabel) : []),
+    ...checkCanaryNamesAvailable(discovery, canaryService),
+    ...(labelResult?.kind === 'impossible' ? [buildLabelsInseparableFinding(discovery, stable, labelResult.what)] : []),
+    ...(labelResult?.kind === 'found'
+      ? checkCanarySelectorOverlap(discovery, releasedStable, service, labelResult.relabel)
+      : []),
+    ...(labelResult?.kind === 'found' ? movingLabels(discovery, stable, releasedStable, labelResult.relabel) : []),
   ];
   if (relabel === null || version === null) return { target: null, findings };
-  const own =
+  const previewIdentity =
     request.preview === undefined || service === null || canaryService === null || adopted !== null
       ? null
-      : previewPod(next, service, relabel);
-  const preview = request.preview === undefined ? null : { cohort: request.preview, own };
+      : previewPod(releasedStable, service, relabel);
+  const preview = request.preview === undefined ? null : { cohort: request.preview, own: previewIdentity };
   const target: UnroutedTarget = {
     rolloutId: request.rolloutId,
     namespace: request.namespace,
@@ -263,9 +292,9 @@ const resolveFor = (cache: ObjectCache, discovery: Discovery, stable: Deployment
     canaryDeployment: discovery.canaryDeployment,
     service: service?.metadata.name ?? null,
     canaryService,
-    ...shared,
+    ...subsetFields,
     relabel,
-    ...(adopted === null ? armsOf(next, relabel) : {}),
+    ...(adopted === null ? buildBothVersionsSelectorField(releasedStable, relabel) : {}),
     images: version.images,
     template: adopted === null ? version.template : null,
     ...(version.manifest === undefined ? {} : { manifest: version.manifest }),
@@ -276,20 +305,26 @@ const resolveFor = (cache: ObjectCache, discovery: Discovery, stable: Deployment
     ...(preview === null ? {} : { preview }),
     annotations: request.annotations,
   };
-  const copies = withCopies(cache, discovery, stable, service, target);
-  const ofPreview = own === null ? [] : previewFindings(discovery, next, own);
-  return { target: copies.target, findings: [...findings, ...copies.findings, ...ofPreview] };
+  const copies = addPolicyCopiesToTarget(cache, discovery, stable, service, target);
+  const previewConflicts = previewIdentity === null ? [] : previewFindings(discovery, releasedStable, previewIdentity);
+  return { target: copies.target, findings: [...findings, ...copies.findings, ...previewConflicts] };
 };
 
-/** Every reason not to start, at once. A target is given whenever one can be made: checks of others need it too. */
-export const resolve = (cache: ObjectCache, request: WorkloadRequest): Resolved => {
+/**
+ * Resolves the target and reports every reason not to start. A target is returned whenever possible, even with errors,
+ * because later pre-flight checks need it.
+ */
+export const resolve = (cache: ObjectCache, request: WorkloadRequest): ResolveResult => {
   const discovery = discoveryOf(cache, request);
   return discovery.stable === null
     ? { target: null, findings: [missingDeployment(cache, discovery)] }
-    : resolveFor(cache, discovery, discovery.stable);
+    : resolveTargetForStable(cache, discovery, discovery.stable);
 };
 
-/** Whether all of stable runs this version already and is ready. The version before is never the one that runs. */
+/**
+ * True if all of stable's pods already run the requested version and are ready. Always false for a rollback to the
+ * previous version.
+ */
 export const isUnchanged = (cache: ObjectCache, request: WorkloadRequest): boolean => {
   const { stable } = discoveryOf(cache, request);
   if (stable === null || stable.paused || stable.replicas === 0 || !isRolledOut(stable)) return false;

@@ -1,4 +1,4 @@
-// Finds the autoscaler of stable, and the patches that hold, raise and release it.
+// Finds stable's autoscaler, and plans the patches that pin, raise and restore it.
 
 import { type Finding, finding } from '../../findings/finding.ts';
 import { asKind } from '../../kube/objects/built-in.ts';
@@ -36,99 +36,117 @@ import { DONE, guarded, pending, type Requests } from '../requests.ts';
 import { type Discovery, isOfRollout } from './read/discovery.ts';
 import { type Deployment, plain, toJson, without } from './read/shape.ts';
 
-type Field = Autoscaler['fields'][number];
-type Now = Field & { readonly now: Json };
+type PinnedField = Autoscaler['fields'][number];
+type PinnedFieldState = PinnedField & { readonly now: Json };
 
 export const MAX_REPLICAS = '/spec/maxReplicas';
 
 export const autoscalerReads = ({ autoscaler }: Target): readonly ReadRef[] =>
   autoscaler === null ? [] : [autoscaler.ref];
 
-const same = (one: Json, other: Json): boolean => canonical(one) === canonical(other);
+const areJsonValuesEqual = (a: Json, b: Json): boolean => canonical(a) === canonical(b);
 
-/** A minimum that was raised further also keeps stable at its starting size. */
-const isHeld = ({ path, now, held }: Now): boolean =>
-  same(now, held) || (path === MIN_REPLICAS && typeof now === 'number' && typeof held === 'number' && now >= held);
+/** A `minReplicas` above the pinned value also counts as pinned, because it still keeps stable at its initial size. */
+const isFieldPinned = ({ path, now, held }: PinnedFieldState): boolean =>
+  areJsonValuesEqual(now, held) ||
+  (path === MIN_REPLICAS && typeof now === 'number' && typeof held === 'number' && now >= held);
 
-/** The rollout wrote this value, now or before the load grew. */
-const isOurs = ({ now, held, earlier = [] }: Now): boolean => [held, ...earlier].some((value) => same(now, value));
+/** True if the field has the value that the rollout pinned, or a lower one that it pinned before the load grew. */
+const isValueSetByRollout = ({ now, held, earlier = [] }: PinnedFieldState): boolean =>
+  [held, ...earlier].some((value) => areJsonValuesEqual(now, value));
 
-const fieldsNow = (object: KubeObject, { fields }: Autoscaler): readonly Now[] =>
+const readPinnedFields = (object: KubeObject, { fields }: Autoscaler): readonly PinnedFieldState[] =>
   fields.map((field) => ({ ...field, now: toJson(valueAt(object, field.path)) }));
 
-/** The last part of the pointer, as people call the field. */
-const nameOf = (path: string): string => pointerParts(path).at(-1) ?? path;
-const text = (value: Json): string => (value === null ? 'nothing' : JSON.stringify(value));
+/** Returns the last segment of a JSON Pointer, such as `minReplicas`. */
+const getFieldNameFromPointer = (path: string): string => pointerParts(path).at(-1) ?? path;
+const formatFieldValue = (value: Json): string => (value === null ? 'nothing' : JSON.stringify(value));
 
-/** That nothing is there cannot be tested by its path; the version of the object stands for it. */
-const testNow = (object: KubeObject, { path, now }: Now): Operation =>
+/** JSON Patch cannot test that a field is absent, so the object's `resourceVersion` is tested instead. */
+const buildFieldUnchangedTest = (object: KubeObject, { path, now }: PinnedFieldState): Operation =>
   now === null ? testOf('/metadata/resourceVersion', object.metadata.resourceVersion ?? '') : testOf(path, now);
 
-/** An object without annotations has no map to add one to: before the marks are on it, as in a dry run. */
-const mapFor = (object: KubeObject, fields: readonly Now[]): readonly Operation[] =>
+/**
+ * An annotation can be added only if the `annotations` map exists. The map may be missing before the fencing tokens are
+ * written, as in a dry run.
+ */
+const addAnnotationsMapIfMissing = (object: KubeObject, fields: readonly PinnedFieldState[]): readonly Operation[] =>
   object.metadata.annotations === undefined && fields.some(({ path }) => path.startsWith('/metadata/annotations/'))
     ? [addAt('/metadata/annotations', {})]
     : [];
 
-/** Sets the held fields, testing what they were. One that was deleted meanwhile scales nothing any more. */
+/**
+ * Pins the autoscaler's fields with a patch that first tests their original values. A deleted autoscaler is skipped,
+ * because it scales nothing.
+ */
 export const holdAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
   if (autoscaler === null) return ok([]);
   const object = objectIn(cache, autoscaler.ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
-  const open = fieldsNow(object, autoscaler).filter((field) => !isHeld(field));
-  const changed = open.find(({ now, was }) => !same(now, was));
-  if (changed !== undefined) {
-    const { path, now, was } = changed;
+  const unpinnedFields = readPinnedFields(object, autoscaler).filter((field) => !isFieldPinned(field));
+  const changedField = unpinnedFields.find(({ now, was }) => !areJsonValuesEqual(now, was));
+  if (changedField !== undefined) {
+    const { path, now, was } = changedField;
     return problem(
-      `${nameOf(path)} of ${refText(autoscaler.ref)} changed from ${text(was)} to ${text(now)} after the rollout was planned. Re-run the job.`,
+      `${getFieldNameFromPointer(path)} of ${refText(autoscaler.ref)} changed from ${formatFieldValue(was)} to ${formatFieldValue(now)} after the rollout was planned. Re-run the job.`,
     );
   }
-  if (open.length === 0) return ok([]);
-  const operations = open.flatMap((field) => [testNow(object, field), addAt(field.path, field.held)]);
-  return ok([guarded(object, autoscaler.ref, guard, [...mapFor(object, open), ...operations])]);
+  if (unpinnedFields.length === 0) return ok([]);
+  const operations = unpinnedFields.flatMap((field) => [
+    buildFieldUnchangedTest(object, field),
+    addAt(field.path, field.held),
+  ]);
+  return ok([
+    guarded(object, autoscaler.ref, guard, [...addAnnotationsMapIfMissing(object, unpinnedFields), ...operations]),
+  ]);
 };
 
-/** Raises the held minimum. An autoscaler that needed no hold at the start gets the fencing token with the same patch. */
+/**
+ * Raises the autoscaler's pinned minimum. If the autoscaler was not pinned at the start, the same patch adds the
+ * fencing token.
+ */
 export const raiseAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
   const object = autoscaler === null ? null : objectIn(cache, autoscaler.ref);
   if (autoscaler === null || object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
-  const [field] = fieldsNow(object, autoscaler).filter((one) => !isHeld(one));
+  const [field] = readPinnedFields(object, autoscaler).filter((candidate) => !isFieldPinned(candidate));
   if (field === undefined) return ok([]);
-  if (!isOurs(field) && !same(field.now, field.was))
-    return problem(`it was changed to ${text(field.now)} outside this rollout`);
-  const raise = [testNow(object, field), addAt(field.path, field.held)];
-  if (markOn(object, guard.holder) !== null) return ok([guarded(object, autoscaler.ref, guard, raise)]);
+  if (!isValueSetByRollout(field) && !areJsonValuesEqual(field.now, field.was))
+    return problem(`it was changed to ${formatFieldValue(field.now)} outside this rollout`);
+  const raiseOperations = [buildFieldUnchangedTest(object, field), addAt(field.path, field.held)];
+  if (markOn(object, guard.holder) !== null) return ok([guarded(object, autoscaler.ref, guard, raiseOperations)]);
   const annotations = { ...object.metadata.annotations, [guard.holder.key]: guard.holder.value };
-  const unchanged = testOf('/metadata/resourceVersion', object.metadata.resourceVersion ?? '');
-  return ok([jsonPatch(autoscaler.ref, [unchanged, ...raise, addAt('/metadata/annotations', annotations)])]);
+  const unchangedTest = testOf('/metadata/resourceVersion', object.metadata.resourceVersion ?? '');
+  return ok([
+    jsonPatch(autoscaler.ref, [unchangedTest, ...raiseOperations, addAt('/metadata/annotations', annotations)]),
+  ]);
 };
 
-/** Restores the fields that still have their pinned values. Fields that someone else changed are kept. */
+/** Restores the autoscaler fields that still have their pinned values. Fields that someone else changed are kept. */
 export const releaseAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
   if (autoscaler === null) return ok([]);
   const { ref } = autoscaler;
   const object = objectIn(cache, ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
-  const ours = fieldsNow(object, autoscaler).filter(isOurs);
-  if (ours.length === 0) return ok([]);
+  const fieldsToRestore = readPinnedFields(object, autoscaler).filter(isValueSetByRollout);
+  if (fieldsToRestore.length === 0) return ok([]);
   if (markOn(object, guard.holder) !== guard.holder.value)
     return problem(`${refText(ref)} is not locked by this run, so it was not changed`);
-  const operations = ours.flatMap((field) => [
+  const operations = fieldsToRestore.flatMap((field) => [
     testOf(field.path, field.now),
     field.was === null ? removeAt(field.path) : addAt(field.path, field.was),
   ]);
   return ok([guarded(object, ref, guard, operations)]);
 };
 
-/** Describes the fields that were kept because someone else changed them. */
+/** Describes the autoscaler fields that were not restored because someone else changed them. */
 export const releaseNotes = (cache: ObjectCache, { autoscaler }: Target): readonly string[] => {
   const object = autoscaler === null ? null : objectIn(cache, autoscaler.ref);
   if (autoscaler === null || object === null) return [];
-  return fieldsNow(object, autoscaler)
-    .filter((field) => !isOurs(field) && !same(field.now, field.was))
+  return readPinnedFields(object, autoscaler)
+    .filter((field) => !isValueSetByRollout(field) && !areJsonValuesEqual(field.now, field.was))
     .map(
       ({ path, now, was, held }) =>
-        `${nameOf(path)} of ${refText(autoscaler.ref)} was changed to ${text(now)} while the rollout had it pinned at ${text(held)}. The new value was kept; the original was ${text(was)}`,
+        `${getFieldNameFromPointer(path)} of ${refText(autoscaler.ref)} was changed to ${formatFieldValue(now)} while the rollout had it pinned at ${formatFieldValue(held)}. The new value was kept; the original was ${formatFieldValue(was)}`,
     );
 };
 
@@ -139,15 +157,15 @@ export const autoscalerProgress = (
 ): Progress => {
   const object = autoscaler === null ? null : objectIn(cache, autoscaler.ref);
   if (autoscaler === null || object === null) return DONE;
-  const fields = fieldsNow(object, autoscaler);
-  const isDone = stage === 'hold-autoscaler' ? fields.every(isHeld) : !fields.some(isOurs);
-  const wanted = stage === 'hold-autoscaler' ? 'held' : 'released';
-  return isDone ? DONE : pending(`${refText(autoscaler.ref)} to be ${wanted}`);
+  const fields = readPinnedFields(object, autoscaler);
+  const isDone = stage === 'hold-autoscaler' ? fields.every(isFieldPinned) : !fields.some(isValueSetByRollout);
+  const desiredState = stage === 'hold-autoscaler' ? 'held' : 'released';
+  return isDone ? DONE : pending(`${refText(autoscaler.ref)} to be ${desiredState}`);
 };
 
 /**
- * Raises the minimum of the canary's own HorizontalPodAutoscaler to what the canary needs, or it would scale the canary
- * back down. [] when the canary has none, or it is high enough.
+ * Raises `minReplicas` of the canary's own HorizontalPodAutoscaler, which would otherwise scale the canary back down.
+ * Returns no requests if the canary has no autoscaler, or if its minimum is high enough.
  */
 export const raiseCanaryMinimum = (
   cache: ObjectCache,
@@ -164,7 +182,7 @@ export const raiseCanaryMinimum = (
   const maximum = spec?.maxReplicas ?? replicas;
   return [
     guarded(object, ref, guard, [
-      testNow(object, { path: MIN_REPLICAS, was: null, held: null, now: minimum }),
+      buildFieldUnchangedTest(object, { path: MIN_REPLICAS, was: null, held: null, now: minimum }),
       addAt(MIN_REPLICAS, replicas),
       ...(maximum < replicas ? [addAt(MAX_REPLICAS, replicas)] : []),
     ]),
@@ -173,81 +191,94 @@ export const raiseCanaryMinimum = (
 
 export interface Scaling extends Pick<Target, 'hpa'> {
   readonly autoscaler: Autoscaler | null;
-  /** The canary's own copy of stable's HorizontalPodAutoscaler. */
+  /** The canary's copy of stable's HorizontalPodAutoscaler, if it gets one. */
   readonly companions: readonly CopiedResource[];
   readonly findings: readonly Finding[];
 }
 
-const PAUSED = 'autoscaling.keda.sh/paused';
-/** KEDA scales to this count, holds it, and `paused` has no say (keda.sh/docs, Pausing autoscaling). */
-const PAUSED_REPLICAS = 'autoscaling.keda.sh/paused-replicas';
-/** Written by autoscaling/v1 in place of fields of v2. */
-const OF_V1 = 'autoscaling.alpha.kubernetes.io/';
+const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused';
+/**
+ * With this annotation, KEDA scales to the given count and stays there, regardless of `paused` (keda.sh/docs, Pausing
+ * autoscaling).
+ */
+const KEDA_PAUSED_REPLICAS_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
+/** The autoscaling/v1 API stores fields of autoscaling/v2 in annotations with this prefix. */
+const HPA_V1_ANNOTATION_PREFIX = 'autoscaling.alpha.kubernetes.io/';
 
-const NOTHING: Scaling = { autoscaler: null, companions: [], findings: [] };
+const NO_AUTOSCALING: Scaling = { autoscaler: null, companions: [], findings: [] };
 
-/** Groups that a Deployment is, or was, in: the controller finds it by group and kind, whatever the version. */
-const GROUPS = ['apps', 'extensions', ''];
+/**
+ * The API groups that Deployments have belonged to. The HPA controller finds its target by group and kind, and ignores
+ * the version.
+ */
+const DEPLOYMENT_API_GROUPS = ['apps', 'extensions', ''];
 
-const targets = (autoscaler: KubeObject, deployment: string): boolean => {
+const autoscalerTargetsDeployment = (autoscaler: KubeObject, deployment: string): boolean => {
   const target = fieldsOf(fieldsOf(autoscaler['spec'])['scaleTargetRef']);
   const group = groupOf({ apiVersion: textOf(target['apiVersion']) ?? '' });
-  // KEDA's default kind is Deployment.
+  // In a KEDA ScaledObject, `scaleTargetRef.kind` defaults to Deployment.
   const kind = textOf(target['kind']) ?? 'Deployment';
-  return kind === 'Deployment' && target['name'] === deployment && GROUPS.includes(group);
+  return kind === 'Deployment' && target['name'] === deployment && DEPLOYMENT_API_GROUPS.includes(group);
 };
 
 export type Scaler = { readonly kind: 'ScaledObject' | 'HorizontalPodAutoscaler'; readonly object: KubeObject };
 
-/** What scales a Deployment. */
+/** Lists the HorizontalPodAutoscalers and KEDA ScaledObjects that target a Deployment. */
 export const scalersOf = (discovery: Discovery, deployment: string): readonly Scaler[] => {
-  const isOfKeda = ({ metadata }: KubeObject): boolean =>
+  const isOwnedByKeda = ({ metadata }: KubeObject): boolean =>
     discovery.scaledObjects.some(({ metadata: { name } }) =>
       metadata.ownerReferences?.some((owner) => owner.kind === 'ScaledObject' && owner.name === name),
     );
   return [
     ...discovery.scaledObjects.map((object) => ({ kind: 'ScaledObject', object }) as const),
-    // KEDA makes and removes its own HPA; what is said about the ScaledObject is true of it.
+    // KEDA creates and deletes its own HPA, so that HPA is skipped in favour of its ScaledObject.
     ...discovery.autoscalers
-      .filter((object) => !isOfKeda(object))
+      .filter((object) => !isOwnedByKeda(object))
       .map((object) => ({ kind: 'HorizontalPodAutoscaler', object }) as const),
-  ].filter(({ object }) => targets(object, deployment));
+  ].filter(({ object }) => autoscalerTargetsDeployment(object, deployment));
 };
 
-const whereOf = ({ request }: Discovery, { kind, object }: Scaler): string =>
+const formatAutoscalerName = ({ request }: Discovery, { kind, object }: Scaler): string =>
   `${kind} ${request.namespace}/${object.metadata.name}`;
 
-/** As `makePlan` counts the start: what is wanted, or more that is ready. */
-const startOf = ({ replicas, status }: Deployment): number => Math.max(replicas, status.ready);
+/** Returns stable's initial size as the plan counts it: the larger of its desired replicas and its ready pods. */
+const computeInitialReplicas = ({ replicas, status }: Deployment): number => Math.max(replicas, status.ready);
 
-const heldBounds = (
+const listHpaBoundsToPin = (
   bounds: { readonly minimum: number | null; readonly maximum: number },
-  start: number,
+  initialReplicas: number,
   unit: Discovery['request']['unit'],
 ): Autoscaler['fields'] => [
-  ...((bounds.minimum ?? 1) < start ? [{ path: MIN_REPLICAS, was: bounds.minimum, held: start }] : []),
-  // Where pods are the weight, one more pod of stable is another weight.
-  ...(unit === 'pods' && bounds.maximum !== start ? [{ path: MAX_REPLICAS, was: bounds.maximum, held: start }] : []),
+  ...((bounds.minimum ?? 1) < initialReplicas
+    ? [{ path: MIN_REPLICAS, was: bounds.minimum, held: initialReplicas }]
+    : []),
+  // If pod counts set the weight, `maxReplicas` is pinned too, because an extra stable pod would change the weight.
+  ...(unit === 'pods' && bounds.maximum !== initialReplicas
+    ? [{ path: MAX_REPLICAS, was: bounds.maximum, held: initialReplicas }]
+    : []),
 ];
 
-/** What the rollout could not hold: bounds that move stable whatever it does, or a controller that puts them back. */
-const boundFindings = (
+/**
+ * Reports an HPA that the rollout cannot pin, because its bounds are about to resize stable or because its owner would
+ * revert the change.
+ */
+const checkHpaCanBePinned = (
   discovery: Discovery,
   scaler: Scaler,
   { minimum, maximum, start }: { readonly minimum: number | null; readonly maximum: number; readonly start: number },
 ): readonly Finding[] => {
-  const where = whereOf(discovery, scaler);
+  const where = formatAutoscalerName(discovery, scaler);
   const { name } = scaler.object.metadata;
   const owner = controllerOf(scaler.object);
-  const changes = `has ${start} pods, and ${where}`;
+  const clause = `has ${start} pods, and ${where}`;
   const stable = `Deployment ${discovery.request.namespace}/${discovery.request.deployment}`;
   const findings: Finding[] = [];
   if (maximum < start) {
-    const message = `${stable} ${changes} allows at most ${maximum}, so stable is about to be scaled down.`;
+    const message = `${stable} ${clause} allows at most ${maximum}, so stable is about to be scaled down.`;
     findings.push(finding('hpa-scaling-down', where, message, 'Wait for scaling to finish, or raise maxReplicas.'));
   }
   if (discovery.request.unit === 'pods' && (minimum ?? 1) > start) {
-    const message = `${stable} ${changes} requires at least ${minimum}. Stable is about to be scaled up, which would change the weight.`;
+    const message = `${stable} ${clause} requires at least ${minimum}. Stable is about to be scaled up, which would change the weight.`;
     findings.push(finding('hpa-scaling-up', where, message, 'Wait for scaling to finish.'));
   }
   if (owner === undefined) return findings;
@@ -256,11 +287,13 @@ const boundFindings = (
   return [...findings, finding('hpa-owned', where, message, advice, { allow: `HorizontalPodAutoscaler/${name}` })];
 };
 
-/** The copy starts at one pod: its minimum is raised with the canary, before the canary. */
-const copyOf = (discovery: Discovery, hpa: KubeObject, maximum: number): CopiedResource => {
+/** The canary's HPA starts with `minReplicas: 1`. The minimum is raised just before each scale-up of the canary. */
+const buildCanaryHpaCopy = (discovery: Discovery, hpa: KubeObject, maximum: number): CopiedResource => {
   const { request, canaryDeployment: name } = discovery;
-  const own = new Set(['scaleTargetRef', 'minReplicas', 'maxReplicas']);
-  const annotations = Object.entries(copiedAnnotations(hpa)).filter(([key]) => !key.startsWith(OF_V1));
+  const replacedFields = new Set(['scaleTargetRef', 'minReplicas', 'maxReplicas']);
+  const annotations = Object.entries(copiedAnnotations(hpa)).filter(
+    ([key]) => !key.startsWith(HPA_V1_ANNOTATION_PREFIX),
+  );
   return {
     ref: objectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, name),
     body: toJson({
@@ -273,7 +306,7 @@ const copyOf = (discovery: Discovery, hpa: KubeObject, maximum: number): CopiedR
         annotations: { ...Object.fromEntries(annotations), ...request.annotations },
       },
       spec: {
-        ...without(fieldsOf(hpa['spec']), own),
+        ...without(fieldsOf(hpa['spec']), replacedFields),
         scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name },
         minReplicas: 1,
         maxReplicas: maximum,
@@ -282,73 +315,76 @@ const copyOf = (discovery: Discovery, hpa: KubeObject, maximum: number): CopiedR
   };
 };
 
-const scalingWithHpa = (discovery: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
+const planHpaAutoscaling = (discovery: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
   const { request } = discovery;
   const { spec } = asKind('HorizontalPodAutoscaler', scaler.object);
   const minimum = spec?.minReplicas ?? null;
-  const start = startOf(stable);
-  const maximum = spec?.maxReplicas ?? start;
-  const fields = heldBounds({ minimum, maximum }, start, request.unit);
+  const initialReplicas = computeInitialReplicas(stable);
+  const maximum = spec?.maxReplicas ?? initialReplicas;
+  const fields = listHpaBoundsToPin({ minimum, maximum }, initialReplicas, request.unit);
   const ref = objectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, scaler.object.metadata.name);
-  // A canary whose pods are the weight, or that is the user's own, is sized by the rollout alone.
+  // The canary gets no autoscaler if pod counts set the weight, or if the user owns the canary Deployment.
   const isCopied = request.unit === 'requests' && request.canaryDeployment === null;
   return {
     autoscaler: fields.length === 0 ? null : { ref, fields },
     ...(isCopied && fields.length === 0 && { hpa: { ref, minimum } }),
-    companions: isCopied ? [copyOf(discovery, scaler.object, maximum)] : [],
-    findings: boundFindings(discovery, scaler, { minimum, maximum, start }),
+    companions: isCopied ? [buildCanaryHpaCopy(discovery, scaler.object, maximum)] : [],
+    findings: checkHpaCanBePinned(discovery, scaler, { minimum, maximum, start: initialReplicas }),
   };
 };
 
-const isTrue = (value: string | undefined): boolean => /^(1|t|true)$/i.test(value ?? '');
+const isAnnotationTrue = (value: string | undefined): boolean => /^(1|t|true)$/i.test(value ?? '');
 
-const scalingWithKeda = (discovery: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
+const planKedaAutoscaling = (discovery: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
   const { name, annotations = {} } = scaler.object.metadata;
-  const where = whereOf(discovery, scaler);
-  const wanted = annotations[PAUSED_REPLICAS];
-  if (wanted !== undefined) {
-    if (Number(wanted) === startOf(stable)) return NOTHING;
-    const message = `${where} is paused at ${plain(JSON.stringify(wanted))} pods (${PAUSED_REPLICAS}), but stable has ${startOf(stable)}. KEDA is about to scale it.`;
+  const where = formatAutoscalerName(discovery, scaler);
+  const pausedReplicas = annotations[KEDA_PAUSED_REPLICAS_ANNOTATION];
+  if (pausedReplicas !== undefined) {
+    if (Number(pausedReplicas) === computeInitialReplicas(stable)) return NO_AUTOSCALING;
+    const message = `${where} is paused at ${plain(JSON.stringify(pausedReplicas))} pods (${KEDA_PAUSED_REPLICAS_ANNOTATION}), but stable has ${computeInitialReplicas(stable)}. KEDA is about to scale it.`;
     return {
-      ...NOTHING,
+      ...NO_AUTOSCALING,
       findings: [
         finding('keda-paused-replicas', where, message, 'Wait for scaling to finish, or remove the annotation.'),
       ],
     };
   }
-  if (isTrue(annotations[PAUSED])) return NOTHING;
-  const path = annotationPath(PAUSED);
+  if (isAnnotationTrue(annotations[KEDA_PAUSED_ANNOTATION])) return NO_AUTOSCALING;
+  const path = annotationPath(KEDA_PAUSED_ANNOTATION);
   return {
-    ...NOTHING,
+    ...NO_AUTOSCALING,
     autoscaler: {
       ref: objectRef(SCALED_OBJECT, discovery.request.namespace, name),
-      fields: [{ path, was: annotations[PAUSED] ?? null, held: 'true' }],
+      fields: [{ path, was: annotations[KEDA_PAUSED_ANNOTATION] ?? null, held: 'true' }],
     },
   };
 };
 
-/** Checks that no autoscaler targets the canary, and that the copy's name is free. */
-const canaryFindings = (discovery: Discovery, companions: readonly CopiedResource[]): readonly Finding[] => {
+/** Checks that no other autoscaler targets the canary, and that the name of the canary's HPA is free. */
+const checkCanaryAutoscalerConflicts = (
+  discovery: Discovery,
+  companions: readonly CopiedResource[],
+): readonly Finding[] => {
   const { namespace } = discovery.request;
-  const foreign = scalersOf(discovery, discovery.canaryDeployment).filter(
+  const foreignScalers = scalersOf(discovery, discovery.canaryDeployment).filter(
     ({ object }) => !isOfRollout(object, discovery.request),
   );
-  const taken = discovery.autoscalers.filter(
+  const nameConflicts = discovery.autoscalers.filter(
     (hpa) =>
       companions.some(({ ref }) => ref.name === hpa.metadata.name) &&
       !isOfRollout(hpa, discovery.request) &&
-      !foreign.some(({ object }) => object === hpa),
+      !foreignScalers.some(({ object }) => object === hpa),
   );
   return [
-    ...foreign.map((scaler) =>
+    ...foreignScalers.map((scaler) =>
       finding(
         'autoscaler-on-canary',
-        whereOf(discovery, scaler),
-        `${whereOf(discovery, scaler)} scales Deployment ${namespace}/${discovery.canaryDeployment}, but the rollout must control the canary's replicas.`,
+        formatAutoscalerName(discovery, scaler),
+        `${formatAutoscalerName(discovery, scaler)} scales Deployment ${namespace}/${discovery.canaryDeployment}, but the rollout must control the canary's replicas.`,
         'Delete it for the duration of the release.',
       ),
     ),
-    ...taken.map(({ metadata: { name } }) =>
+    ...nameConflicts.map(({ metadata: { name } }) =>
       finding(
         'canary-name-taken',
         `HorizontalPodAutoscaler ${namespace}/${name}`,
@@ -359,20 +395,25 @@ const canaryFindings = (discovery: Discovery, companions: readonly CopiedResourc
   ];
 };
 
-/** What scales stable, how it is held, and every reason why it cannot be. */
+/** Finds stable's autoscaler, decides which fields to pin, and reports every reason why it cannot be pinned. */
 export const scalingOf = (discovery: Discovery, stable: Deployment): Scaling => {
   const scalers = scalersOf(discovery, stable.name);
-  const [only] = scalers;
-  if (only === undefined) return { ...NOTHING, findings: canaryFindings(discovery, []) };
+  const [firstScaler] = scalers;
+  if (firstScaler === undefined) return { ...NO_AUTOSCALING, findings: checkCanaryAutoscalerConflicts(discovery, []) };
   if (scalers.length > 1) {
-    const names = scalers.map((scaler) => whereOf(discovery, scaler)).sort();
+    const names = scalers.map((scaler) => formatAutoscalerName(discovery, scaler)).sort();
     const message = `Several autoscalers target Deployment ${discovery.request.namespace}/${stable.name}: ${names.join(', ')}. The HPA controller supports only one, so the rollout cannot pin stable's size.`;
     return {
-      ...NOTHING,
+      ...NO_AUTOSCALING,
       findings: [finding('autoscaler-multiple', names[0] ?? '', message, 'Keep only one of them.')],
     };
   }
   const scaling =
-    only.kind === 'ScaledObject' ? scalingWithKeda(discovery, stable, only) : scalingWithHpa(discovery, stable, only);
-  return { ...scaling, findings: [...scaling.findings, ...canaryFindings(discovery, scaling.companions)] };
+    firstScaler.kind === 'ScaledObject'
+      ? planKedaAutoscaling(discovery, stable, firstScaler)
+      : planHpaAutoscaling(discovery, stable, firstScaler);
+  return {
+    ...scaling,
+    findings: [...scaling.findings, ...checkCanaryAutoscalerConflicts(discovery, scaling.companions)],
+  };
 };

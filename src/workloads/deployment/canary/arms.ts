@@ -1,4 +1,4 @@
-// Looks up the objects of each arm, stable and canary, in the object cache.
+// Looks up the Kubernetes objects of stable and of the canary in the object cache.
 import { asKind } from '../../../kube/objects/built-in.ts';
 import {
   DEPLOYMENT,
@@ -27,114 +27,134 @@ import { isNewVersion, isSameTemplate, templateOf } from '../read/template.ts';
 import { autoscalerReads } from '../scaling.ts';
 import { copiedResourceReads } from './copied-resources.ts';
 
-const SERVICE_NAME = 'kubernetes.io/service-name';
+const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 
-export const deploymentRef = (target: Target, arm: Arm): ObjectRef =>
-  objectRef(DEPLOYMENT, target.namespace, arm === 'stable' ? target.deployment : target.canaryDeployment);
+export const deploymentRef = (target: Target, version: Arm): ObjectRef =>
+  objectRef(DEPLOYMENT, target.namespace, version === 'stable' ? target.deployment : target.canaryDeployment);
 
 export const serviceRef = (target: Target, name: string): ObjectRef => objectRef(SERVICE, target.namespace, name);
 
-/** Pods are the unit: one Service, if any, for both arms. */
-const isShared = (target: Target): boolean => target.canaryService === null;
+/** True if there is no canary Service. Both versions then share stable's Service, if there is one. */
+const isServiceShared = (target: Target): boolean => target.canaryService === null;
 
-/** The Service whose endpoints are the arm's. */
-export const serviceOf = (target: Target, arm: Arm): string | null =>
-  arm === 'stable' || isShared(target) ? target.service : target.canaryService;
+/** Returns the name of the Service whose endpoints include this version's pods, or null if there is no Service. */
+export const serviceOf = (target: Target, version: Arm): string | null =>
+  version === 'stable' || isServiceShared(target) ? target.service : target.canaryService;
 
 /**
- * Pods and ReplicaSets of both arms by the labels that tell them apart: `app in (checkout,checkout-canary)`. A value that
- * was cut does not show stable's any more, so there only the key is asked for.
+ * Builds a label selector for the pods and ReplicaSets of both versions, such as `app in (checkout,checkout-canary)`.
+ * Stable's value cannot be recovered from a truncated canary value, so in that case only the key is required.
  */
-const armsSelector = (target: Target): string =>
+const buildSelectorForBothVersions = (target: Target): string =>
   target.pair?.arms ??
   target.arms ??
   Object.entries(target.relabel)
-    .sort(([one], [other]) => (one < other ? -1 : 1))
+    .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([key, value]) => {
-      const stable = value.endsWith('-canary') ? value.slice(0, -'-canary'.length) : null;
-      return stable === null ? key : `${key} in (${stable},${value})`;
+      const stableValue = value.endsWith('-canary') ? value.slice(0, -'-canary'.length) : null;
+      return stableValue === null ? key : `${key} in (${stableValue},${value})`;
     })
     .join(',');
 
-/** Names so long that the API server cuts pod names tell neighbours apart by the pods alone: then all of them are read. */
-const podNamesMayBeCut = (target: Target): boolean => target.deployment.length > CANARY_DEPLOYMENT_LIMIT;
+/**
+ * If the API server may truncate pod names, a neighbouring Deployment's pods can be distinguished only by listing them.
+ * All pods in the namespace are then read.
+ */
+const canPodNamesBeTruncated = (target: Target): boolean => target.deployment.length > CANARY_DEPLOYMENT_LIMIT;
 
-const replicaSetList = (target: Target): ListRef => listRef(REPLICA_SET, target.namespace, armsSelector(target));
-const podList = (target: Target): ListRef =>
-  listRef(POD, target.namespace, podNamesMayBeCut(target) ? '' : armsSelector(target));
+const buildReplicaSetListRef = (target: Target): ListRef =>
+  listRef(REPLICA_SET, target.namespace, buildSelectorForBothVersions(target));
+const buildPodListRef = (target: Target): ListRef =>
+  listRef(POD, target.namespace, canPodNamesBeTruncated(target) ? '' : buildSelectorForBothVersions(target));
 
-const sliceList = (target: Target): ListRef => {
+const buildEndpointSliceListRef = (target: Target): ListRef => {
   const services = [target.service, target.canaryService].filter((name) => name !== null);
-  const [only, ...others] = services;
-  const selector = others.length === 0 ? `${SERVICE_NAME}=${only ?? ''}` : `${SERVICE_NAME} in (${services.join(',')})`;
+  const [firstService, ...others] = services;
+  const selector =
+    others.length === 0
+      ? `${SERVICE_NAME_LABEL}=${firstService ?? ''}`
+      : `${SERVICE_NAME_LABEL} in (${services.join(',')})`;
   return listRef(ENDPOINT_SLICE, target.namespace, selector);
 };
 
-/** Everything that `plan`, `progress`, `observe` and `podsExpression` look at: six reads, seven with pods. */
-export const reads = (target: Target, pods: boolean): readonly ReadRef[] => [
+/**
+ * Lists the objects that `plan`, `progress`, `observe` and `podsExpression` need. The basic set is six reads, or seven
+ * with pods.
+ */
+export const reads = (target: Target, includePods: boolean): readonly ReadRef[] => [
   deploymentRef(target, 'stable'),
   deploymentRef(target, 'canary'),
   ...[target.service, target.canaryService].filter((name) => name !== null).map((name) => serviceRef(target, name)),
-  ...(target.service === null ? [] : [sliceList(target)]),
-  replicaSetList(target),
+  ...(target.service === null ? [] : [buildEndpointSliceListRef(target)]),
+  buildReplicaSetListRef(target),
   ...copiedResourceReads(target),
   ...previewObjects(target),
   ...autoscalerReads(target),
-  ...(pods || podNamesMayBeCut(target) ? [podList(target)] : []),
+  ...(includePods || canPodNamesBeTruncated(target) ? [buildPodListRef(target)] : []),
 ];
 
-export const deploymentIn = (cache: ObjectCache, target: Target, arm: Arm): Deployment | null => {
-  const object = objectIn(cache, deploymentRef(target, arm));
+export const deploymentIn = (cache: ObjectCache, target: Target, version: Arm): Deployment | null => {
+  const object = objectIn(cache, deploymentRef(target, version));
   return object === null ? null : deploymentOf(object);
 };
 
-/** EndpointSlices of a Service; null when they were not read. */
+/** Returns the EndpointSlices of a Service, or null if they were not read. */
 export const slicesIn = (cache: ObjectCache, target: Target, service: string): readonly KubeObject[] | null => {
-  const list = cache.lists.get(refKey(sliceList(target)));
-  return list === undefined ? null : list.filter(({ metadata }) => metadata.labels?.[SERVICE_NAME] === service);
+  const list = cache.lists.get(refKey(buildEndpointSliceListRef(target)));
+  return list === undefined ? null : list.filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === service);
 };
 
-/** Of the user's own canary Deployment those of the new version: what it ran before is neither arm's. */
-export const replicaSetsIn = (cache: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
-  const deployment = deploymentIn(cache, target, arm);
-  const all = deployment === null ? [] : ownedBy(deployment, listIn(cache, replicaSetList(target)));
-  if (deployment === null || arm === 'stable' || target.pair === null) return all;
+/**
+ * Lists a version's ReplicaSets. For a user-owned canary Deployment, only ReplicaSets of the new version count. Its
+ * earlier ones belong to neither version.
+ */
+export const replicaSetsIn = (cache: ObjectCache, target: Target, version: Arm): readonly KubeObject[] => {
+  const deployment = deploymentIn(cache, target, version);
+  const replicaSets = deployment === null ? [] : ownedBy(deployment, listIn(cache, buildReplicaSetListRef(target)));
+  if (deployment === null || version === 'stable' || target.pair === null) return replicaSets;
   return isNewVersion(deployment, target)
-    ? all.filter((replicaSet) => isSameTemplate(templateOf(replicaSet), deployment.template))
+    ? replicaSets.filter((replicaSet) => isSameTemplate(templateOf(replicaSet), deployment.template))
     : [];
 };
 
-/** All pods that were read, of whomever. */
-export const allPods = (cache: ObjectCache, target: Target): readonly KubeObject[] => listIn(cache, podList(target));
+/** Lists every pod that was read, including the pods of other workloads. */
+export const allPods = (cache: ObjectCache, target: Target): readonly KubeObject[] =>
+  listIn(cache, buildPodListRef(target));
 
-/** Whether this look read pods: without them nothing is known of any. */
-export const podsWereRead = (cache: ObjectCache, target: Target): boolean => cache.lists.has(refKey(podList(target)));
+/** True if this poll read the pods. If it did not, an empty pod list means unknown. */
+export const podsWereRead = (cache: ObjectCache, target: Target): boolean =>
+  cache.lists.has(refKey(buildPodListRef(target)));
 
-/** Pods of an arm that were read, newest first. */
-export const podsIn = (cache: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
-  const deployment = deploymentIn(cache, target, arm);
+/** Lists the cached pods of stable or of the canary, newest first. */
+export const podsIn = (cache: ObjectCache, target: Target, version: Arm): readonly KubeObject[] => {
+  const deployment = deploymentIn(cache, target, version);
   if (deployment === null) return [];
-  return [...podsOf(deployment, replicaSetsIn(cache, target, arm), allPods(cache, target))].sort(
-    (one, other) => compare(born(other), born(one)) || compare(one.metadata.name, other.metadata.name),
+  return [...podsOf(deployment, replicaSetsIn(cache, target, version), allPods(cache, target))].sort(
+    (a, b) =>
+      compareStrings(getCreationTimestamp(b), getCreationTimestamp(a)) ||
+      compareStrings(a.metadata.name, b.metadata.name),
   );
 };
 
-const born = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? '';
-const compare = (one: string, other: string): number => (one < other ? -1 : one > other ? 1 : 0);
+const getCreationTimestamp = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? '';
+const compareStrings = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** Of a ReplicaSet; 0 when it says none. */
+/** Returns a ReplicaSet's revision number, or 0 if the annotation is missing. */
 export const revisionOf = ({ metadata }: KubeObject): number =>
   Number(metadata.annotations?.['deployment.kubernetes.io/revision'] ?? 0) || 0;
 
-/** The ReplicaSet of the current template: the one of the highest revision (the controller raises it on every change). */
+/**
+ * Finds the ReplicaSet with the highest revision. The Deployment controller raises the revision on every template
+ * change, so this ReplicaSet has the current template.
+ */
 export const currentReplicaSet = (replicaSets: readonly KubeObject[]): KubeObject | null => {
   const [newest] = [...replicaSets].sort(
-    (one, other) => revisionOf(other) - revisionOf(one) || compare(born(other), born(one)),
+    (a, b) => revisionOf(b) - revisionOf(a) || compareStrings(getCreationTimestamp(b), getCreationTimestamp(a)),
   );
   return newest ?? null;
 };
 
-/** Whether a ReplicaSet has pods, or is asked to have some. */
+/** True if a ReplicaSet has pods, or is scaled above zero. */
 export const isInUse = (replicaSet: KubeObject): boolean => {
   const { spec, status } = asKind('ReplicaSet', replicaSet);
   return (spec?.replicas ?? 1) > 0 || (status?.replicas ?? 0) > 0;

@@ -11,53 +11,59 @@ import { type ArmLabels, type Coverage, coverageOf } from './coverage.ts';
 import { type ArmServices, hostCoverage } from './destination-rules.ts';
 import { ciliumCoverage, ciliumRules, missingPeers, selectsPods } from './network-policies.ts';
 
-export const isAttached = (kind: CopiedKind): boolean => ATTACHED_KINDS.some((one) => one === kind);
+export const isAttached = (kind: CopiedKind): boolean => ATTACHED_KINDS.some((attachedKind) => attachedKind === kind);
 
 /**
- * Where the labels of the pods stand that a policy of Istio is for:
+ * The paths at which an Istio policy lists the labels of the pods that it applies to:
  * https://istio.io/latest/docs/reference/config/type/workload-selector/ and …/networking/sidecar/#WorkloadSelector
  */
-const SELECTOR_PLACES = [
+const ISTIO_SELECTOR_PATHS = [
   ['selector', 'matchLabels'],
   ['workloadSelector', 'labels'],
 ] as const;
 
-const selectorIn = (
+const findWorkloadSelector = (
   spec: Fields,
-): { readonly place: (typeof SELECTOR_PLACES)[number]; readonly labels: Labels } | null =>
-  SELECTOR_PLACES.map((place) => ({ place, labels: texts(fieldsOf(spec[place[0]])[place[1]]) })).find(
+): { readonly place: (typeof ISTIO_SELECTOR_PATHS)[number]; readonly labels: Labels } | null =>
+  ISTIO_SELECTOR_PATHS.map((place) => ({ place, labels: texts(fieldsOf(spec[place[0]])[place[1]]) })).find(
     ({ labels }) => Object.keys(labels).length > 0,
   ) ?? null;
 
-/** The pods that a policy selects; null: it is for the whole namespace, or for something that it names. */
+/**
+ * Returns the pod labels that a policy selects. Returns null if the policy applies to the whole namespace or to a named
+ * target.
+ */
 export const selectedLabels = (policy: KubeObject): Labels | null =>
-  selectorIn(fieldsOf(policy['spec']))?.labels ?? null;
+  findWorkloadSelector(fieldsOf(policy['spec']))?.labels ?? null;
 
-/** The Service that a reference names, in the policy's own namespace; null: something else. */
-const serviceOf = (ref: Fields, namespace: string): string | null => {
+/** Returns the name of the referenced Service, or null if the reference is to another kind or another namespace. */
+const getLocalServiceName = (ref: Fields, namespace: string): string | null => {
   const isService = ['', 'core', undefined].includes(ref['group'] as string | undefined) && ref['kind'] === 'Service';
-  const isHere = ref['namespace'] === undefined || ref['namespace'] === namespace;
-  return isService && isHere && typeof ref['name'] === 'string' ? ref['name'] : null;
+  const isSameNamespace = ref['namespace'] === undefined || ref['namespace'] === namespace;
+  return isService && isSameNamespace && typeof ref['name'] === 'string' ? ref['name'] : null;
 };
 
-const SINGLE_TARGETS = ['targetRef', 'targetReference'] as const;
+const SINGLE_TARGET_FIELDS = ['targetRef', 'targetReference'] as const;
 
-/** Names of the Services of its own namespace that a policy is attached to, with its one target or its list of them. */
+/**
+ * Lists the Services in the policy's namespace that it is attached to, through `targetRef`, `targetReference` or
+ * `targetRefs`.
+ */
 export const targetServices = (policy: KubeObject, namespace: string): readonly string[] => {
   const spec = fieldsOf(policy['spec']);
-  return [...SINGLE_TARGETS.map((field) => spec[field]), ...listOf(spec['targetRefs'])]
+  return [...SINGLE_TARGET_FIELDS.map((field) => spec[field]), ...listOf(spec['targetRefs'])]
     .filter(isFields)
-    .flatMap((ref) => serviceOf(ref, namespace) ?? []);
+    .flatMap((ref) => getLocalServiceName(ref, namespace) ?? []);
 };
 
 export interface Arms {
   readonly namespace: string;
   readonly pods: ArmLabels;
-  /** null: the arms share a Service, or have none. */
+  /** The Service names of stable and the canary. Null if both versions share a Service, or have none. */
   readonly hosts: ArmServices | null;
 }
 
-const attachedCoverage = (policy: KubeObject, { namespace, pods, hosts }: Arms): Coverage => {
+const getAttachedPolicyCoverage = (policy: KubeObject, { namespace, pods, hosts }: Arms): Coverage => {
   if (policy.kind === COPIED.CiliumNetworkPolicy.kind) return ciliumCoverage(policy, pods);
   const matchLabels = selectedLabels(policy);
   if (matchLabels !== null) return coverageOf((labels) => matches({ matchLabels, matchExpressions: [] }, labels), pods);
@@ -67,142 +73,149 @@ const attachedCoverage = (policy: KubeObject, { namespace, pods, hosts }: Arms):
   return names.includes(hosts.canary) ? 'both' : 'stable';
 };
 
-/** The same policy for the canary alone, whose pods have `labels`, and no others. */
-export const contentForAttached = (policy: KubeObject, arms: Arms, labels: Labels): Fields => {
-  if (policy.kind !== COPIED.CiliumNetworkPolicy.kind) return { spec: specForAttached(policy, arms, labels) };
-  const [only, ...others] = ciliumRules(policy, arms.pods, labels);
-  return others.length === 0 ? { spec: only } : { specs: [only, ...others] };
+/**
+ * Builds a copy of the policy that applies only to the canary. `labels` must select the canary's pods and no others.
+ */
+export const contentForAttached = (policy: KubeObject, targets: Arms, labels: Labels): Fields => {
+  if (policy.kind !== COPIED.CiliumNetworkPolicy.kind)
+    return { spec: buildAttachedPolicySpec(policy, targets, labels) };
+  const [firstRule, ...otherRules] = ciliumRules(policy, targets.pods, labels);
+  return otherRules.length === 0 ? { spec: firstRule } : { specs: [firstRule, ...otherRules] };
 };
 
-const specForAttached = (policy: KubeObject, { namespace, hosts }: Arms, labels: Labels): Fields => {
+const buildAttachedPolicySpec = (policy: KubeObject, { namespace, hosts }: Arms, labels: Labels): Fields => {
   const spec = fieldsOf(policy['spec']);
-  const selector = selectorIn(spec);
+  const selector = findWorkloadSelector(spec);
   if (selector !== null) {
     const [field, member] = selector.place;
     return { ...spec, [field]: { ...fieldsOf(spec[field]), [member]: labels } };
   }
-  const isStables = (ref: unknown): boolean => serviceOf(fieldsOf(ref), namespace) === hosts?.stable;
-  const renamed = (ref: unknown): Fields => ({ ...fieldsOf(ref), name: hosts?.canary });
-  const single = SINGLE_TARGETS.filter((field) => isStables(spec[field])).map((field) => [field, renamed(spec[field])]);
-  const list = Array.isArray(spec['targetRefs'])
-    ? { targetRefs: listOf(spec['targetRefs']).filter(isStables).map(renamed) }
+  const isStableServiceRef = (ref: unknown): boolean => getLocalServiceName(fieldsOf(ref), namespace) === hosts?.stable;
+  const toCanaryServiceRef = (ref: unknown): Fields => ({ ...fieldsOf(ref), name: hosts?.canary });
+  const singleTargets = SINGLE_TARGET_FIELDS.filter((field) => isStableServiceRef(spec[field])).map((field) => [
+    field,
+    toCanaryServiceRef(spec[field]),
+  ]);
+  const targetList = Array.isArray(spec['targetRefs'])
+    ? { targetRefs: listOf(spec['targetRefs']).filter(isStableServiceRef).map(toCanaryServiceRef) }
     : {};
-  return { ...spec, ...Object.fromEntries(single), ...list };
+  return { ...spec, ...Object.fromEntries(singleTargets), ...targetList };
 };
 
-/** What policies of the kinds that can be copied select by. */
+/** The pod labels, Service labels and Service names of both versions, by which policies and monitors select them. */
 export interface Covered {
   readonly namespace: string;
   readonly pods: ArmLabels;
-  /** null: the arms share a Service, or have none. */
+  /** The labels of the stable and canary Services. Null if both versions share a Service, or have none. */
   readonly services: ArmLabels | null;
-  /** null likewise. */
+  /** The names of the stable and canary Services. Null if both versions share a Service, or have none. */
   readonly hosts: ArmServices | null;
 }
 
-const NAME_LIMIT = 253;
+const MAX_NAME_LENGTH = 253;
 
-/** An ApisixUpstream is for the Service of its name. */
+/** An ApisixUpstream applies to the Service with the same name, so its copy is named after the canary Service. */
 export const copyRef = (
   kind: CopiedKind,
-  of: KubeObject,
+  original: KubeObject,
   { namespace, hosts }: Pick<Covered, 'namespace' | 'hosts'>,
 ): ObjectRef => {
-  const named = kind === 'ApisixUpstream' ? hosts?.canary : undefined;
-  return objectRef(COPIED[kind], namespace, named ?? fitName(`${of.metadata.name}-canary`, NAME_LIMIT));
+  const fixedName = kind === 'ApisixUpstream' ? hosts?.canary : undefined;
+  return objectRef(COPIED[kind], namespace, fixedName ?? fitName(`${original.metadata.name}-canary`, MAX_NAME_LENGTH));
 };
 
-/** The policy that lets the canary through where another lets stable. */
-export const peersRef = (of: KubeObject, namespace: string): ObjectRef =>
-  objectRef(COPIED.NetworkPolicy, namespace, fitName(`${of.metadata.name}-canary-peers`, NAME_LIMIT));
+/** Names the extra NetworkPolicy that allows the canary as a peer wherever the original allows stable. */
+export const peersRef = (original: KubeObject, namespace: string): ObjectRef =>
+  objectRef(COPIED.NetworkPolicy, namespace, fitName(`${original.metadata.name}-canary-peers`, MAX_NAME_LENGTH));
 
-/** A monitor looks into its own namespace unless it names others. */
-const watchesNamespace = (monitor: KubeObject, namespace: string): boolean => {
+/** A ServiceMonitor or PodMonitor watches its own namespace, unless its `namespaceSelector` lists other namespaces. */
+const monitorWatchesNamespace = (monitor: KubeObject, namespace: string): boolean => {
   const { any, matchNames } = fieldsOf(fieldsOf(monitor['spec'])['namespaceSelector']);
   const names = listOf(matchNames);
   return any === true || names.length === 0 || names.includes(namespace);
 };
 
-const bySelector = (object: KubeObject, arms: ArmLabels | null): Coverage => {
+const getCoverageBySelector = (object: KubeObject, versionLabels: ArmLabels | null): Coverage => {
   const { selector } = fieldsOf(object['spec']);
-  if (arms === null || !isFields(selector)) return 'neither';
-  const read = selectorOf(selector);
-  return coverageOf((labels) => matches(read, labels), arms);
+  if (versionLabels === null || !isFields(selector)) return 'neither';
+  const labelSelector = selectorOf(selector);
+  return coverageOf((labels) => matches(labelSelector, labels), versionLabels);
 };
 
-const nameCoverage = ({ metadata: { name } }: KubeObject, hosts: ArmServices | null): Coverage => {
+const getCoverageByServiceName = ({ metadata: { name } }: KubeObject, hosts: ArmServices | null): Coverage => {
   if (name === hosts?.stable) return 'stable';
   return name === hosts?.canary ? 'canary' : 'neither';
 };
 
-/** Which arm a policy of a copied kind is for. */
-export const coverageIn = (kind: CopiedKind, object: KubeObject, covered: Covered): Coverage => {
-  const { namespace, pods, services, hosts } = covered;
+/** Returns which versions a policy or monitor applies to: stable, the canary, both or neither. */
+export const coverageIn = (kind: CopiedKind, object: KubeObject, targets: Covered): Coverage => {
+  const { namespace, pods, services, hosts } = targets;
   switch (kind) {
     case 'NetworkPolicy':
       return coverageOf((labels) => selectsPods(object, labels), pods);
     case 'PodDisruptionBudget':
     case 'PodMonitoring':
-      return bySelector(object, pods);
+      return getCoverageBySelector(object, pods);
     case 'ServiceMonitor':
     case 'VMServiceScrape':
-      return watchesNamespace(object, namespace) ? bySelector(object, services) : 'neither';
+      return monitorWatchesNamespace(object, namespace) ? getCoverageBySelector(object, services) : 'neither';
     case 'PodMonitor':
     case 'VMPodScrape':
-      return watchesNamespace(object, namespace) ? bySelector(object, pods) : 'neither';
+      return monitorWatchesNamespace(object, namespace) ? getCoverageBySelector(object, pods) : 'neither';
     case 'DestinationRule':
       return hostCoverage(object, hosts, namespace);
     case 'ApisixUpstream':
-      return nameCoverage(object, hosts);
+      return getCoverageByServiceName(object, hosts);
     default:
-      return attachedCoverage(object, covered);
+      return getAttachedPolicyCoverage(object, targets);
   }
 };
 
-const SELECTORS = new Set(['podSelector', 'selector', 'workloadSelector', 'endpointSelector']);
+const SELECTOR_FIELDS = new Set(['podSelector', 'selector', 'workloadSelector', 'endpointSelector']);
 
-const withoutSelector = ({ spec, specs }: KubeObject): string =>
-  canonical([spec, ...listOf(specs)].map((rules) => without(fieldsOf(rules), SELECTORS)));
+const serializeSpecWithoutSelector = ({ spec, specs }: KubeObject): string =>
+  canonical([spec, ...listOf(specs)].map((rules) => without(fieldsOf(rules), SELECTOR_FIELDS)));
 
-/** Two policies that say the same, one of each arm's pods. */
-export const isCounterpart = (one: KubeObject, other: KubeObject): boolean =>
-  one !== other && withoutSelector(one) === withoutSelector(other);
+/** True if two distinct policies have the same rules, apart from the pods that they select. */
+export const isCounterpart = (policy: KubeObject, other: KubeObject): boolean =>
+  policy !== other && serializeSpecWithoutSelector(policy) === serializeSpecWithoutSelector(other);
 
-const onlyOf = (
-  arm: 'stable' | 'canary',
+const listPoliciesCoveringOnly = (
+  version: 'stable' | 'canary',
   kind: CopiedKind,
   objects: readonly KubeObject[],
-  covered: Covered,
-): readonly KubeObject[] => objects.filter((object) => coverageIn(kind, object, covered) === arm);
+  targets: Covered,
+): readonly KubeObject[] => objects.filter((object) => coverageIn(kind, object, targets) === version);
 
 /**
- * The objects of a kind that the canary lacks. A pod with two budgets cannot be evicted at all, and a pod that two monitors
- * select is counted twice: so of those, one that covers the canary is enough. Policies that add up need their like.
+ * Lists the objects of one kind that cover only stable and need a copy for the canary. A pod with two
+ * PodDisruptionBudgets cannot be evicted, and a pod with two monitors is counted twice. For such kinds, nothing is
+ * copied if any object covers the canary. Additive policies each need their own equivalent.
  */
 export const lackingCopies = (
   kind: CopiedKind,
   objects: readonly KubeObject[],
-  covered: Covered,
+  targets: Covered,
 ): readonly KubeObject[] => {
-  const ofStable = onlyOf('stable', kind, objects, covered);
-  const ofCanary = onlyOf('canary', kind, objects, covered);
-  // A Service has one policy of a kind, whatever it says.
-  const hasOne = (object: KubeObject): boolean =>
-    ofCanary.some((other) => isCounterpart(object, other) || targetServices(object, covered.namespace).length > 0);
-  if (kind === 'NetworkPolicy' || isAttached(kind)) return ofStable.filter((object) => !hasOne(object));
-  const isCovered = ofCanary.length > 0 || objects.some((object) => coverageIn(kind, object, covered) === 'both');
-  return isCovered ? [] : ofStable;
+  const stableOnly = listPoliciesCoveringOnly('stable', kind, objects, targets);
+  const canaryOnly = listPoliciesCoveringOnly('canary', kind, objects, targets);
+  // A Service has only one policy of each kind, so any policy for the canary counts, whatever its content.
+  const hasCanaryEquivalent = (object: KubeObject): boolean =>
+    canaryOnly.some((other) => isCounterpart(object, other) || targetServices(object, targets.namespace).length > 0);
+  if (kind === 'NetworkPolicy' || isAttached(kind)) return stableOnly.filter((object) => !hasCanaryEquivalent(object));
+  const isCovered = canaryOnly.length > 0 || objects.some((object) => coverageIn(kind, object, targets) === 'both');
+  return isCovered ? [] : stableOnly;
 };
 
-/** NetworkPolicies for the canary's pods that stable's have not the like of. */
-export const canaryAlone = (policies: readonly KubeObject[], covered: Covered): readonly KubeObject[] => {
-  const ofStable = onlyOf('stable', 'NetworkPolicy', policies, covered);
-  return onlyOf('canary', 'NetworkPolicy', policies, covered).filter(
-    (object) => !ofStable.some((other) => isCounterpart(object, other)),
+/** Lists the NetworkPolicies that select only the canary's pods and have no equivalent for stable. */
+export const canaryAlone = (policies: readonly KubeObject[], targets: Covered): readonly KubeObject[] => {
+  const stableOnly = listPoliciesCoveringOnly('stable', 'NetworkPolicy', policies, targets);
+  return listPoliciesCoveringOnly('canary', 'NetworkPolicy', policies, targets).filter(
+    (object) => !stableOnly.some((other) => isCounterpart(object, other)),
   );
 };
 
-/** The policies of whatever pods whose rules name stable's and miss the canary's. */
+/** Lists the NetworkPolicies, for any pods, whose rules allow stable's pods as a peer but not the canary's. */
 export const lackingPeers = (
   policies: readonly KubeObject[],
   { namespace, pods }: Covered,
@@ -211,21 +224,22 @@ export const lackingPeers = (
     .map((policy) => ({ policy, missing: missingPeers(policy, policies, pods, namespace) }))
     .filter(({ missing }) => missing.length > 0);
 
-const share = (value: unknown, of: number): number | null => {
+const resolvePodCount = (value: unknown, total: number): number | null => {
   if (typeof value === 'number') return value;
   const [, percent] = /^(\d+)%$/.exec(String(value)) ?? [];
-  return percent === undefined ? null : Math.ceil((Number(percent) / 100) * of);
+  return percent === undefined ? null : Math.ceil((Number(percent) / 100) * total);
 };
 
 /**
- * How many of the canary's pods may be missing: as large a part as of stable's. A number of pods that stable has and the
- * canary has not would keep every one of its pods from being moved.
+ * Converts stable's PodDisruptionBudget into a `maxUnavailable` that allows the same fraction of canary pods to be
+ * evicted. An absolute `minAvailable` sized for stable would block every eviction of the smaller canary.
  */
 export const budgetOf = (spec: Fields, replicas: number): string | number => {
   const { minAvailable, maxUnavailable } = spec;
   if (typeof maxUnavailable === 'string') return maxUnavailable;
-  const kept = share(minAvailable, replicas);
-  const missing = typeof maxUnavailable === 'number' ? maxUnavailable : kept === null ? 0 : replicas - kept;
-  if (missing <= 0 || replicas <= 0) return 0;
-  return `${Math.min(100, Math.max(1, Math.floor((missing / replicas) * 100)))}%`;
+  const minAvailablePods = resolvePodCount(minAvailable, replicas);
+  const unavailablePods =
+    typeof maxUnavailable === 'number' ? maxUnavailable : minAvailablePods === null ? 0 : replicas - minAvailablePods;
+  if (unavailablePods <= 0 || replicas <= 0) return 0;
+  return `${Math.min(100, Math.max(1, Math.floor((unavailablePods / replicas) * 100)))}%`;
 };

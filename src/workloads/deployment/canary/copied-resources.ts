@@ -19,50 +19,61 @@ import { allOf, DONE, notOurs, pending, planRemoval, type Requests } from '../..
 import { texts, toJson, without } from '../read/shape.ts';
 import { innerSpec } from './copy.ts';
 
-/** All bodies together: they are saved in the rollout's state. */
+/** The maximum total size of all copied objects, which are saved in the rollout's state. */
 export const MAX_COPIED_BYTES = 128 * 1024;
 
-/** Of the copies, what the course of the rollout hangs on: the others are read by the writes that are about them, and stop nothing else. */
+/**
+ * Among the copied objects, only the HorizontalPodAutoscaler affects the rollout's progress. The other copies are read
+ * only when they are written, so a failed read blocks nothing else.
+ */
 export const copiedResourceReads = (target: Target): readonly ReadRef[] =>
   target.companions.map(({ ref }) => ref).filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind);
 
 /**
- * The bodies come back from the saved state, which others may have written: of their metadata only labels and annotations are
- * taken, and no Service can be reached from outside.
+ * The object's body comes from the saved state, which may have been tampered with. Only labels and annotations are
+ * taken from its metadata, and a Service is always made cluster-internal.
  */
-const creation = ({ ref, body }: CopiedResource, target: Target, guard: Guard): Request => {
+const buildCopyCreateRequest = ({ ref, body }: CopiedResource, target: Target, guard: Guard): Request => {
   const metadata = fieldsOf(fieldsOf(body)['metadata']);
   const content = Object.entries(without(fieldsOf(body), new Set(['status'])));
-  const made = {
+  const copy = {
     labels: untracked(texts(metadata['labels'])),
     annotations: untracked(texts(metadata['annotations'])),
     fields: Object.fromEntries(content.map(([name, value]) => [name, toJson(value)])),
   };
-  if (ref.kind !== SERVICE.kind) return makeRequest(ref, made, target, guard);
-  const spec = fieldsOf(made.fields['spec']);
+  if (ref.kind !== SERVICE.kind) return makeRequest(ref, copy, target, guard);
+  const spec = fieldsOf(copy.fields['spec']);
   const fields = { spec: innerSpec(spec, texts(spec['selector'])) };
-  return makeRequest(ref, { labels: made.labels, annotations: ofScraping(made.annotations), fields }, target, guard);
+  return makeRequest(ref, { labels: copy.labels, annotations: ofScraping(copy.annotations), fields }, target, guard);
 };
 
-const planOne = (copiedResource: CopiedResource, cache: ObjectCache, target: Target, guard: Guard): Requests => {
+const planCopyCreation = (
+  copiedResource: CopiedResource,
+  cache: ObjectCache,
+  target: Target,
+  guard: Guard,
+): Requests => {
   const { ref } = copiedResource;
   if (ref.namespace !== target.namespace) return problem(`${refText(ref)} is not in the rollout's namespace.`);
   const existing = objectIn(cache, ref);
-  if (existing === null) return ok([creation(copiedResource, target, guard)]);
+  if (existing === null) return ok([buildCopyCreateRequest(copiedResource, target, guard)]);
   if (existing.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is still being deleted.`);
   return isHeld(existing, guard) ? ok([]) : notOurs(ref);
 };
 
-/** Creates the copies that are not there yet, with both marks. */
+/** Plans the creation of the copies that do not exist yet. Each copy carries both fencing tokens. */
 export const planCopiedResources = (cache: ObjectCache, target: Target, guard: Guard): Requests =>
-  allOf(target.companions.map((one) => planOne(one, cache, target, guard)));
+  allOf(target.companions.map((resource) => planCopyCreation(resource, cache, target, guard)));
 
-/** Removes those that carry this run's mark. One that does not is reported when nothing else is left to remove. */
+/**
+ * Plans the removal of the copies that carry this run's fencing token. A copy without the token is reported only after
+ * all others are removed.
+ */
 export const removeCopiedResources = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
-  const planned = target.companions.map(({ ref }) => planRemoval(cache, ref, guard, 'Background'));
-  const requests = planned.flatMap((one) => (one.ok ? one.value : []));
-  const failed = planned.find((one) => !one.ok);
-  return failed === undefined || requests.length > 0 ? ok(requests) : failed;
+  const removals = target.companions.map(({ ref }) => planRemoval(cache, ref, guard, 'Background'));
+  const requests = removals.flatMap((removal) => (removal.ok ? removal.value : []));
+  const failure = removals.find((removal) => !removal.ok);
+  return failure === undefined || requests.length > 0 ? ok(requests) : failure;
 };
 
 export const copiedResourcesProgress = (
@@ -70,8 +81,8 @@ export const copiedResourcesProgress = (
   target: Target,
   stage: 'companions' | 'remove-companions',
 ): Progress => {
-  const waits = target.companions.find(({ ref }) => (objectIn(cache, ref) === null) === (stage === 'companions'));
-  if (waits === undefined) return DONE;
-  const wanted = stage === 'companions' ? 'created' : 'removed';
-  return pending(`${refText(waits.ref)} to be ${wanted}`);
+  const pendingCopy = target.companions.find(({ ref }) => (objectIn(cache, ref) === null) === (stage === 'companions'));
+  if (pendingCopy === undefined) return DONE;
+  const desiredState = stage === 'companions' ? 'created' : 'removed';
+  return pending(`${refText(pendingCopy.ref)} to be ${desiredState}`);
 };

@@ -40,22 +40,25 @@ export interface Copies {
   readonly findings: readonly Finding[];
 }
 
-const MOST_COPIES = 50;
+const MAX_COPIES = 50;
 export const LONGEST_NAME = 253;
 
-type Named = UnroutedTarget;
+type CopyTarget = UnroutedTarget;
 
-/** What copies are made from. `canary`: a user's own Deployment that is the canary; null: it is made. */
+/**
+ * The inputs for building the canary's copies. `canary` is the user-owned canary Deployment, or null if the rollout
+ * creates one.
+ */
 export interface CopySources {
   readonly cache: ObjectCache;
   readonly request: WorkloadRequest;
-  readonly target: Named;
+  readonly target: CopyTarget;
   readonly stable: Deployment;
   readonly canary: Deployment | null;
   readonly service: KubeObject | null;
 }
 
-const coveredOf = ({ target, stable, canary, service }: CopySources): Covered => ({
+const buildCoverageTargets = ({ target, stable, canary, service }: CopySources): Covered => ({
   namespace: target.namespace,
   pods: {
     stable: stable.labels,
@@ -71,56 +74,61 @@ const coveredOf = ({ target, stable, canary, service }: CopySources): Covered =>
       : { stable: target.service, canary: target.canaryService },
 });
 
-/** `content`: what there is beside its metadata. */
-export const copiedResource = (ref: ObjectRef, of: KubeObject, content: Fields): CopiedResource => ({
+/**
+ * Builds a copy with the original's labels and annotations. `content` holds its other top-level fields, such as `spec`.
+ */
+export const copiedResource = (ref: ObjectRef, original: KubeObject, content: Fields): CopiedResource => ({
   ref,
   body: toJson({
     apiVersion: ref.apiVersion,
     kind: ref.kind,
-    metadata: { labels: copiedLabels(of), annotations: copiedAnnotations(of) },
+    metadata: { labels: copiedLabels(original), annotations: copiedAnnotations(original) },
     ...content,
   }),
 });
 
-/** The canary Deployment's own selector: it matches the canary's pods, and is known to match no others. */
-const podSelector = ({ target, stable, canary }: CopySources): Fields =>
+/** Returns the canary Deployment's selector, which matches the canary's pods and is known to match no others. */
+const buildCanaryPodSelector = ({ target, stable, canary }: CopySources): Fields =>
   selectorJson(canary?.selector ?? canaryDeploymentSelector(withNewTemplate(stable, target), target.relabel));
 
-/** What lets the canary through has to let the pod of a preview through. */
-const networkSelector = (sources: CopySources): Fields => {
-  const own = sources.target.preview?.own ?? null;
-  const selector = podSelector(sources);
-  if (own === null) return selector;
-  const values = (key: string): readonly string[] => [sources.target.relabel[key] ?? '', own.relabel[key] ?? ''];
+/** A NetworkPolicy that allows the canary's pods must also allow the preview pod, so the selector matches both. */
+const buildNetworkPolicyPodSelector = (sources: CopySources): Fields => {
+  const previewPod = sources.target.preview?.own ?? null;
+  const selector = buildCanaryPodSelector(sources);
+  if (previewPod === null) return selector;
+  const listLabelValues = (key: string): readonly string[] => [
+    sources.target.relabel[key] ?? '',
+    previewPod.relabel[key] ?? '',
+  ];
   return {
-    matchLabels: without(fieldsOf(selector['matchLabels']), new Set(Object.keys(own.relabel))),
+    matchLabels: without(fieldsOf(selector['matchLabels']), new Set(Object.keys(previewPod.relabel))),
     matchExpressions: [
       ...listOf(selector['matchExpressions']),
-      ...Object.keys(own.relabel).map((key) => ({ key, operator: 'In', values: values(key) })),
+      ...Object.keys(previewPod.relabel).map((key) => ({ key, operator: 'In', values: listLabelValues(key) })),
     ],
   };
 };
 
-/** One object as the canary's copy has it. */
-const copiedContent = (kind: CopiedKind, object: KubeObject, sources: CopySources, covered: Covered): Fields => {
-  const selector = podSelector(sources);
-  if (!isAttached(kind)) return { spec: copiedSpec(kind, object, sources, covered, selector) };
-  // Istio knows no expressions.
+/** Builds the fields, other than metadata, of the canary's copy of one object. */
+const buildCopyContent = (kind: CopiedKind, object: KubeObject, sources: CopySources, targets: Covered): Fields => {
+  const selector = buildCanaryPodSelector(sources);
+  if (!isAttached(kind)) return { spec: buildCopySpec(kind, object, sources, targets, selector) };
+  // Istio's workload selectors do not support `matchExpressions`.
   const labels = { ...texts(selector['matchLabels']), ...sources.target.relabel };
-  return contentForAttached(object, covered, labels);
+  return contentForAttached(object, targets, labels);
 };
 
-const copiedSpec = (
+const buildCopySpec = (
   kind: CopiedKind,
   object: KubeObject,
   sources: CopySources,
-  covered: Covered,
+  targets: Covered,
   selector: Fields,
 ): Fields => {
   const spec = fieldsOf(object['spec']);
   switch (kind) {
     case 'NetworkPolicy':
-      return specForCanary(object, covered.pods, networkSelector(sources), covered.namespace);
+      return specForCanary(object, targets.pods, buildNetworkPolicyPodSelector(sources), targets.namespace);
     case 'PodDisruptionBudget':
       return {
         ...without(spec, new Set(['minAvailable'])),
@@ -129,81 +137,87 @@ const copiedSpec = (
       };
     case 'ServiceMonitor':
     case 'VMServiceScrape':
-      // All labels of the canary Service: fewer could be another Service's too.
+      // The monitor selects all labels of the canary Service, because a subset could also match another Service.
       return {
         ...without(spec, new Set(['namespaceSelector'])),
-        selector: { matchLabels: covered.services?.canary ?? {} },
+        selector: { matchLabels: targets.services?.canary ?? {} },
       };
     case 'PodMonitor':
     case 'VMPodScrape':
     case 'PodMonitoring':
       return { ...without(spec, new Set(['namespaceSelector'])), selector };
     case 'DestinationRule':
-      return covered.hosts === null
+      return targets.hosts === null
         ? spec
-        : specForCanaryHost(object, covered.hosts, covered.pods, sources.target.relabel);
+        : specForCanaryHost(object, targets.hosts, targets.pods, sources.target.relabel);
     default:
       return spec;
   }
 };
 
-const copiesOf = (kind: CopiedKind, sources: CopySources, covered: Covered): readonly CopiedResource[] => {
-  const { namespace } = covered;
+const buildCopiesOfKind = (kind: CopiedKind, sources: CopySources, targets: Covered): readonly CopiedResource[] => {
+  const { namespace } = targets;
   const objects = listIn(sources.cache, listRef(COPIED[kind], namespace));
-  const isWanted = ({ metadata }: KubeObject): boolean =>
+  const shouldCopy = ({ metadata }: KubeObject): boolean =>
     !sources.request.left.includes(`${COPIED[kind].kind}/${metadata.name}`);
-  const copies = lackingCopies(kind, objects, covered)
-    .filter(isWanted)
+  const copies = lackingCopies(kind, objects, targets)
+    .filter(shouldCopy)
     .map((object) =>
-      copiedResource(copyRef(kind, object, covered), object, copiedContent(kind, object, sources, covered)),
+      copiedResource(copyRef(kind, object, targets), object, buildCopyContent(kind, object, sources, targets)),
     );
   if (kind !== 'NetworkPolicy') return copies;
-  const selector = networkSelector(sources);
-  const peers = lackingPeers(objects, covered)
-    .filter(({ policy }) => isWanted(policy))
+  const selector = buildNetworkPolicyPodSelector(sources);
+  const peerPolicies = lackingPeers(objects, targets)
+    .filter(({ policy }) => shouldCopy(policy))
     .map(({ policy, missing }) =>
       copiedResource(peersRef(policy, namespace), policy, {
-        spec: specOfPeers(policy, missing, covered.pods, selector, namespace),
+        spec: specOfPeers(policy, missing, targets.pods, selector, namespace),
       }),
     );
-  return [...copies, ...peers];
+  return [...copies, ...peerPolicies];
 };
 
-/** Of the preview, by that of the canary. */
+/** Derives the name of the preview's copy of a policy from the name of the canary's copy. */
 export const previewCopyRef = (ref: ObjectRef): ObjectRef => ({
   ...ref,
   name: fitName(`preview-${ref.name}`, LONGEST_NAME),
 });
 
 /** Authentication and TLS policies that are copied for the canary must cover the preview's pod and Service too. */
-const previewCopies = (sources: CopySources, ofCanary: readonly CopiedResource[]): readonly CopiedResource[] => {
-  const own = sources.target.preview?.own ?? null;
-  if (own === null) return [];
-  const ofPreview = { ...sources, target: asCanary(sources.target, own) };
+const buildPreviewPolicyCopies = (
+  sources: CopySources,
+  canaryCopies: readonly CopiedResource[],
+): readonly CopiedResource[] => {
+  const previewPod = sources.target.preview?.own ?? null;
+  if (previewPod === null) return [];
+  const previewSources = { ...sources, target: asCanary(sources.target, previewPod) };
   return sources.request.copy
     .filter((kind) => isAttached(kind) || kind === 'DestinationRule')
-    .flatMap((kind) => copiesOf(kind, ofPreview, coveredOf(ofPreview)))
-    .filter(({ ref }) => ofCanary.some((one) => refKey(one.ref) === refKey(ref)))
+    .flatMap((kind) => buildCopiesOfKind(kind, previewSources, buildCoverageTargets(previewSources)))
+    .filter(({ ref }) => canaryCopies.some((canaryCopy) => refKey(canaryCopy.ref) === refKey(ref)))
     .map(({ ref, body }) => ({ ref: previewCopyRef(ref), body }));
 };
 
-const bytesOf = (companions: readonly CopiedResource[]): number => Buffer.byteLength(JSON.stringify(companions));
+const computeJsonByteSize = (copies: readonly CopiedResource[]): number => Buffer.byteLength(JSON.stringify(copies));
 
-export const fitsTheState = (companions: readonly CopiedResource[]): boolean =>
-  companions.length <= MOST_COPIES && bytesOf(companions) <= MAX_COPIED_BYTES;
+export const fitsTheState = (copies: readonly CopiedResource[]): boolean =>
+  copies.length <= MAX_COPIES && computeJsonByteSize(copies) <= MAX_COPIED_BYTES;
 
-const tooLarge = (companions: readonly CopiedResource[], namespace: string): readonly Finding[] => {
-  if (fitsTheState(companions)) return [];
-  const bytes = bytesOf(companions);
-  const message = `The canary needs ${companions.length} copied objects (${Math.ceil(bytes / 1024)} KiB), but the rollout's state can hold at most ${MOST_COPIES} objects and ${MAX_COPIED_BYTES / 1024} KiB.`;
+const checkCopiesFitInState = (copies: readonly CopiedResource[], namespace: string): readonly Finding[] => {
+  if (fitsTheState(copies)) return [];
+  const bytes = computeJsonByteSize(copies);
+  const message = `The canary needs ${copies.length} copied objects (${Math.ceil(bytes / 1024)} KiB), but the rollout's state can hold at most ${MAX_COPIES} objects and ${MAX_COPIED_BYTES / 1024} KiB.`;
   const advice = 'Copy fewer kinds, or change the large policies to select the canary too.';
   return [finding('copies-too-large', `namespace ${namespace}`, message, advice)];
 };
 
-/** A budget of nothing is copied as it is: the user said so, and should hear what it means. */
-const strictBudgets = (companions: readonly CopiedResource[]): readonly Finding[] =>
-  companions
-    .filter(({ ref, body }) => ref.kind === 'PodDisruptionBudget' && isZero(body))
+/**
+ * A PodDisruptionBudget that allows no evictions is copied unchanged, and the user is warned that it blocks node
+ * drains.
+ */
+const checkPdbsAllowEviction = (copies: readonly CopiedResource[]): readonly Finding[] =>
+  copies
+    .filter(({ ref, body }) => ref.kind === 'PodDisruptionBudget' && hasZeroMaxUnavailable(body))
     .map(({ ref }) =>
       finding(
         'pdb-blocks-eviction',
@@ -212,25 +226,27 @@ const strictBudgets = (companions: readonly CopiedResource[]): readonly Finding[
       ),
     );
 
-const isZero = (body: CopiedResource['body']): boolean =>
+const hasZeroMaxUnavailable = (body: CopiedResource['body']): boolean =>
   ['0', '0%'].includes(String(fieldsOf(fieldsOf(body)['spec'])['maxUnavailable']));
 
-/** Copies of what covers stable and not the canary, of the kinds that were asked for. */
+/**
+ * Builds copies of the policies and monitors that cover stable but not the canary, for the kinds in the `copy` input.
+ */
 export const copiesFor = (sources: CopySources): Copies => {
-  const covered = coveredOf(sources);
-  const ofCanary = sources.request.copy.flatMap((kind) => copiesOf(kind, sources, covered));
-  const companions = [...ofCanary, ...previewCopies(sources, ofCanary)];
-  const large = tooLarge(companions, covered.namespace);
-  if (large.length > 0) return { companions: [], findings: large };
-  return { companions, findings: strictBudgets(companions) };
+  const targets = buildCoverageTargets(sources);
+  const canaryCopies = sources.request.copy.flatMap((kind) => buildCopiesOfKind(kind, sources, targets));
+  const copies = [...canaryCopies, ...buildPreviewPolicyCopies(sources, canaryCopies)];
+  const sizeFindings = checkCopiesFitInState(copies, targets.namespace);
+  if (sizeFindings.length > 0) return { companions: [], findings: sizeFindings };
+  return { companions: copies, findings: checkPdbsAllowEviction(copies) };
 };
 
-/** Objects that have the name of a copy and are not this rollout's. */
+/** Finds existing objects that have the name of a planned copy and were not created by this rollout. */
 export const namesTaken = (
   { cache, request }: Pick<CopySources, 'cache' | 'request'>,
-  companions: readonly CopiedResource[],
+  copies: readonly CopiedResource[],
 ): readonly KubeObject[] =>
-  companions.flatMap(({ ref }) =>
+  copies.flatMap(({ ref }) =>
     listIn(cache, listRef(ref, ref.namespace)).filter(
       (object) => object.metadata.name === ref.name && !isOfRollout(object, request),
     ),

@@ -13,38 +13,46 @@ import { canarySelector } from '../read/labels.ts';
 import { type Deployment, type LabelSelector, texts, toJson, without } from '../read/shape.ts';
 import { podSpecWithImages, withNewTemplate } from '../read/template.ts';
 
-/** Pod names may be longer, but a pod's name is its host name. */
-const POD_NAME_LIMIT = 63;
+/** Kubernetes allows longer pod names, but the name is also the pod's hostname, which is limited to 63 characters. */
+const MAX_POD_NAME_LENGTH = 63;
 
-const marks = (kind: string, guard: Guard): { readonly labels: Labels; readonly annotations: Labels } => {
-  const both = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
-  return markField(kind) === 'labels' ? { labels: both, annotations: {} } : { labels: {}, annotations: both };
+const buildFencingTokenMetadata = (
+  kind: string,
+  guard: Guard,
+): { readonly labels: Labels; readonly annotations: Labels } => {
+  const tokens = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
+  return markField(kind) === 'labels' ? { labels: tokens, annotations: {} } : { labels: {}, annotations: tokens };
 };
 
-/** Metadata of a created object: a copy's labels and annotations, where it comes from, and both fencing marks. */
-const createdMetadata = (from: KubeObject, name: string, target: Target, guard: Guard): Json => {
-  const mark = marks(from.kind, guard);
+/**
+ * Builds the metadata of a canary object: the original's labels and annotations, the run's annotations, and both
+ * fencing tokens.
+ */
+const buildCanaryObjectMetadata = (original: KubeObject, name: string, target: Target, guard: Guard): Json => {
+  const tokenMetadata = buildFencingTokenMetadata(original.kind, guard);
   return {
     name,
     namespace: target.namespace,
-    labels: { ...copiedLabels(from), ...mark.labels },
-    annotations: { ...copiedAnnotations(from), ...target.annotations, ...mark.annotations },
+    labels: { ...copiedLabels(original), ...tokenMetadata.labels },
+    annotations: { ...copiedAnnotations(original), ...target.annotations, ...tokenMetadata.annotations },
   };
 };
 
-/** Labels of the canary's pods, from the new template's. */
+/** Derives the labels of the canary's pods from the labels of the new pod template. */
 export const canaryLabels = (labels: Labels, relabel: Labels): Labels => ({
   ...untracked(labels),
   ...relabel,
 });
 
 /**
- * The whole new pod template (stable's, where only images are released) with the new images and labels. Topology spread constraints and pod affinities stay as they
- * are, also where they select a label that was changed: they then speak about stable's pods alone, so that "not beside
- * another checkout pod" still holds against stable, and a spread still finds a place (the scheduler does not count a pod
- * that its own constraint does not select). Selecting the canary's label instead would let a canary land beside stable.
+ * Builds the canary's pod template from the released template, or from stable's if only images are released.
+ *
+ * Topology spread constraints and pod affinities are left unchanged, even if they select a changed label. They then
+ * refer only to stable's pods. Anti-affinity therefore still keeps the canary away from stable, and a spread constraint
+ * can still be met, because the scheduler does not count a pod that its own constraint does not select. Selecting the
+ * canary's label instead would let a canary pod land next to a stable pod.
  */
-const canaryTemplate = (stable: Deployment, target: Target): Fields => {
+const buildCanaryPodTemplate = (stable: Deployment, target: Target): Fields => {
   const { template, labels } = withNewTemplate(stable, target);
   const metadata = fieldsOf(template['metadata']);
 
@@ -72,17 +80,23 @@ export const selectorJson = (selector: LabelSelector): Fields => ({
       }),
 });
 
-/** The selector of the canary Deployment: matches no pod of stable's. `next`: stable with the new template. */
-export const canaryDeploymentSelector = (next: Deployment, relabel: Labels): LabelSelector =>
-  canarySelector(next.selector, canaryLabels(next.labels, relabel), relabel);
+/**
+ * Builds a selector for the canary Deployment that matches no stable pod. `releasedStable` is stable with the new pod
+ * template.
+ */
+export const canaryDeploymentSelector = (releasedStable: Deployment, relabel: Labels): LabelSelector =>
+  canarySelector(releasedStable.selector, canaryLabels(releasedStable.labels, relabel), relabel);
 
-/** The selector of the canary Service: every changed label is in it, so it cannot select a pod of stable's. */
+/** The canary Service's selector includes every changed label, so it cannot select a stable pod. */
 export const canaryServiceSelector = (service: KubeObject, relabel: Labels): Labels => ({
   ...untracked(texts(asKind('Service', service).spec?.selector)),
   ...relabel,
 });
 
-/** The canary Deployment: everything in stable's spec but what makes it another one. */
+/**
+ * Builds the request that creates the canary Deployment. It copies stable's spec, drops `paused`, and replaces the
+ * replicas, selector and pod template.
+ */
 export const createCanaryDeployment = (
   stable: Deployment,
   target: Target,
@@ -95,18 +109,21 @@ export const createCanaryDeployment = (
   body: {
     apiVersion: DEPLOYMENT.apiVersion,
     kind: DEPLOYMENT.kind,
-    metadata: createdMetadata(stable.object, target.canaryDeployment, target, guard),
+    metadata: buildCanaryObjectMetadata(stable.object, target.canaryDeployment, target, guard),
     spec: toJson({
       ...without(fieldsOf(stable.object['spec']), new Set(['paused'])),
       replicas,
       selector: selectorJson(canaryDeploymentSelector(withNewTemplate(stable, target), target.relabel)),
-      template: canaryTemplate(stable, target),
+      template: buildCanaryPodTemplate(stable, target),
     }),
   },
 });
 
-/** What a Service was given by the cluster, or has because it is reachable from outside. The canary's is inside only. */
-const NOT_OF_A_COPY = new Set([
+/**
+ * Service fields that the cluster assigns, or that expose a Service externally. The canary Service is cluster-internal,
+ * so it omits them.
+ */
+const UNCOPIED_SERVICE_FIELDS = new Set([
   'clusterIP',
   'clusterIPs',
   'externalIPs',
@@ -119,17 +136,17 @@ const NOT_OF_A_COPY = new Set([
   'allocateLoadBalancerNodePorts',
 ]);
 
-/** The ports and behaviour of a Service, of type ClusterIP; headless stays headless. */
+/** Copies a Service's ports and settings into a ClusterIP spec. A headless Service stays headless. */
 export const innerSpec = (spec: Fields, selector: Labels): Json =>
   toJson({
-    ...without(spec, NOT_OF_A_COPY),
+    ...without(spec, UNCOPIED_SERVICE_FIELDS),
     type: 'ClusterIP',
     ...(spec['clusterIP'] === 'None' ? { clusterIP: 'None' } : {}),
     selector,
     ports: listOf(spec['ports']).map((port) => without(fieldsOf(port), new Set(['nodePort']))),
   });
 
-/** The canary Service: stable's, from inside only. */
+/** Builds the request that creates the canary Service, a cluster-internal copy of stable's Service. */
 export const createCanaryService = (
   service: KubeObject,
   { name, selector }: { readonly name: string; readonly selector: Labels },
@@ -142,15 +159,18 @@ export const createCanaryService = (
   body: {
     apiVersion: SERVICE.apiVersion,
     kind: SERVICE.kind,
-    metadata: createdMetadata(service, name, target, guard),
+    metadata: buildCanaryObjectMetadata(service, name, target, guard),
     spec: innerSpec(fieldsOf(service['spec']), selector),
   },
 });
 
-/** A Pod of the canary's template. Only for a dry run: it has no owner that would ever remove it. */
+/**
+ * Builds the request that creates one Pod from the canary's template. Send it only as a dry run, because no owner would
+ * ever delete the Pod.
+ */
 export const createSamplePod = (stable: Deployment, target: Target): Request => {
-  const template = canaryTemplate(stable, target);
-  const name = fitName(`${target.canaryDeployment}-sample`, POD_NAME_LIMIT);
+  const template = buildCanaryPodTemplate(stable, target);
+  const name = fitName(`${target.canaryDeployment}-sample`, MAX_POD_NAME_LENGTH);
   return {
     verb: 'create',
     ref: objectRef(POD, target.namespace, name),

@@ -5,13 +5,13 @@ import { withNewTemplate } from '../read/template.ts';
 import { deploymentIn } from './arms.ts';
 import { canaryLabels } from './copy.ts';
 
-/** The labels of what there is of each arm: their pods, or their Services. */
+/** The labels of stable and of the canary, for either their pods or their Services. */
 export interface ArmLabels {
   readonly stable: Labels;
   readonly canary: Labels;
 }
 
-/** Whom something selects. */
+/** The versions that a selector or policy matches. */
 export type Coverage = 'both' | 'stable' | 'canary' | 'neither';
 
 export const coverageOf = (selects: (labels: Labels) => boolean, { stable, canary }: ArmLabels): Coverage => {
@@ -19,11 +19,14 @@ export const coverageOf = (selects: (labels: Labels) => boolean, { stable, canar
   return selects(canary) ? 'canary' : 'neither';
 };
 
-/** Labels of stable's pods as they are, and of the canary's as they will be; null while there is no stable. */
+/**
+ * Returns the current labels of stable's pods and the future labels of the canary's pods. Returns null if stable does
+ * not exist.
+ */
 export const podLabels = (cache: ObjectCache, target: Target): ArmLabels | null => {
   const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return null;
-  const pair = target.pair === null ? null : deploymentIn(cache, target, 'canary');
-  const canary = pair?.labels ?? canaryLabels(withNewTemplate(stable, target).labels, target.relabel);
+  const existingCanary = target.pair === null ? null : deploymentIn(cache, target, 'canary');
+  const canary = existingCanary?.labels ?? canaryLabels(withNewTemplate(stable, target).labels, target.relabel);
   return { stable: stable.labels, canary };
 };

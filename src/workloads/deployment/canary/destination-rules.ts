@@ -5,33 +5,36 @@ import { type Fields, fieldsOf, textOf } from '../../../util/shape.ts';
 import { items, texts, without } from '../read/shape.ts';
 import type { ArmLabels, Coverage } from './coverage.ts';
 
-/** The Services of the arms, by name; their namespace is the rollout's. */
+/** The names of the stable and canary Services. Both are in the rollout's namespace. */
 export interface ArmServices {
   readonly stable: string;
   readonly canary: string;
 }
 
-const hostOf = (rule: KubeObject): string => textOf(fieldsOf(rule['spec'])['host']) ?? '';
+const getDestinationRuleHost = (rule: KubeObject): string => textOf(fieldsOf(rule['spec'])['host']) ?? '';
 
-/** Whose host a DestinationRule is for. Wildcards hold for both, and yield to a rule for one host. */
+/**
+ * Returns the version whose Service is the DestinationRule's host. Wildcard hosts are ignored, because they apply to
+ * both versions and an exact host overrides them.
+ */
 export const hostCoverage = (rule: KubeObject, services: ArmServices | null, namespace: string): Coverage => {
-  const service = serviceOfHost(hostOf(rule), namespace);
+  const service = serviceOfHost(getDestinationRuleHost(rule), namespace);
   if (service === null || services === null || service.namespace !== namespace) return 'neither';
   if (service.name === services.stable) return 'stable';
   return service.name === services.canary ? 'canary' : 'neither';
 };
 
-/** A rule with a wildcard may be for any Service. */
+/** A DestinationRule with a wildcard host is assumed to match any Service. */
 export const hasService = (rule: KubeObject, name: string, namespace: string): boolean => {
-  const service = serviceOfHost(hostOf(rule), namespace);
-  return hostOf(rule).startsWith('*') || (service?.name === name && service.namespace === namespace);
+  const service = serviceOfHost(getDestinationRuleHost(rule), namespace);
+  return getDestinationRuleHost(rule).startsWith('*') || (service?.name === name && service.namespace === namespace);
 };
 
-export const carries = (labels: Labels, wanted: Labels): boolean =>
-  Object.entries(wanted).every(([key, value]) => labels[key] === value);
+export const carries = (labels: Labels, requiredLabels: Labels): boolean =>
+  Object.entries(requiredLabels).every(([key, value]) => labels[key] === value);
 
-/** What a subset of stable's pods selects by, with the canary's values where the rollout gave the canary others. */
-const relabelled = (labels: Labels, pods: ArmLabels, relabel: Labels): Labels =>
+/** Translates a subset's labels from stable's values to the canary's, for each label that the rollout changed. */
+const toCanarySubsetLabels = (labels: Labels, pods: ArmLabels, relabel: Labels): Labels =>
   Object.fromEntries(
     Object.entries(labels).map(([key, value]) => [
       key,
@@ -40,9 +43,9 @@ const relabelled = (labels: Labels, pods: ArmLabels, relabel: Labels): Labels =>
   );
 
 /**
- * The rule for the canary's host: the same policy, and of the subsets those that the canary's pods are in. Behind the canary's
- * Service are no other pods, and a subset without any answers 503. They select by what both arms have: the last resort puts
- * stable's pods behind that Service.
+ * Builds the DestinationRule spec for the canary Service. It keeps the traffic policy, but only the subsets that
+ * contain the canary's pods, because an empty subset returns 503. The subsets select only labels that both versions
+ * share, because the last-resort rollback points the canary Service at stable's pods.
  */
 export const specForCanaryHost = (
   rule: KubeObject,
@@ -52,24 +55,24 @@ export const specForCanaryHost = (
 ): Fields => {
   const spec = fieldsOf(rule['spec']);
   const subsets = items(spec['subsets']).flatMap((subset) => {
-    const labels = relabelled(texts(subset['labels']), pods, relabel);
+    const labels = toCanarySubsetLabels(texts(subset['labels']), pods, relabel);
     if (!carries(pods.canary, labels)) return [];
-    const common = Object.entries(labels).filter(([key, value]) => pods.stable[key] === value);
+    const sharedLabels = Object.entries(labels).filter(([key, value]) => pods.stable[key] === value);
     return [
       {
         ...without(subset, new Set(['labels'])),
-        ...(common.length === 0 ? {} : { labels: Object.fromEntries(common) }),
+        ...(sharedLabels.length === 0 ? {} : { labels: Object.fromEntries(sharedLabels) }),
       },
     ];
   });
   return {
     ...without(spec, new Set(['subsets'])),
-    host: hostForService(hostOf(rule), services.canary),
+    host: hostForService(getDestinationRuleHost(rule), services.canary),
     ...(subsets.length === 0 ? {} : { subsets }),
   };
 };
 
-/** The pods of a Service, with the labels that they have and will have. */
+/** The labels of a Service's pods before and after the release. */
 export interface Relabelled {
   readonly service: string;
   readonly namespace: string;
@@ -77,7 +80,7 @@ export interface Relabelled {
   readonly next: Labels;
 }
 
-/** Subsets of the Service that its pods leave when they get other labels, by name. */
+/** Lists the names of the DestinationRule subsets that match the pods' current labels but not their new labels. */
 export const subsetsLeft = (rule: KubeObject, { service, namespace, now, next }: Relabelled): readonly string[] => {
   if (!hasService(rule, service, namespace)) return [];
   return items(fieldsOf(rule['spec'])['subsets'])

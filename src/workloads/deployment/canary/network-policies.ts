@@ -6,54 +6,63 @@ import { matches } from '../read/selectors.ts';
 import { items, type LabelSelector, selectorOf } from '../read/shape.ts';
 import { type ArmLabels, type Coverage, coverageOf } from './coverage.ts';
 
-const withoutSource = (key: string): string => key.replace(/^(?:k8s|any)[:.]/, '');
-/** Labels that Cilium derives from namespace, node and service account: both arms have the same. */
-const isDerived = (key: string): boolean => /^(?:io\.kubernetes|io\.cilium|reserved)[.:]/.test(key);
+const stripCiliumSourcePrefix = (key: string): string => key.replace(/^(?:k8s|any)[:.]/, '');
+/** Cilium derives these labels from the namespace, node and ServiceAccount, so they are the same for both versions. */
+const isCiliumDerivedLabel = (key: string): boolean => /^(?:io\.kubernetes|io\.cilium|reserved)[.:]/.test(key);
 
-/** https://docs.cilium.io/en/stable/security/policy/language/#endpoint-selectors */
-const selectorIn = (value: unknown): LabelSelector => {
+/**
+ * Reads a Cilium endpoint selector as a plain label selector:
+ * https://docs.cilium.io/en/stable/security/policy/language/#endpoint-selectors
+ */
+const parseCiliumSelector = (value: unknown): LabelSelector => {
   const { matchLabels, matchExpressions } = selectorOf(value);
-  const labels = Object.entries(matchLabels).map(([key, label]) => [withoutSource(key), label] as const);
+  const labels = Object.entries(matchLabels).map(([key, label]) => [stripCiliumSourcePrefix(key), label] as const);
   return {
-    matchLabels: Object.fromEntries(labels.filter(([key]) => !isDerived(key))),
+    matchLabels: Object.fromEntries(labels.filter(([key]) => !isCiliumDerivedLabel(key))),
     matchExpressions: matchExpressions
-      .map((one) => ({ ...one, key: withoutSource(one.key) }))
-      .filter(({ key }) => !isDerived(key)),
+      .map((expression) => ({ ...expression, key: stripCiliumSourcePrefix(expression.key) }))
+      .filter(({ key }) => !isCiliumDerivedLabel(key)),
   };
 };
 
-const coverageOfRule = (rule: unknown, pods: ArmLabels): Coverage => {
+const getCiliumRuleCoverage = (rule: unknown, pods: ArmLabels): Coverage => {
   const { endpointSelector } = fieldsOf(rule);
   if (!isFields(endpointSelector)) return 'neither';
-  const selector = selectorIn(endpointSelector);
+  const selector = parseCiliumSelector(endpointSelector);
   return coverageOf((labels) => matches(selector, labels), pods);
 };
 
-const ciliumRulesOf = (policy: KubeObject): readonly unknown[] => [policy['spec'], ...listOf(policy['specs'])];
+const listCiliumRules = (policy: KubeObject): readonly unknown[] => [policy['spec'], ...listOf(policy['specs'])];
 
-/** A policy may have several rules, each with pods of its own: the first that is for one version only. */
+/**
+ * Each rule of a Cilium policy has its own endpoint selector. The first rule that selects only one version decides the
+ * result.
+ */
 export const ciliumCoverage = (policy: KubeObject, pods: ArmLabels): Coverage =>
-  ciliumRulesOf(policy)
-    .map((rule) => coverageOfRule(rule, pods))
+  listCiliumRules(policy)
+    .map((rule) => getCiliumRuleCoverage(rule, pods))
     .find((coverage) => coverage === 'stable' || coverage === 'canary') ?? 'neither';
 
-/** Its rules for stable's pods alone, for the canary's, which have `labels`. */
+/** Copies the Cilium rules that select only stable's pods, and points the copies at the canary's `labels`. */
 export const ciliumRules = (
   policy: KubeObject,
   pods: ArmLabels,
   labels: Readonly<Record<string, string>>,
 ): readonly Fields[] =>
-  ciliumRulesOf(policy)
-    .filter((rule) => coverageOfRule(rule, pods) === 'stable')
+  listCiliumRules(policy)
+    .filter((rule) => getCiliumRuleCoverage(rule, pods) === 'stable')
     .map((rule) => ({ ...fieldsOf(rule), endpointSelector: { matchLabels: labels } }));
 
 export type Direction = 'ingress' | 'egress';
 
 const DIRECTIONS: readonly Direction[] = ['ingress', 'egress'];
-const PEERS = { ingress: 'from', egress: 'to' } as const;
-const NAMESPACE_NAME = 'kubernetes.io/metadata.name';
+const PEER_FIELDS = { ingress: 'from', egress: 'to' } as const;
+const NAMESPACE_NAME_LABEL = 'kubernetes.io/metadata.name';
 
-/** Where a policy counts: as the API server fills in, ingress always and egress when it has rules. */
+/**
+ * If `policyTypes` is unset, the API server's default applies: always ingress, and also egress if the policy has egress
+ * rules.
+ */
 export const directionsOf = (policy: KubeObject): readonly Direction[] => {
   const { policyTypes, egress } = asKind('NetworkPolicy', policy).spec ?? {};
   if (policyTypes === undefined) return egress === undefined ? ['ingress'] : DIRECTIONS;
@@ -64,94 +73,127 @@ export const directionsOf = (policy: KubeObject): readonly Direction[] => {
 export const rulesOf = (policy: KubeObject, direction: Direction): readonly Fields[] =>
   items(asKind('NetworkPolicy', policy).spec?.[direction]);
 
-/** The policy's own pods; an empty selector is all of the namespace. */
+/**
+ * True if the NetworkPolicy applies to pods with these labels. An empty `podSelector` selects every pod in the
+ * namespace.
+ */
 export const selectsPods = (policy: KubeObject, labels: Labels): boolean =>
   matches(selectorOf(asKind('NetworkPolicy', policy).spec?.podSelector), labels);
 
-/** Whether a peer's namespaces are the rollout's among others. Their labels are not read, so but for the name it is a guess. */
-const namespaceOf = (peer: Fields, namespace: string): 'ours' | 'maybe' | 'another' => {
+/**
+ * Determines whether a peer's `namespaceSelector` includes the rollout's namespace. Namespace labels are not read, so a
+ * selector on any label other than the name gives `maybe`.
+ */
+const classifyPeerNamespace = (peer: Fields, namespace: string): 'ours' | 'maybe' | 'another' => {
   if (!isFields(peer['namespaceSelector'])) return 'ours';
   const { matchLabels, matchExpressions } = selectorOf(peer['namespaceSelector']);
-  const named = matchLabels[NAMESPACE_NAME];
-  const onName = matchExpressions.filter(({ key }) => key === NAMESPACE_NAME);
-  const mayBe = matches({ matchLabels: {}, matchExpressions: onName }, { [NAMESPACE_NAME]: namespace });
-  if (!mayBe || (named !== undefined && named !== namespace)) return 'another';
-  const others = Object.keys(matchLabels).some((key) => key !== NAMESPACE_NAME);
-  return others || matchExpressions.length > onName.length ? 'maybe' : 'ours';
+  const requiredName = matchLabels[NAMESPACE_NAME_LABEL];
+  const nameExpressions = matchExpressions.filter(({ key }) => key === NAMESPACE_NAME_LABEL);
+  const isNameAllowed = matches(
+    { matchLabels: {}, matchExpressions: nameExpressions },
+    { [NAMESPACE_NAME_LABEL]: namespace },
+  );
+  if (!isNameAllowed || (requiredName !== undefined && requiredName !== namespace)) return 'another';
+  const hasOtherLabels = Object.keys(matchLabels).some((key) => key !== NAMESPACE_NAME_LABEL);
+  return hasOtherLabels || matchExpressions.length > nameExpressions.length ? 'maybe' : 'ours';
 };
 
-/** An address block says nothing of labels: it lets in neither here. */
-const namesPods = (peer: Fields, labels: Labels): boolean =>
+/** An `ipBlock` peer does not select by label, so it is treated as matching neither version. */
+const peerSelectsPods = (peer: Fields, labels: Labels): boolean =>
   !('ipBlock' in peer) && (!isFields(peer['podSelector']) || matches(selectorOf(peer['podSelector']), labels));
 
-const peersOf = (rule: Fields, direction: Direction): readonly Fields[] => items(rule[PEERS[direction]]);
+const listRulePeers = (rule: Fields, direction: Direction): readonly Fields[] => items(rule[PEER_FIELDS[direction]]);
 
-/** For certain: a rule without peers is for everybody. */
-const admits = (rule: Fields, direction: Direction, labels: Labels, namespace: string): boolean => {
-  const peers = peersOf(rule, direction);
-  return peers.length === 0 || peers.some((peer) => namespaceOf(peer, namespace) === 'ours' && namesPods(peer, labels));
+/** True if the NetworkPolicy rule definitely allows traffic for these pods. A rule without peers allows all traffic. */
+const ruleAllowsPods = (rule: Fields, direction: Direction, labels: Labels, namespace: string): boolean => {
+  const peers = listRulePeers(rule, direction);
+  return (
+    peers.length === 0 ||
+    peers.some((peer) => classifyPeerNamespace(peer, namespace) === 'ours' && peerSelectsPods(peer, labels))
+  );
 };
 
-/** Peers that are, or may be, stable's pods, and not the canary's. */
-const stablePeers = (rule: Fields, direction: Direction, arms: ArmLabels, namespace: string): readonly Fields[] =>
-  peersOf(rule, direction).filter(
+/** Lists the peers of a rule that select, or may select, stable's pods but not the canary's. */
+const listStableOnlyPeers = (
+  rule: Fields,
+  direction: Direction,
+  pods: ArmLabels,
+  namespace: string,
+): readonly Fields[] =>
+  listRulePeers(rule, direction).filter(
     (peer) =>
-      namespaceOf(peer, namespace) !== 'another' && namesPods(peer, arms.stable) && !namesPods(peer, arms.canary),
+      classifyPeerNamespace(peer, namespace) !== 'another' &&
+      peerSelectsPods(peer, pods.stable) &&
+      !peerSelectsPods(peer, pods.canary),
   );
 
-const samePorts = (one: Fields, other: Fields): boolean =>
-  listOf(other['ports']).length === 0 || canonical(one['ports'] ?? null) === canonical(other['ports'] ?? null);
+const areRulePortsCovered = (rule: Fields, other: Fields): boolean =>
+  listOf(other['ports']).length === 0 || canonical(rule['ports'] ?? null) === canonical(other['ports'] ?? null);
 
-/** Another policy with a rule for the same pods counts as well: policies add up. */
-const isForSamePods = (policy: KubeObject, other: KubeObject): boolean => {
-  const selector = (of: KubeObject): unknown => asKind('NetworkPolicy', of).spec?.podSelector ?? {};
-  const { matchLabels, matchExpressions } = selectorOf(selector(other));
-  const isAll = Object.keys(matchLabels).length === 0 && matchExpressions.length === 0;
-  return isAll || canonical(selector(policy)) === canonical(selector(other));
+/**
+ * NetworkPolicies are additive, so rules also count if they are in another policy for the same pods or for all pods.
+ */
+const policyCoversSamePods = (policy: KubeObject, other: KubeObject): boolean => {
+  const getPodSelector = (networkPolicy: KubeObject): unknown =>
+    asKind('NetworkPolicy', networkPolicy).spec?.podSelector ?? {};
+  const { matchLabels, matchExpressions } = selectorOf(getPodSelector(other));
+  const selectsAllPods = Object.keys(matchLabels).length === 0 && matchExpressions.length === 0;
+  return selectsAllPods || canonical(getPodSelector(policy)) === canonical(getPodSelector(other));
 };
 
-/** Rules of a policy that let stable's pods through and not the canary's, by direction; [] when no rule of any policy misses the canary. */
+/**
+ * Finds a NetworkPolicy's rules that allow stable's pods but not the canary's, grouped by direction. A rule is skipped
+ * if another rule for the same pods and ports already allows the canary.
+ */
 export const missingPeers = (
   policy: KubeObject,
-  all: readonly KubeObject[],
-  arms: ArmLabels,
+  allPolicies: readonly KubeObject[],
+  pods: ArmLabels,
   namespace: string,
 ): readonly { readonly direction: Direction; readonly rules: readonly Fields[] }[] =>
   directionsOf(policy).flatMap((direction) => {
-    const alike = all
-      .filter((other) => isForSamePods(policy, other) && directionsOf(other).includes(direction))
+    const rulesForSamePods = allPolicies
+      .filter((other) => policyCoversSamePods(policy, other) && directionsOf(other).includes(direction))
       .flatMap((other) => rulesOf(other, direction));
     const rules = rulesOf(policy, direction).filter(
       (rule) =>
-        stablePeers(rule, direction, arms, namespace).length > 0 &&
-        !alike.some((other) => samePorts(rule, other) && admits(other, direction, arms.canary, namespace)),
+        listStableOnlyPeers(rule, direction, pods, namespace).length > 0 &&
+        !rulesForSamePods.some(
+          (other) => areRulePortsCovered(rule, other) && ruleAllowsPods(other, direction, pods.canary, namespace),
+        ),
     );
     return rules.length === 0 ? [] : [{ direction, rules }];
   });
 
-const forCanary = (peers: readonly Fields[], selector: Fields): readonly Fields[] =>
+const toCanaryPeers = (peers: readonly Fields[], selector: Fields): readonly Fields[] =>
   peers.map((peer) => ({ ...peer, podSelector: selector }));
 
-/** The spec of a copy for the canary's pods: every peer stays, and where stable's pods are one the canary's are one more. */
-export const specForCanary = (policy: KubeObject, arms: ArmLabels, selector: Fields, namespace: string): Fields => {
+/**
+ * Builds the spec of the canary's copy of a NetworkPolicy. Every peer is kept, and the canary is added wherever stable
+ * is a peer.
+ */
+export const specForCanary = (policy: KubeObject, pods: ArmLabels, selector: Fields, namespace: string): Fields => {
   const spec = fieldsOf(policy['spec']);
-  const widened = DIRECTIONS.filter((direction) => Array.isArray(spec[direction])).map((direction) => [
+  const widenedRules = DIRECTIONS.filter((direction) => Array.isArray(spec[direction])).map((direction) => [
     direction,
     rulesOf(policy, direction).map((rule) => {
-      const peers = stablePeers(rule, direction, arms, namespace);
+      const peers = listStableOnlyPeers(rule, direction, pods, namespace);
       if (peers.length === 0) return rule;
-      const field = PEERS[direction];
-      return { ...rule, [field]: [...peersOf(rule, direction), ...forCanary(peers, selector)] };
+      const field = PEER_FIELDS[direction];
+      return { ...rule, [field]: [...listRulePeers(rule, direction), ...toCanaryPeers(peers, selector)] };
     }),
   ]);
-  return { ...spec, ...Object.fromEntries(widened), podSelector: selector };
+  return { ...spec, ...Object.fromEntries(widenedRules), podSelector: selector };
 };
 
-/** The spec of one more policy for the same pods: what it lets stable do, for the canary. It takes nothing from anybody, since policies add up. */
+/**
+ * Builds an extra NetworkPolicy for the original's pods, which allows the canary the same traffic as stable.
+ * NetworkPolicies are additive, so it blocks no existing traffic.
+ */
 export const specOfPeers = (
   policy: KubeObject,
   missing: ReturnType<typeof missingPeers>,
-  arms: ArmLabels,
+  pods: ArmLabels,
   selector: Fields,
   namespace: string,
 ): Fields => ({
@@ -162,7 +204,7 @@ export const specOfPeers = (
       direction,
       rules.map((rule) => ({
         ...rule,
-        [PEERS[direction]]: forCanary(stablePeers(rule, direction, arms, namespace), selector),
+        [PEER_FIELDS[direction]]: toCanaryPeers(listStableOnlyPeers(rule, direction, pods, namespace), selector),
       })),
     ]),
   ),

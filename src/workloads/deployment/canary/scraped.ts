@@ -34,7 +34,10 @@ interface Monitor {
   readonly object: KubeObject;
 }
 
-/** A Service through which stable's pods are scraped. Without monitors its annotation asks for that. */
+/**
+ * A Service through which Prometheus scrapes stable's pods. If it has no monitors, its `prometheus.io/scrape`
+ * annotation enables scraping.
+ */
 export interface Scraped {
   readonly service: KubeObject;
   readonly monitors: readonly Monitor[];
@@ -44,73 +47,83 @@ export const SCRAPE = 'prometheus.io/scrape';
 
 const hasScrapeAnnotation = (metadata: unknown): boolean => texts(fieldsOf(metadata)['annotations'])[SCRAPE] === 'true';
 
-/** With `pods`, the monitors of pods; with `services`, those of Services. */
-const covers = ({ kind, object }: Monitor, namespace: string, pods: ArmLabels, services: ArmLabels | null): boolean =>
-  coverageIn(kind, object, { namespace, pods, services, hosts: null }) !== 'neither';
+/** Pod monitors are matched against `pods`, and Service monitors against `services`. */
+const monitorCoversEitherVersion = (
+  { kind, object }: Monitor,
+  namespace: string,
+  pods: ArmLabels,
+  services: ArmLabels | null,
+): boolean => coverageIn(kind, object, { namespace, pods, services, hosts: null }) !== 'neither';
 
-const NO_PODS: ArmLabels = { stable: {}, canary: {} };
+const NO_POD_LABELS: ArmLabels = { stable: {}, canary: {} };
 
-/** Whether it selects a Service of the namespace that has these labels. */
-const selectsService = (monitor: Monitor, namespace: string, labels: Labels): boolean =>
+/** True if the monitor selects a Service in the namespace that has these labels. */
+const monitorSelectsService = (monitor: Monitor, namespace: string, labels: Labels): boolean =>
   (monitor.kind === 'ServiceMonitor' || monitor.kind === 'VMServiceScrape') &&
-  covers(monitor, namespace, NO_PODS, { stable: labels, canary: labels });
+  monitorCoversEitherVersion(monitor, namespace, NO_POD_LABELS, { stable: labels, canary: labels });
 
 /**
- * Charts give all their Services the same labels, and let the name of the port choose: of a selected Service only the port
- * that an endpoint names is kept (prometheus-operator@0022663, generateServiceMonitorConfig in pkg/prometheus/promcfg.go).
+ * Helm charts give all their Services the same labels, and distinguish them by port name. Prometheus scrapes only the
+ * ports that a ServiceMonitor's endpoints name (prometheus-operator@0022663, generateServiceMonitorConfig in
+ * pkg/prometheus/promcfg.go).
  */
-const hasPortFor = ({ object }: Monitor, service: KubeObject): boolean => {
-  const names = (asKind('Service', service).spec?.ports ?? []).map(({ name }): unknown => name);
-  return items(fieldsOf(object['spec'])['endpoints']).some(({ port }) => !textOf(port) || names.includes(port));
+const monitorMatchesServicePort = ({ object }: Monitor, service: KubeObject): boolean => {
+  const portNames = (asKind('Service', service).spec?.ports ?? []).map(({ name }): unknown => name);
+  return items(fieldsOf(object['spec'])['endpoints']).some(({ port }) => !textOf(port) || portNames.includes(port));
 };
 
-const isUsers = ({ metadata }: KubeObject): boolean => metadata.labels?.[MANAGED_BY] !== MANAGER;
+const isUserOwnedObject = ({ metadata }: KubeObject): boolean => metadata.labels?.[MANAGED_BY] !== MANAGER;
 
-const canaryOf = (
+const getCanaryLabelsAndTemplate = (
   target: Target,
   stable: Deployment,
-  pair: Deployment | null,
+  existingCanary: Deployment | null,
 ): { labels: Labels; template: Fields } => {
-  if (pair !== null) return pair;
+  if (existingCanary !== null) return existingCanary;
   const { labels, template } = withNewTemplate(stable, target);
   return { labels: canaryLabels(labels, target.relabel), template };
 };
 
 /**
- * Additional Services through which stable is scraped, if nothing else would scrape the canary. Monitors of the pods or
- * of the route's Service find the canary too, are copied, or are reported. Annotations count only if no monitor finds
- * stable, because an operator-managed Prometheus ignores them. `pair`: the user's own canary Deployment.
+ * Finds additional Services through which stable is scraped, if nothing else would scrape the canary. A monitor on the
+ * pods or on the route's Service is handled elsewhere: it finds the canary too, is copied, or is reported. Scrape
+ * annotations count only if no monitor finds stable, because an operator-managed Prometheus ignores them.
+ * `existingCanary` is the user-owned canary Deployment, if any.
  */
 export const metricsServicesOf = (
   cache: ObjectCache,
   target: Target,
   stable: Deployment,
-  pair: Deployment | null,
+  existingCanary: Deployment | null,
 ): readonly Scraped[] => {
   const { namespace } = target;
-  const canary = canaryOf(target, stable, pair);
+  const canary = getCanaryLabelsAndTemplate(target, stable, existingCanary);
   const pods = { stable: stable.labels, canary: canary.labels };
-  const all = MONITOR_KINDS.flatMap((kind) =>
+  const allMonitors = MONITOR_KINDS.flatMap((kind) =>
     listIn(cache, listRef(COPIED[kind], namespace)).map((object) => ({ kind, object })),
   );
-  if (all.some((monitor) => covers(monitor, namespace, pods, null))) return [];
+  if (allMonitors.some((monitor) => monitorCoversEitherVersion(monitor, namespace, pods, null))) return [];
   const services = listIn(cache, listRef(SERVICE, namespace)).map((service) => ({
     service,
-    monitors: all.filter(
-      (one) => selectsService(one, namespace, service.metadata.labels ?? {}) && hasPortFor(one, service),
+    monitors: allMonitors.filter(
+      (monitor) =>
+        monitorSelectsService(monitor, namespace, service.metadata.labels ?? {}) &&
+        monitorMatchesServicePort(monitor, service),
     ),
   }));
-  const ofCanary = services.filter(
+  const canaryServices = services.filter(
     ({ service }) => service.metadata.name === target.service || selects(service, pods.canary),
   );
-  if (ofCanary.some(({ monitors }) => monitors.length > 0)) return [];
-  const siblings = services.filter((one) => isUsers(one.service) && selects(one.service, pods.stable));
-  const monitored = siblings.filter(({ monitors }) => monitors.length > 0);
-  if (monitored.length > 0) return monitored;
+  if (canaryServices.some(({ monitors }) => monitors.length > 0)) return [];
+  const stableServices = services.filter(
+    (entry) => isUserOwnedObject(entry.service) && selects(entry.service, pods.stable),
+  );
+  const monitoredServices = stableServices.filter(({ monitors }) => monitors.length > 0);
+  if (monitoredServices.length > 0) return monitoredServices;
   const isAnnotated =
     hasScrapeAnnotation(canary.template['metadata']) ||
-    ofCanary.some(({ service }) => hasScrapeAnnotation(service.metadata));
-  return isAnnotated ? [] : siblings.filter(({ service }) => hasScrapeAnnotation(service.metadata));
+    canaryServices.some(({ service }) => hasScrapeAnnotation(service.metadata));
+  return isAnnotated ? [] : stableServices.filter(({ service }) => hasScrapeAnnotation(service.metadata));
 };
 
 export const scrapedCopyRef = ({ metadata }: KubeObject, namespace: string): ObjectRef =>
@@ -119,7 +132,7 @@ export const scrapedCopyRef = ({ metadata }: KubeObject, namespace: string): Obj
 export const isTaken = (cache: ObjectCache, ref: ObjectRef): boolean =>
   listIn(cache, listRef(ref, ref.namespace)).some(({ metadata }) => metadata.name === ref.name);
 
-const serviceCopy = (service: KubeObject, namespace: string, selector: Labels): CopiedResource => ({
+const buildMetricsServiceCopy = (service: KubeObject, namespace: string, selector: Labels): CopiedResource => ({
   ref: scrapedCopyRef(service, namespace),
   body: toJson({
     apiVersion: SERVICE.apiVersion,
@@ -129,8 +142,8 @@ const serviceCopy = (service: KubeObject, namespace: string, selector: Labels): 
   }),
 });
 
-/** Its name is another than that of the monitor's copy for the route's Service, which may be made too. */
-const monitorCopy = ({ kind, object }: Monitor, service: KubeObject, namespace: string): CopiedResource => {
+/** The copy's name includes the Service's name, because the same monitor may also be copied for the route's Service. */
+const buildMonitorCopy = ({ kind, object }: Monitor, service: KubeObject, namespace: string): CopiedResource => {
   const spec = fieldsOf(object['spec']);
   const matchLabels = copiedLabels(service);
   const matchExpressions = selectorOf(spec['selector']).matchExpressions.filter((expression) =>
@@ -145,27 +158,34 @@ const monitorCopy = ({ kind, object }: Monitor, service: KubeObject, namespace: 
   });
 };
 
-const monitorsAmong = (companions: readonly CopiedResource[]): readonly Monitor[] =>
-  companions.flatMap(({ ref, body }) => {
+const listCopiedMonitors = (copies: readonly CopiedResource[]): readonly Monitor[] =>
+  copies.flatMap(({ ref, body }) => {
     const kind = copiedKindOf(ref);
     const object = { ...ref, metadata: { name: ref.name }, spec: fieldsOf(body)['spec'] };
     return kind === null ? [] : [{ kind, object }];
   });
 
-/** The monitors that need a copy: none where one finds the Service's copy, since a second would count its pods twice. */
+/**
+ * Lists the monitors that need a copy. Returns none if a monitor already selects the copied Service, because a second
+ * monitor would count its pods twice.
+ */
 export const monitorsLacking = (
   { service, monitors }: Scraped,
   namespace: string,
-  planned: readonly CopiedResource[],
+  plannedCopies: readonly CopiedResource[],
 ): readonly Monitor[] => {
-  const endpoints = (one: Monitor): string => canonical(fieldsOf(one.object['spec'])['endpoints']);
-  const copies = monitorsAmong(planned).filter((copy) => monitors.some((one) => endpoints(one) === endpoints(copy)));
-  return [...monitors, ...copies].some((one) => selectsService(one, namespace, copiedLabels(service))) ? [] : monitors;
+  const serializeEndpoints = (monitor: Monitor): string => canonical(fieldsOf(monitor.object['spec'])['endpoints']);
+  const copies = listCopiedMonitors(plannedCopies).filter((copy) =>
+    monitors.some((monitor) => serializeEndpoints(monitor) === serializeEndpoints(copy)),
+  );
+  return [...monitors, ...copies].some((monitor) => monitorSelectsService(monitor, namespace, copiedLabels(service)))
+    ? []
+    : monitors;
 };
 
 /**
- * A copy of each Service through which alone stable is scraped, and of its monitors where they select by labels that no copy
- * carries. All or none: with a part of them the versions would not be counted alike.
+ * Copies each metrics Service that exposes only stable, along with any monitor that would not select the copy. Either
+ * all copies are made or none, because a partial set would count the two versions differently.
  */
 export const scrapedCopies = (
   cache: ObjectCache,
@@ -175,22 +195,24 @@ export const scrapedCopies = (
   const { namespace, relabel } = target;
   const { stable, deployments } = discoveryOf(cache, request);
   if (stable === null) return [];
-  const pair = target.pair === null ? null : (deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
-  // Not the Service's own selector: that may have the pods of other Deployments, or a label that the new version lacks.
+  const existingCanary =
+    target.pair === null ? null : (deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
+  // The metrics Service's own selector is not reused. It may match other Deployments' pods, or require a label that the
+  // new version lacks.
   const selector =
-    pair === null
+    existingCanary === null
       ? canaryDeploymentSelector(withNewTemplate(stable, target), relabel).matchLabels
-      : pairServiceSelector(pair, relabel);
+      : pairServiceSelector(existingCanary, relabel);
   if (matches({ matchLabels: selector, matchExpressions: [] }, stable.labels)) return [];
-  const mayCopy = ({ kind, object }: Monitor): boolean =>
+  const canCopyMonitor = ({ kind, object }: Monitor): boolean =>
     request.copy.includes(kind) && !request.left.includes(`${object.kind}/${object.metadata.name}`);
   const copies: CopiedResource[] = [];
-  for (const scraped of metricsServicesOf(cache, target, stable, pair)) {
-    const lacking = monitorsLacking(scraped, namespace, [...target.companions, ...copies]);
-    if (!lacking.every(mayCopy)) return [];
+  for (const metricsService of metricsServicesOf(cache, target, stable, existingCanary)) {
+    const monitorsToCopy = monitorsLacking(metricsService, namespace, [...target.companions, ...copies]);
+    if (!monitorsToCopy.every(canCopyMonitor)) return [];
     copies.push(
-      serviceCopy(scraped.service, namespace, selector),
-      ...lacking.map((monitor) => monitorCopy(monitor, scraped.service, namespace)),
+      buildMetricsServiceCopy(metricsService.service, namespace, selector),
+      ...monitorsToCopy.map((monitor) => buildMonitorCopy(monitor, metricsService.service, namespace)),
     );
   }
   return copies.some(({ ref }) => isTaken(cache, ref)) || !fitsTheState([...target.companions, ...copies])

@@ -1,4 +1,4 @@
-// Patches that give the user's own canary Deployment the new version, and restore it.
+// Plans the patches that update a user-owned canary Deployment to the new version, and that restore it afterwards.
 
 import { type Guard, markOn } from '../../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../../kube/objects/image-name.ts';
@@ -12,71 +12,87 @@ import { allOf, DONE, guarded, notOurs, pending, type Requests, setImage, setRep
 import { deploymentIn, deploymentRef } from '../canary/arms.ts';
 import { type Container, type Deployment, isRolledOut } from '../read/shape.ts';
 
-type Operations = Result<readonly Operation[], string>;
+type PatchOperationsResult = Result<readonly Operation[], string>;
 
-/** What the pair's own selector demands, and what tells its pods from stable's. */
-export const pairServiceSelector = (pair: Deployment, relabel: Labels): Labels => ({
-  ...pair.selector.matchLabels,
+/**
+ * Combines the user-owned canary Deployment's `matchLabels` with the labels that distinguish its pods from stable's.
+ */
+export const pairServiceSelector = (canary: Deployment, relabel: Labels): Labels => ({
+  ...canary.selector.matchLabels,
   ...relabel,
 });
 
-const foundImage = (pair: Pair, container: string): string | null =>
-  pair.images.find((one) => one.container === container)?.image ?? null;
+const findOriginalImage = (pair: Pair, container: string): string | null =>
+  pair.images.find((entry) => entry.container === container)?.image ?? null;
 
-/** Its fencing token alone says that it is held: the rollout did not create it. */
-const isHeld = (canary: Deployment, guard: Guard): boolean =>
+/** The rollout did not create this canary Deployment, so only the fencing token shows that the rollout holds it. */
+const hasHolderFencingToken = (canary: Deployment, guard: Guard): boolean =>
   markOn(canary.object, guard.holder) === guard.holder.value;
 
 /** An image that is neither the original nor the released one was set by someone else, and must not be overwritten. */
-const adoptImage = (canary: Deployment, ref: ObjectRef, pair: Pair, wanted: ContainerImage): Operations => {
-  const container = canary.containers.find(({ name }) => name === wanted.container);
-  if (container === undefined) return problem(`${refText(ref)} no longer has a container "${wanted.container}".`);
-  if (isSameImage(container.image, wanted.image)) return ok([]);
-  return container.image === foundImage(pair, wanted.container)
-    ? ok(setImage(container, wanted.image))
-    : problem(`The image of container "${wanted.container}" in ${refText(ref)} was changed outside this rollout.`);
+const planCanaryImageUpdate = (
+  canary: Deployment,
+  ref: ObjectRef,
+  pair: Pair,
+  releasedImage: ContainerImage,
+): PatchOperationsResult => {
+  const container = canary.containers.find(({ name }) => name === releasedImage.container);
+  if (container === undefined)
+    return problem(`${refText(ref)} no longer has a container "${releasedImage.container}".`);
+  if (isSameImage(container.image, releasedImage.image)) return ok([]);
+  return container.image === findOriginalImage(pair, releasedImage.container)
+    ? ok(setImage(container, releasedImage.image))
+    : problem(
+        `The image of container "${releasedImage.container}" in ${refText(ref)} was changed outside this rollout.`,
+      );
 };
 
 /**
- * The new images, and as many pods as the stage needs, in one patch. With none at all, as where pods are the weight, the
- * pods that were there go: the new version begins with no traffic. Otherwise it only grows.
+ * Plans one patch that gives the user-owned canary Deployment the new images and enough replicas for the stage. If
+ * `replicas` is 0, as when pod counts set the weight, its existing pods are removed so that the new version starts
+ * without traffic. Otherwise it is only scaled up.
  */
 export const adoptPair = (cache: ObjectCache, target: Target, pair: Pair, replicas: number, guard: Guard): Requests => {
   const ref = deploymentRef(target, 'canary');
   const canary = deploymentIn(cache, target, 'canary');
   if (canary === null) return problem(`${refText(ref)} no longer exists.`);
   if (canary.object.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is being deleted.`);
-  const images = allOf(target.images.map((wanted) => adoptImage(canary, ref, pair, wanted)));
+  const images = allOf(target.images.map((releasedImage) => planCanaryImageUpdate(canary, ref, pair, releasedImage)));
   if (!images.ok) return images;
-  const wanted = replicas === 0 ? 0 : Math.max(canary.replicas, replicas);
-  const operations = [...setReplicas(canary, wanted), ...images.value];
+  const desiredReplicas = replicas === 0 ? 0 : Math.max(canary.replicas, replicas);
+  const operations = [...setReplicas(canary, desiredReplicas), ...images.value];
   return ok(operations.length === 0 ? [] : [guarded(canary.object, ref, guard, operations)]);
 };
 
-/** Its containers that still have the released image, which is not the one they were found with. */
-const stillReleased = (canary: Deployment, target: Target, pair: Pair): readonly Container[] =>
+/** Lists the canary's containers that still run the released image, where that differs from their original image. */
+const listContainersToRestore = (canary: Deployment, target: Target, pair: Pair): readonly Container[] =>
   canary.containers.filter(({ name, image }) => {
-    const found = foundImage(pair, name);
+    const originalImage = findOriginalImage(pair, name);
     return (
-      found !== null &&
-      found !== image &&
-      target.images.some((one) => one.container === name && isSameImage(one.image, image))
+      originalImage !== null &&
+      originalImage !== image &&
+      target.images.some((entry) => entry.container === name && isSameImage(entry.image, image))
     );
   });
 
-/** Restores the replicas and, unless promoted, the images. An image that someone else set is kept. */
+/**
+ * Restores the user-owned canary Deployment's replicas and, unless the release was promoted, its images. An image that
+ * someone else set is kept.
+ */
 export const giveBack = (cache: ObjectCache, target: Target, images: 'found' | 'released', guard: Guard): Requests => {
   const { pair } = target;
   const ref = deploymentRef(target, 'canary');
   const canary = deploymentIn(cache, target, 'canary');
   if (pair === null || canary === null || canary.object.metadata.deletionTimestamp !== undefined) return ok([]);
-  const changed = images === 'released' ? [] : stillReleased(canary, target, pair);
+  const containersToRestore = images === 'released' ? [] : listContainersToRestore(canary, target, pair);
   const operations = [
     ...setReplicas(canary, pair.replicas),
-    ...changed.flatMap((container) => setImage(container, foundImage(pair, container.name) ?? container.image)),
+    ...containersToRestore.flatMap((container) =>
+      setImage(container, findOriginalImage(pair, container.name) ?? container.image),
+    ),
   ];
   if (operations.length === 0) return ok([]);
-  return isHeld(canary, guard) ? ok([guarded(canary.object, ref, guard, operations)]) : notOurs(ref);
+  return hasHolderFencingToken(canary, guard) ? ok([guarded(canary.object, ref, guard, operations)]) : notOurs(ref);
 };
 
 export const giveBackProgress = (cache: ObjectCache, target: Target, images: 'found' | 'released'): Progress => {
@@ -86,7 +102,7 @@ export const giveBackProgress = (cache: ObjectCache, target: Target, images: 'fo
   if (pair === null || canary === null) return DONE;
   if (canary.replicas !== pair.replicas)
     return pending(`${refText(ref)} to be scaled back to ${pair.replicas} replicas`);
-  if (images === 'found' && stillReleased(canary, target, pair).length > 0)
+  if (images === 'found' && listContainersToRestore(canary, target, pair).length > 0)
     return pending(`${refText(ref)} to be restored to its original image`);
   return isRolledOut(canary)
     ? DONE

@@ -1,4 +1,5 @@
-// Validates and adopts the user's own canary Deployment (`canary-deployment`), called the pair.
+// Validates and adopts the user-owned canary Deployment that `canary-deployment` names. The saved state calls it
+// `pair`.
 
 import { type Finding, finding } from '../../../findings/finding.ts';
 import { changedPaths } from '../../../kube/objects/changed-paths.ts';
@@ -17,95 +18,108 @@ import { type Deployment, isRolledOut, plain, without } from '../read/shape.ts';
 import type { Version } from '../version/version.ts';
 import { pairServiceSelector } from './pair-plan.ts';
 
-/** The user's own canary Deployment, as far as the target needs it. */
+/** The details of the user-owned canary Deployment that the rollout's target records. */
 export interface Adopted {
   readonly pair: Pair;
-  /** Labels that tell its pods from stable's, with its values. */
+  /** The labels that distinguish the canary's pods from stable's, with the canary's values. */
   readonly relabel: Labels;
   readonly canaryService: string | null;
 }
 
-interface Adoption {
-  /** null: it cannot be the canary, and findings say why. */
+interface AdoptionResult {
+  /** Null if the Deployment cannot be used as the canary. The findings give the reason. */
   readonly adopted: Adopted | null;
   readonly findings: readonly Finding[];
 }
 
-/** How messages name the user's own canary Deployment. */
-const pairWhere = ({ request }: Discovery): string =>
+/** Formats the name of the user-owned canary Deployment for messages. */
+const formatExistingCanaryName = ({ request }: Discovery): string =>
   `Deployment ${request.namespace}/${request.canaryDeployment ?? request.deployment}`;
 
-/** Names for a message: the first ten, sorted. */
-const missingPair = (discovery: Discovery, name: string): Finding => {
-  const names = discovery.deployments.map((one) => one.name).filter((one) => one !== discovery.request.deployment);
-  const near = nearest(name, names);
+const buildCanaryMissingFinding = (discovery: Discovery, name: string): Finding => {
+  const names = discovery.deployments
+    .map((deployment) => deployment.name)
+    .filter((deployment) => deployment !== discovery.request.deployment);
+  const closestName = nearest(name, names);
   const advice =
-    near === null
+    closestName === null
       ? 'Remove `canary-deployment` to let the rollout create a temporary canary.'
-      : `Did you mean "${near}"? Or remove \`canary-deployment\` to let the rollout create a temporary canary.`;
-  return finding('pair-missing', pairWhere(discovery), `${pairWhere(discovery)} does not exist.`, advice);
+      : `Did you mean "${closestName}"? Or remove \`canary-deployment\` to let the rollout create a temporary canary.`;
+  return finding(
+    'pair-missing',
+    formatExistingCanaryName(discovery),
+    `${formatExistingCanaryName(discovery)} does not exist.`,
+    advice,
+  );
 };
 
-/** Another rollout's marks: it writes this Deployment, as its canary or as its stable. */
-const foreignMarks = (discovery: Discovery, pair: Deployment): readonly string[] => {
+/** Lists the fencing tokens of other rollouts, which are using this Deployment as their canary or as their stable. */
+const listForeignFencingTokens = (discovery: Discovery, canary: Deployment): readonly string[] => {
   const { holder, wayBack } = guardOf(discovery.request.namespace, discovery.request.deployment, '', '');
-  return Object.keys(pair.object.metadata.labels ?? {}).filter(
+  return Object.keys(canary.object.metadata.labels ?? {}).filter(
     (key) => /^(holder|way-back)-/.test(key.slice(MARK_PREFIX.length)) && ![holder.key, wayBack.key].includes(key),
   );
 };
 
-const ownershipFindings = (discovery: Discovery, pair: Deployment): readonly Finding[] => {
-  const where = pairWhere(discovery);
+const checkCanaryOwnership = (discovery: Discovery, canary: Deployment): readonly Finding[] => {
+  const where = formatExistingCanaryName(discovery);
 
-  const marks = foreignMarks(discovery, pair);
-  const owner = controllerOf(pair.object);
+  const foreignTokens = listForeignFencingTokens(discovery, canary);
+  const owner = controllerOf(canary.object);
   const findings: Finding[] = [];
   if (owner !== undefined) {
     const message = `${where} is owned by ${plain(`${owner.kind} ${owner.name}`)}, which would revert the rollout's changes.`;
     const advice = 'Use a Deployment without an owner, or remove `canary-deployment`.';
     findings.push(finding('controller-owns-canary', where, message, advice));
   }
-  if (pair.object.metadata.labels?.[MANAGED_BY] === MANAGER) {
+  if (canary.object.metadata.labels?.[MANAGED_BY] === MANAGER) {
     const message = `${where} is a temporary canary. The rollout that created it will delete it.`;
     findings.push(finding('pair-made-by-rollout', where, message, 'Remove `canary-deployment`.'));
   }
-  if (marks.length === 0) return findings;
-  const message = `${where} is locked by a rollout of another Deployment (${someOf(marks)}).`;
+  if (foreignTokens.length === 0) return findings;
+  const message = `${where} is locked by a rollout of another Deployment (${someOf(foreignTokens)}).`;
   const advice = 'Wait for that rollout to end. If none is in progress, remove these labels.';
   return [...findings, finding('pair-in-use', where, message, advice)];
 };
 
-const healthFindings = (discovery: Discovery, pair: Deployment): readonly Finding[] => {
-  const where = pairWhere(discovery);
-  const refuse = (text: string, advice: string): readonly Finding[] => [
+const checkExistingCanaryHealth = (discovery: Discovery, canary: Deployment): readonly Finding[] => {
+  const where = formatExistingCanaryName(discovery);
+  const buildUnhealthyFindings = (text: string, advice: string): readonly Finding[] => [
     finding('pair-not-healthy', where, `${where} ${text}.`, advice),
   ];
-  const { status, replicas } = pair;
-  if (pair.object.metadata.deletionTimestamp !== undefined)
-    return refuse('is being deleted', 'Recreate it first, or remove `canary-deployment`.');
-  if (pair.paused) return refuse('is paused', `Run \`kubectl rollout resume deployment/${pair.name}\` first.`);
+  const { status, replicas } = canary;
+  if (canary.object.metadata.deletionTimestamp !== undefined)
+    return buildUnhealthyFindings('is being deleted', 'Recreate it first, or remove `canary-deployment`.');
+  if (canary.paused)
+    return buildUnhealthyFindings('is paused', `Run \`kubectl rollout resume deployment/${canary.name}\` first.`);
   if (!status.observed || status.updated < replicas || status.replicas !== status.updated) {
-    const numbers = `${status.updated} of ${replicas} pods updated, ${status.replicas} total`;
-    return refuse(`is in the middle of a rollout: ${numbers}`, 'Wait for it to finish, or undo it.');
+    const countsText = `${status.updated} of ${replicas} pods updated, ${status.replicas} total`;
+    return buildUnhealthyFindings(`is in the middle of a rollout: ${countsText}`, 'Wait for it to finish, or undo it.');
   }
-  if (isRolledOut(pair)) return [];
+  if (isRolledOut(canary)) return [];
   const text = `${where} has only ${status.ready} of ${replicas} pods ready, and will be restored to that state after the rollout.`;
   return [finding('pair-pods-not-ready', where, text)];
 };
 
-const imageFindings = (discovery: Discovery, pair: Deployment, version: Version): readonly Finding[] =>
+const checkCanaryHasReleasedContainers = (
+  discovery: Discovery,
+  canary: Deployment,
+  version: Version,
+): readonly Finding[] =>
   version.images
-    .filter(({ container }) => !pair.containers.some(({ name }) => name === container))
+    .filter(({ container }) => !canary.containers.some(({ name }) => name === container))
     .map(({ container }) => {
-      const names = pair.containers.map(({ name }) => name);
-      const near = nearest(container, names) ?? (names.length === 1 ? names[0] : null);
-      const message = `${pairWhere(discovery)} has no container "${container}", which is being released. Its containers: ${someOf(names)}.`;
-      const advice = `Rename ${near == null ? 'the container that runs this image' : `container "${near}"`} to "${container}". Or delete that Deployment, and remove \`canary-deployment\`.`;
-      return finding('pair-container-missing', pairWhere(discovery), message, advice);
+      const names = canary.containers.map(({ name }) => name);
+      const closestName = nearest(container, names) ?? (names.length === 1 ? names[0] : null);
+      const message = `${formatExistingCanaryName(discovery)} has no container "${container}", which is being released. Its containers: ${someOf(names)}.`;
+      const advice = `Rename ${closestName == null ? 'the container that runs this image' : `container "${closestName}"`} to "${container}". Or delete that Deployment, and remove \`canary-deployment\`.`;
+      return finding('pair-container-missing', formatExistingCanaryName(discovery), message, advice);
     });
 
-/** A rollback releases a whole template, and a pair keeps its own. */
-const versionFindings = (version: Version, stable: Deployment): readonly Finding[] => {
+/**
+ * `command: rollback` releases a whole pod template, but only the images are changed in a user-owned canary Deployment.
+ */
+const checkRollbackChangesOnlyImages = (version: Version, stable: Deployment): readonly Finding[] => {
   if (version.template === null) return [];
   const paths = changedPaths(stable.template, version.template, 'template').filter((path) => !path.endsWith('.image'));
   if (paths.length === 0) return [];
@@ -114,204 +128,244 @@ const versionFindings = (version: Version, stable: Deployment): readonly Finding
   return [finding('pair-rollback-template', 'canary-deployment', message, advice)];
 };
 
-/** Configuration differences between the canary and stable. */
-const differences = (
+/** Reports differences between the canary's and stable's pod templates, other than labels and the released images. */
+const checkCanaryTemplateMatchesStable = (
   discovery: Discovery,
   stable: Deployment,
-  pair: Deployment,
+  canary: Deployment,
   version: Version,
 ): readonly Finding[] => {
-  const isReleased = (path: string): boolean =>
+  const isReleasedImagePath = (path: string): boolean =>
     version.images.some(
       ({ container }) =>
         /^template\.spec\.(containers|initContainers)/.test(path) && path.endsWith(`[${container}].image`),
     );
-  const template = ({ template: whole }: Deployment): unknown => ({
-    ...whole,
-    metadata: without(fieldsOf(whole['metadata']), new Set(['labels', 'creationTimestamp'])),
+  const toComparableTemplate = ({ template: podTemplate }: Deployment): unknown => ({
+    ...podTemplate,
+    metadata: without(fieldsOf(podTemplate['metadata']), new Set(['labels', 'creationTimestamp'])),
   });
-  const paths = changedPaths(template(stable), template(pair), 'template').filter((path) => !isReleased(path));
+  const paths = changedPaths(toComparableTemplate(stable), toComparableTemplate(canary), 'template').filter(
+    (path) => !isReleasedImagePath(path),
+  );
   if (paths.length === 0) return [];
-  const where = pairWhere(discovery);
+  const where = formatExistingCanaryName(discovery);
   const text = `${where} differs from stable in more than images and labels: ${someOf(paths)}. The canary is analysed with its own configuration, which is not promoted to stable.`;
   return [finding('pair-template-differs', where, text)];
 };
 
-/** Traffic that reaches the new version before the analysis starts. */
-const earlyFindings = (discovery: Discovery, pair: Deployment, version: Version): readonly Finding[] => {
-  if (discovery.request.unit === 'requests' || pair.replicas === 0) return [];
-  if (!runsImages(pair.containers, version.images)) return [];
-  const message = `${pairWhere(discovery)} already runs the new version, with ${pair.replicas} pods behind the Service. Users reach it before it is analysed.`;
-  const advice = `Scale it to 0 first: \`kubectl -n ${discovery.request.namespace} scale deployment/${pair.name} --replicas=0\`.`;
-  return [finding('pair-already-released', pairWhere(discovery), message, advice)];
+/**
+ * Reports a canary that already runs the new version behind the shared Service, so that users reach it before it is
+ * analysed.
+ */
+const checkCanaryNotAlreadyReleased = (
+  discovery: Discovery,
+  canary: Deployment,
+  version: Version,
+): readonly Finding[] => {
+  if (discovery.request.unit === 'requests' || canary.replicas === 0) return [];
+  if (!runsImages(canary.containers, version.images)) return [];
+  const message = `${formatExistingCanaryName(discovery)} already runs the new version, with ${canary.replicas} pods behind the Service. Users reach it before it is analysed.`;
+  const advice = `Scale it to 0 first: \`kubectl -n ${discovery.request.namespace} scale deployment/${canary.name} --replicas=0\`.`;
+  return [finding('pair-already-released', formatExistingCanaryName(discovery), message, advice)];
 };
 
-/** Every reason why this Deployment cannot be the canary, by what it is and runs. */
-const pairFindings = (
+/** Checks the user-owned canary Deployment's owner, health, containers and pod template. */
+const checkExistingCanaryDeployment = (
   discovery: Discovery,
   stable: Deployment,
-  pair: Deployment,
+  canary: Deployment,
   version: Version,
 ): readonly Finding[] => [
-  ...ownershipFindings(discovery, pair),
-  ...healthFindings(discovery, pair),
-  ...versionFindings(version, stable),
-  ...imageFindings(discovery, pair, version),
-  ...earlyFindings(discovery, pair, version),
-  ...differences(discovery, stable, pair, version),
+  ...checkCanaryOwnership(discovery, canary),
+  ...checkExistingCanaryHealth(discovery, canary),
+  ...checkRollbackChangesOnlyImages(version, stable),
+  ...checkCanaryHasReleasedContainers(discovery, canary, version),
+  ...checkCanaryNotAlreadyReleased(discovery, canary, version),
+  ...checkCanaryTemplateMatchesStable(discovery, stable, canary, version),
 ];
 
-const differing = (labels: Labels, from: Labels): Labels =>
-  Object.fromEntries(Object.entries(labels).filter(([key, value]) => from[key] !== value));
+const pickDifferingLabels = (labels: Labels, baseline: Labels): Labels =>
+  Object.fromEntries(Object.entries(labels).filter(([key, value]) => baseline[key] !== value));
 
-/** Those that its selector demands are on each of its pods, of whatever version. */
-const ownLabels = (stable: Deployment, pair: Deployment): Labels => {
-  const demanded = differing(pair.selector.matchLabels, stable.labels);
-  return Object.keys(demanded).length > 0 ? demanded : differing(pair.labels, stable.labels);
+/** Labels from the canary's selector are preferred, because every one of its pods has them, whatever its version. */
+const findCanaryOnlyLabels = (stable: Deployment, canary: Deployment): Labels => {
+  const selectorLabels = pickDifferingLabels(canary.selector.matchLabels, stable.labels);
+  return Object.keys(selectorLabels).length > 0 ? selectorLabels : pickDifferingLabels(canary.labels, stable.labels);
 };
 
-/** Fewer labels list more pods, and a text of any length is no selector. */
-const MOST_LABELS = 8;
+/** Keeps the label selector short. Dropping labels is safe, because a shorter selector only lists more pods. */
+const MAX_SELECTOR_LABELS = 8;
 
-/** By labels that both selectors demand: those are on every pod of either, and never change. */
-const armsSelector = (stable: Deployment, pair: Deployment): string =>
+/**
+ * Builds a selector for the pods of both Deployments from the label keys that both their selectors require. Every pod
+ * has these labels, and they never change.
+ */
+const buildSelectorForBothDeployments = (stable: Deployment, canary: Deployment): string =>
   Object.entries(stable.selector.matchLabels)
-    .map(([key, value]) => [key, value, pair.selector.matchLabels[key] ?? ''] as const)
-    .filter(([, value, other]) => value !== '' && other !== '')
-    .map(([key, value, other]) => (value === other ? `${key}=${value}` : `${key} in (${value},${other})`))
+    .map(([key, value]) => [key, value, canary.selector.matchLabels[key] ?? ''] as const)
+    .filter(([, value, canaryValue]) => value !== '' && canaryValue !== '')
+    .map(([key, value, canaryValue]) =>
+      value === canaryValue ? `${key}=${value}` : `${key} in (${value},${canaryValue})`,
+    )
     .sort()
-    .slice(0, MOST_LABELS)
+    .slice(0, MAX_SELECTOR_LABELS)
     .join(',');
 
-/** Their selectors may match each other's pods, which owners keep apart; lists of pods need a label that tells them. */
-const likenessFindings = (discovery: Discovery, stable: Deployment, pair: Deployment): readonly Finding[] => {
-  if (Object.keys(ownLabels(stable, pair)).length > 0) return [];
-  const label = '{"spec":{"template":{"metadata":{"labels":{"track":"canary"}}}}}';
-  const message = `The pods of ${pairWhere(discovery)} have no label that distinguishes them from those of Deployment ${stable.name}.`;
-  const advice = `Add a label: \`kubectl -n ${discovery.request.namespace} patch deployment ${pair.name} -p '${label}'\`.`;
-  return [finding('pair-same-labels', pairWhere(discovery), message, advice)];
-};
-
-const namesOf = (services: readonly KubeObject[]): string => someOf(services.map(({ metadata }) => metadata.name));
-
-/** Where requests are split, none may reach the pair but by the canary's own Service; where pods are, all come by the shared one. */
-const serviceFindings = (
+/**
+ * Two Deployments may have overlapping selectors, because owner references keep their pods apart. Listing only the
+ * canary's pods still needs a label that stable's pods lack.
+ */
+const checkCanaryHasDistinctLabels = (
   discovery: Discovery,
   stable: Deployment,
-  pair: Deployment,
+  canary: Deployment,
+): readonly Finding[] => {
+  if (Object.keys(findCanaryOnlyLabels(stable, canary)).length > 0) return [];
+  const patch = '{"spec":{"template":{"metadata":{"labels":{"track":"canary"}}}}}';
+  const message = `The pods of ${formatExistingCanaryName(discovery)} have no label that distinguishes them from those of Deployment ${stable.name}.`;
+  const advice = `Add a label: \`kubectl -n ${discovery.request.namespace} patch deployment ${canary.name} -p '${patch}'\`.`;
+  return [finding('pair-same-labels', formatExistingCanaryName(discovery), message, advice)];
+};
+
+const formatServiceNames = (services: readonly KubeObject[]): string =>
+  someOf(services.map(({ metadata }) => metadata.name));
+
+/**
+ * If a router splits requests, they must reach the canary only through its own Service. If pod counts set the weight,
+ * all requests must come through the shared Service.
+ */
+const checkServicesSelectingCanary = (
+  discovery: Discovery,
+  stable: Deployment,
+  canary: Deployment,
   service: KubeObject | null,
 ): readonly Finding[] => {
   const { namespace, unit } = discovery.request;
-  const selecting = discovery.services.filter(
-    (one) => !isOfRollout(one, discovery.request) && selects(one, pair.labels),
+  const matchingServices = discovery.services.filter(
+    (candidate) => !isOfRollout(candidate, discovery.request) && selects(candidate, canary.labels),
   );
-  const both = selecting.filter((one) => selects(one, stable.labels));
-  const alone = selecting.filter((one) => !both.includes(one));
-  const direct = alone.map((one) =>
+  const sharedServices = matchingServices.filter((candidate) => selects(candidate, stable.labels));
+  const canaryOnlyServices = matchingServices.filter((candidate) => !sharedServices.includes(candidate));
+  const directServiceFindings = canaryOnlyServices.map((candidate) =>
     finding(
       'pair-direct-service',
-      `Service ${namespace}/${one.metadata.name}`,
-      `Service ${namespace}/${one.metadata.name} selects only the pods of ${pairWhere(discovery)}. Its clients get the new version from the start, regardless of the weight.`,
+      `Service ${namespace}/${candidate.metadata.name}`,
+      `Service ${namespace}/${candidate.metadata.name} selects only the pods of ${formatExistingCanaryName(discovery)}. Its clients get the new version from the start, regardless of the weight.`,
     ),
   );
   if (unit === 'requests')
     return [
-      ...direct,
-      ...both.map((one) =>
+      ...directServiceFindings,
+      ...sharedServices.map((candidate) =>
         finding(
           'pair-service-shared',
-          `Service ${namespace}/${one.metadata.name}`,
-          `Service ${namespace}/${one.metadata.name} selects the pods of both ${stable.name} and ${pair.name}, so requests can reach the canary without going through the route.`,
+          `Service ${namespace}/${candidate.metadata.name}`,
+          `Service ${namespace}/${candidate.metadata.name} selects the pods of both ${stable.name} and ${canary.name}, so requests can reach the canary without going through the route.`,
           "Set `route: replicas` to split by pod count, or change the Service to select only stable's pods.",
-          // Cannot be allowed for the route's own Service, because no weight would hold.
-          one === service ? {} : { allow: `Service/${one.metadata.name}` },
+          // This finding cannot be allowed for the route's own Service, because the weights would have no effect.
+          candidate === service ? {} : { allow: `Service/${candidate.metadata.name}` },
         ),
       ),
     ];
-  if (service === null || both.includes(service)) return direct;
-  const others =
-    both.length === 0 ? 'No Service in the namespace selects both.' : `These Services select both: ${namesOf(both)}.`;
+  if (service === null || sharedServices.includes(service)) return directServiceFindings;
+  const sharedServicesText =
+    sharedServices.length === 0
+      ? 'No Service in the namespace selects both.'
+      : `These Services select both: ${formatServiceNames(sharedServices)}.`;
   const where = `Service ${namespace}/${service.metadata.name}`;
-  const message = `${where} does not select the pods of ${pairWhere(discovery)}, so they would get no traffic with \`route: replicas\`.`;
+  const message = `${where} does not select the pods of ${formatExistingCanaryName(discovery)}, so they would get no traffic with \`route: replicas\`.`;
   return [
-    ...direct,
+    ...directServiceFindings,
     finding(
       'pair-service-mismatch',
       where,
       message,
-      `${others} Set \`service\` to a Service that does, or split traffic with a route.`,
+      `${sharedServicesText} Set \`service\` to a Service that does, or split traffic with a route.`,
     ),
   ];
 };
 
-/** The canary Service would lead to pods that are neither's. */
-const strangerFindings = (discovery: Discovery, pair: Deployment, relabel: Labels): readonly Finding[] => {
+/** Reports a pod that the canary Service would select although the canary Deployment does not own it. */
+const checkCanarySelectorOverlap = (discovery: Discovery, canary: Deployment, relabel: Labels): readonly Finding[] => {
   if (discovery.request.unit === 'pods') return [];
-  const selector = { matchLabels: pairServiceSelector(pair, relabel), matchExpressions: [] };
-  const own = podsOf(pair, discovery.replicaSets, discovery.pods);
-  const others = discovery.pods.filter((pod) => !own.includes(pod) && !isLeaving(pod, discovery));
-  const stranger = others.find(({ metadata }) => matches(selector, metadata.labels ?? {}));
-  if (stranger === undefined) return [];
-  const message = `The labels of ${pairWhere(discovery)} would also select pod ${stranger.metadata.name}, which is not part of the canary.`;
-  return [finding('canary-selector-overlap', pairWhere(discovery), message, 'Delete the pod, or change its labels.')];
+  const selector = { matchLabels: pairServiceSelector(canary, relabel), matchExpressions: [] };
+  const canaryPods = podsOf(canary, discovery.replicaSets, discovery.pods);
+  const otherPods = discovery.pods.filter((pod) => !canaryPods.includes(pod) && !isLeaving(pod, discovery));
+  const foreignPod = otherPods.find(({ metadata }) => matches(selector, metadata.labels ?? {}));
+  if (foreignPod === undefined) return [];
+  const message = `The labels of ${formatExistingCanaryName(discovery)} would also select pod ${foreignPod.metadata.name}, which is not part of the canary.`;
+  return [
+    finding(
+      'canary-selector-overlap',
+      formatExistingCanaryName(discovery),
+      message,
+      'Delete the pod, or change its labels.',
+    ),
+  ];
 };
 
-/** A Service of ours, also where the user has one of the usual name: that one is left alone. */
-const canaryServiceOf = (discovery: Discovery, service: KubeObject | null): string | null => {
+/**
+ * The rollout always creates its own canary Service. If a user's Service has the default name, it is left alone and
+ * another name is chosen.
+ */
+const chooseCanaryServiceName = (discovery: Discovery, service: KubeObject | null): string | null => {
   if (service === null || discovery.request.unit === 'pods') return null;
-  const usual = canaryServiceName(service.metadata.name);
+  const defaultName = canaryServiceName(service.metadata.name);
   const isTaken = discovery.services.some(
-    (one) =>
-      one.metadata.name === usual &&
-      !isOfRollout(one, discovery.request) &&
-      one.metadata.labels?.[MANAGED_BY] !== MANAGER,
+    (candidate) =>
+      candidate.metadata.name === defaultName &&
+      !isOfRollout(candidate, discovery.request) &&
+      candidate.metadata.labels?.[MANAGED_BY] !== MANAGER,
   );
-  return isTaken ? fitName(`${service.metadata.name}-canary-rollout`, LABEL_LIMIT) : usual;
+  return isTaken ? fitName(`${service.metadata.name}-canary-rollout`, LABEL_LIMIT) : defaultName;
 };
 
-const adopt = (
+const buildAdoptedCanary = (
   discovery: Discovery,
   stable: Deployment,
-  pair: Deployment,
+  canary: Deployment,
   version: Version,
   service: KubeObject | null,
 ): Adopted => ({
   pair: {
-    replicas: pair.replicas,
-    images: pair.containers
+    replicas: canary.replicas,
+    images: canary.containers
       .filter(({ name }) => version.images.some(({ container }) => container === name))
       .map(({ name, image }) => ({ container: name, image })),
-    arms: armsSelector(stable, pair),
+    arms: buildSelectorForBothDeployments(stable, canary),
   },
-  relabel: ownLabels(stable, pair),
-  canaryService: canaryServiceOf(discovery, service),
+  relabel: findCanaryOnlyLabels(stable, canary),
+  canaryService: chooseCanaryServiceName(discovery, service),
 });
 
-/** The Deployment that the user names as the canary, and every reason why it cannot be; null: the canary is to be made. */
+/**
+ * Validates the Deployment that `canary-deployment` names, and reports every reason why it cannot be the canary.
+ * Returns null if the input is unset, in which case the rollout creates the canary.
+ */
 export const adoptPair = (
   discovery: Discovery,
   stable: Deployment,
   version: Version | null,
   service: KubeObject | null,
-): Adoption | null => {
+): AdoptionResult | null => {
   const name = discovery.request.canaryDeployment;
   if (name === null) return null;
   if (name === stable.name) {
-    const message = `\`canary-deployment\` is set to ${pairWhere(discovery)}, which is the stable Deployment.`;
+    const message = `\`canary-deployment\` is set to ${formatExistingCanaryName(discovery)}, which is the stable Deployment.`;
     return {
       adopted: null,
       findings: [finding('pair-is-stable', 'canary-deployment', message, 'Set it to the canary Deployment.')],
     };
   }
-  const pair = discovery.deployments.find((one) => one.name === name);
-  if (pair === undefined) return { adopted: null, findings: [missingPair(discovery, name)] };
+  const canary = discovery.deployments.find((deployment) => deployment.name === name);
+  if (canary === undefined) return { adopted: null, findings: [buildCanaryMissingFinding(discovery, name)] };
   if (version === null) return { adopted: null, findings: [] };
   const findings = [
-    ...pairFindings(discovery, stable, pair, version),
-    ...likenessFindings(discovery, stable, pair),
-    ...serviceFindings(discovery, stable, pair, service),
-    ...strangerFindings(discovery, pair, ownLabels(stable, pair)),
+    ...checkExistingCanaryDeployment(discovery, stable, canary, version),
+    ...checkCanaryHasDistinctLabels(discovery, stable, canary),
+    ...checkServicesSelectingCanary(discovery, stable, canary, service),
+    ...checkCanarySelectorOverlap(discovery, canary, findCanaryOnlyLabels(stable, canary)),
   ];
-  const adopted = adopt(discovery, stable, pair, version, service);
+  const adopted = buildAdoptedCanary(discovery, stable, canary, version, service);
   return { adopted: Object.keys(adopted.relabel).length === 0 ? null : adopted, findings };
 };

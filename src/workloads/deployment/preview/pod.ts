@@ -24,87 +24,105 @@ import { CANARY_DEPLOYMENT_LIMIT, LABEL_LIMIT } from '../read/labels.ts';
 import { matches, selects } from '../read/selectors.ts';
 import type { Deployment } from '../read/shape.ts';
 
-/** In front: queries that people write for `checkout-.*` or `checkout-canary-.*` must not count it in. */
-const previewOf = (name: string, limit: number): string => fitName(`preview-${name}`, limit);
+/**
+ * `preview-` is a prefix rather than a suffix, so that users' queries for `checkout-.*` or `checkout-canary-.*` do not
+ * match the preview pod.
+ */
+const addPreviewPrefix = (name: string, limit: number): string => fitName(`preview-${name}`, limit);
 
-/** The preview's names and labels, derived from the canary's distinguishing labels. */
-export const previewPod = (next: Deployment, service: KubeObject, relabel: Labels): PreviewPod => ({
-  deployment: previewOf(next.name, CANARY_DEPLOYMENT_LIMIT),
-  service: previewOf(service.metadata.name, LABEL_LIMIT),
+/**
+ * Derives the preview's Deployment name, Service name and labels. It changes the same label keys as the canary does.
+ */
+export const previewPod = (releasedStable: Deployment, service: KubeObject, relabel: Labels): PreviewPod => ({
+  deployment: addPreviewPrefix(releasedStable.name, CANARY_DEPLOYMENT_LIMIT),
+  service: addPreviewPrefix(service.metadata.name, LABEL_LIMIT),
   relabel: Object.fromEntries(
     Object.keys(relabel).map((key) => {
-      const value = next.labels[key] ?? '';
-      return [key, value === '' ? 'preview' : previewOf(value, LABEL_LIMIT)];
+      const value = releasedStable.labels[key] ?? '';
+      return [key, value === '' ? 'preview' : addPreviewPrefix(value, LABEL_LIMIT)];
     }),
   ),
 });
 
-/** The target as it would be if the preview were its canary: the same version, under other names. */
-export const asCanary = <Named extends Partial<Target>>(target: Named, own: PreviewPod): Named => ({
+/**
+ * Returns the target with the preview's names and labels in place of the canary's, so that the canary's builders can
+ * create the preview.
+ */
+export const asCanary = <TargetType extends Partial<Target>>(target: TargetType, preview: PreviewPod): TargetType => ({
   ...target,
-  canaryDeployment: own.deployment,
-  canaryService: own.service,
-  relabel: own.relabel,
+  canaryDeployment: preview.deployment,
+  canaryService: preview.service,
+  relabel: preview.relabel,
 });
 
-/** Problems that prevent creating the preview pod or distinguishing it from others. */
-export const previewFindings = (discovery: Discovery, next: Deployment, own: PreviewPod): readonly Finding[] => {
+/** Reports objects that already have the preview's names, or whose selectors would match the preview pod. */
+export const previewFindings = (
+  discovery: Discovery,
+  releasedStable: Deployment,
+  preview: PreviewPod,
+): readonly Finding[] => {
   const { request } = discovery;
-  const labels = canaryLabels(next.labels, own.relabel);
-  const taken = [
+  const labels = canaryLabels(releasedStable.labels, preview.relabel);
+  const nameConflicts = [
     ...discovery.deployments
-      .filter(({ name }) => name === own.deployment)
+      .filter(({ name }) => name === preview.deployment)
       .map(({ object }) => [DEPLOYMENT, object] as const),
-    ...discovery.services.filter(({ metadata }) => metadata.name === own.service).map((one) => [SERVICE, one] as const),
+    ...discovery.services
+      .filter(({ metadata }) => metadata.name === preview.service)
+      .map((service) => [SERVICE, service] as const),
   ].filter(([, object]) => !isOfRollout(object, request));
-  const strangers = [
-    ...discovery.services.filter((one) => selects(one, labels)).map(({ metadata }) => `Service ${metadata.name}`),
+  const selectingObjects = [
+    ...discovery.services
+      .filter((service) => selects(service, labels))
+      .map(({ metadata }) => `Service ${metadata.name}`),
     ...discovery.deployments
       .filter(({ selector }) => matches(selector, labels))
       .map(({ name }) => `Deployment ${name}`),
-  ].filter((what) => what !== `Service ${own.service}` && what !== `Deployment ${own.deployment}`);
+  ].filter(
+    (objectName) => objectName !== `Service ${preview.service}` && objectName !== `Deployment ${preview.deployment}`,
+  );
   return [
-    ...taken.map(([{ kind }, object]) => {
+    ...nameConflicts.map(([{ kind }, object]) => {
       const { name } = object.metadata;
       const where = `${kind} ${request.namespace}/${name}`;
-      const remove = `kubectl -n ${request.namespace} delete ${kind.toLowerCase()} ${name}`;
+      const deleteCommand = `kubectl -n ${request.namespace} delete ${kind.toLowerCase()} ${name}`;
       const message = `${where} already exists, and \`preview\` needs that name.`;
-      const advice = `Rename it, or delete it with \`${remove}\` if it is unused.`;
+      const advice = `Rename it, or delete it with \`${deleteCommand}\` if it is unused.`;
       return finding('preview-name-taken', where, message, advice);
     }),
-    ...strangers
+    ...selectingObjects
       .slice(0, 1)
-      .map((what) =>
+      .map((objectName) =>
         finding(
           'preview-pod-selected',
-          what,
-          `${what} would select the \`preview\` pod, which must only receive preview requests.`,
+          objectName,
+          `${objectName} would select the \`preview\` pod, which must only receive preview requests.`,
           'Change its selector to match a label value of its own pods, or remove `preview`.',
         ),
       ),
   ];
 };
 
-/** One pod, and a Service for it. */
+/** Plans the creation of the preview's single-pod Deployment and its Service. */
 export const planPreview = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
-  const own = target.preview?.own ?? null;
-  if (own === null || target.service === null) return ok([]);
-  const strange = previewObjects(target).find((ref) => {
+  const preview = target.preview?.own ?? null;
+  if (preview === null || target.service === null) return ok([]);
+  const foreignRef = previewObjects(target).find((ref) => {
     const object = objectIn(cache, ref);
     return object !== null && !isHeld(object, guard);
   });
-  if (strange !== undefined) return notOurs(strange);
+  if (foreignRef !== undefined) return notOurs(foreignRef);
   const stable = deploymentIn(cache, target, 'stable');
   const service = objectIn(cache, serviceRef(target, target.service));
   if (stable === null || service === null)
     return problem(
       `${stable === null ? `Deployment ${target.deployment}` : `Service ${target.service}`} does not exist.`,
     );
-  const named = asCanary(target, own);
-  const selector = canaryServiceSelector(service, own.relabel);
+  const previewTarget = asCanary(target, preview);
+  const selector = canaryServiceSelector(service, preview.relabel);
   const requests = [
-    createCanaryService(service, { name: own.service, selector }, named, guard),
-    createCanaryDeployment(stable, named, 1, guard),
+    createCanaryService(service, { name: preview.service, selector }, previewTarget, guard),
+    createCanaryDeployment(stable, previewTarget, 1, guard),
   ];
   return ok(requests.filter(({ ref }) => objectIn(cache, ref) === null));
 };
@@ -113,11 +131,11 @@ export const removePreview = (cache: ObjectCache, target: Target, guard: Guard):
   allOf(previewObjects(target).map((ref) => planRemoval(cache, ref, guard, 'Background')));
 
 export const previewProgress = (cache: ObjectCache, target: Target): Progress => {
-  const own = target.preview?.own ?? null;
-  if (own === null) return DONE;
-  const arm = observeArm(cache, asCanary(target, own), 'canary');
-  const where = refText(objectRef(DEPLOYMENT, target.namespace, own.deployment));
-  if (arm === null) return pending(`${where} to be created`);
-  const problemText = arm.problem === null ? '' : `: ${arm.problem}`;
-  return arm.ready > 0 ? DONE : pending(`the pod of ${where} to be ready${problemText}`);
+  const preview = target.preview?.own ?? null;
+  if (preview === null) return DONE;
+  const status = observeArm(cache, asCanary(target, preview), 'canary');
+  const where = refText(objectRef(DEPLOYMENT, target.namespace, preview.deployment));
+  if (status === null) return pending(`${where} to be created`);
+  const problemText = status.problem === null ? '' : `: ${status.problem}`;
+  return status.ready > 0 ? DONE : pending(`the pod of ${where} to be ready${problemText}`);
 };

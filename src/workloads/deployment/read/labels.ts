@@ -4,12 +4,13 @@ import { INSTANCE, untracked } from '../../../kube/objects/tracking.ts';
 import { matches, selectorKeys } from './selectors.ts';
 import type { LabelSelector } from './shape.ts';
 
-/** Names and label values: `metadata.name` of a Service, a label value. */
+/** The maximum length of a label value, and also of a Service name. */
 export const LABEL_LIMIT = 63;
 
 /**
- * Pods are named `<deployment>-<hash of 10>-<5 random>`, and the API server cuts all before the random part to 58
- * characters (k8s.io/apiserver/pkg/storage/names). 46 keeps a canary's pod names whole, and so tells them from stable's.
+ * Pods are named `<deployment>-<10-character hash>-<5 random characters>`, and the API server truncates everything
+ * before the random part to 58 characters (k8s.io/apiserver/pkg/storage/names). A Deployment name of at most 46
+ * characters keeps canary pod names intact, so they can be distinguished from stable's.
  */
 export const CANARY_DEPLOYMENT_LIMIT = 46;
 
@@ -19,93 +20,108 @@ export const canaryServiceName = (service: string): string => fitName(`${service
 export const canaryValue = (value: string): string =>
   value === '' ? 'canary' : fitName(`${value}-canary`, LABEL_LIMIT);
 
-/** On the canary's pods alone, where no label of stable's can have another value. */
+/** An extra label for the canary's pods, used when none of stable's labels can be given a different value. */
 export const CANARY_LABEL: Labels = { [`${MARK_PREFIX}track`]: 'canary' };
 
 export interface LabelRules {
-  /** Labels of stable's pods that the canary's will have too, but for the ones changed here. */
+  /** The labels of stable's pods. The canary's pods get the same labels, except for those that are changed. */
   readonly labels: Labels;
-  /** Must not match the canary's pods. `what` names it in messages. */
+  /** Selectors that must not match the canary's pods. `what` names the selector's owner in messages. */
   readonly avoid: readonly { readonly what: string; readonly selector: LabelSelector }[];
-  /** Must match them. */
+  /** Selectors that must still match the canary's pods. */
   readonly keep: readonly LabelSelector[];
-  /** Keys to change rather than others. */
+  /** Label keys that are tried first when a value has to change. */
   readonly prefer: readonly string[];
 }
 
 export type Relabelling =
   | { readonly kind: 'found'; readonly relabel: Labels }
-  /** No change of values gets around this one. */
+  /** No change of label values stops the selector of the object named in `what` from matching. */
   | { readonly kind: 'impossible'; readonly what: string };
 
-/** Deeper searches are greedy: four labels by exact search are at most a few thousand tries in any real namespace. */
-const EXACT_DEPTH = 4;
+/**
+ * An exact search over up to four labels takes at most a few thousand tries in any real namespace. Beyond that, the
+ * search is greedy.
+ */
+const MAX_EXACT_SEARCH_DEPTH = 4;
 
-const inOrder = (rules: LabelRules): readonly string[] => {
-  const kept = new Set(rules.keep.flatMap(selectorKeys));
-  // `app.kubernetes.io/instance` says to which release a pod belongs, for people and dashboards: changed last.
-  const rank = (key: string): number => (key === INSTANCE ? 2 : rules.prefer.includes(key) ? 0 : 1);
-  return Object.keys(rules.labels)
-    .filter((key) => !kept.has(key))
-    .sort((one, other) => rank(one) - rank(other) || (one < other ? -1 : 1));
+const listChangeableLabelKeys = (constraints: LabelRules): readonly string[] => {
+  const requiredKeys = new Set(constraints.keep.flatMap(selectorKeys));
+  // `app.kubernetes.io/instance` is changed last, because people and dashboards use it to find a pod's release.
+  const rankKey = (key: string): number => (key === INSTANCE ? 2 : constraints.prefer.includes(key) ? 0 : 1);
+  return Object.keys(constraints.labels)
+    .filter((key) => !requiredKeys.has(key))
+    .sort((a, b) => rankKey(a) - rankKey(b) || (a < b ? -1 : 1));
 };
 
-const change = (labels: Labels, changed: Labels, key: string): Labels => ({
-  ...changed,
+const withCanaryLabelValue = (labels: Labels, changes: Labels, key: string): Labels => ({
+  ...changes,
   [key]: canaryValue(labels[key] ?? ''),
 });
 
-const stillMatching = (rules: LabelRules, changed: Labels): LabelRules['avoid'] =>
-  rules.avoid.filter(({ selector }) => matches(selector, { ...rules.labels, ...changed }));
+const listStillMatchingSelectors = (constraints: LabelRules, changes: Labels): LabelRules['avoid'] =>
+  constraints.avoid.filter(({ selector }) => matches(selector, { ...constraints.labels, ...changes }));
 
-const breaking = (selector: LabelSelector, rules: LabelRules, keys: readonly string[], changed: Labels): Labels[] =>
+const listChangesThatBreakSelector = (
+  selector: LabelSelector,
+  constraints: LabelRules,
+  keys: readonly string[],
+  changes: Labels,
+): Labels[] =>
   keys
-    .filter((key) => !(key in changed))
-    .map((key) => change(rules.labels, changed, key))
-    .filter((next) => !matches(selector, { ...rules.labels, ...next }));
+    .filter((key) => !(key in changes))
+    .map((key) => withCanaryLabelValue(constraints.labels, changes, key))
+    .filter((candidate) => !matches(selector, { ...constraints.labels, ...candidate }));
 
-const search = (rules: LabelRules, keys: readonly string[], changed: Labels, depth: number): Labels | null => {
-  const [first] = stillMatching(rules, changed);
-  if (first === undefined) return changed;
+const searchLabelChangesExactly = (
+  constraints: LabelRules,
+  keys: readonly string[],
+  changes: Labels,
+  depth: number,
+): Labels | null => {
+  const [firstMatch] = listStillMatchingSelectors(constraints, changes);
+  if (firstMatch === undefined) return changes;
   if (depth === 0) return null;
-  for (const next of breaking(first.selector, rules, keys, changed)) {
-    const found = search(rules, keys, next, depth - 1);
-    if (found !== null) return found;
+  for (const candidate of listChangesThatBreakSelector(firstMatch.selector, constraints, keys, changes)) {
+    const solution = searchLabelChangesExactly(constraints, keys, candidate, depth - 1);
+    if (solution !== null) return solution;
   }
   return null;
 };
 
-const greedy = (rules: LabelRules, keys: readonly string[], changed: Labels): Relabelling => {
-  const left = stillMatching(rules, changed);
-  const [first] = left;
-  if (first === undefined) return { kind: 'found', relabel: changed };
-  const choices = breaking(first.selector, rules, keys, changed);
+const searchLabelChangesGreedily = (constraints: LabelRules, keys: readonly string[], changes: Labels): Relabelling => {
+  const remaining = listStillMatchingSelectors(constraints, changes);
+  const [firstMatch] = remaining;
+  if (firstMatch === undefined) return { kind: 'found', relabel: changes };
+  const choices = listChangesThatBreakSelector(firstMatch.selector, constraints, keys, changes);
   const best = choices
-    .map((next) => ({ next, left: stillMatching(rules, next).length }))
+    .map((next) => ({ next, left: listStillMatchingSelectors(constraints, next).length }))
     .reduce<{ next: Labels; left: number } | null>(
-      (least, one) => (least === null || one.left < least.left ? one : least),
+      (bestSoFar, candidate) => (bestSoFar === null || candidate.left < bestSoFar.left ? candidate : bestSoFar),
       null,
     );
-  return best === null ? { kind: 'impossible', what: first.what } : greedy(rules, keys, best.next);
+  return best === null
+    ? { kind: 'impossible', what: firstMatch.what }
+    : searchLabelChangesGreedily(constraints, keys, best.next);
 };
 
 /**
- * The fewest labels whose values must change so that the canary's pods match nothing that they must avoid and everything
- * that they must keep. Deterministic. A changed value is `<value>-canary`, fitted to 63 characters.
+ * Finds the fewest labels whose values must change so that the canary's pods match no selector in `avoid` and every
+ * selector in `keep`. The result is deterministic. A changed value is `<value>-canary`, shortened to 63 characters.
  */
-export const findRelabel = (rules: LabelRules): Relabelling => {
-  const keys = inOrder(rules);
-  for (let depth = 1; depth <= Math.min(EXACT_DEPTH, keys.length); depth += 1) {
-    const relabel = search(rules, keys, {}, depth);
+export const findRelabel = (constraints: LabelRules): Relabelling => {
+  const keys = listChangeableLabelKeys(constraints);
+  for (let depth = 1; depth <= Math.min(MAX_EXACT_SEARCH_DEPTH, keys.length); depth += 1) {
+    const relabel = searchLabelChangesExactly(constraints, keys, {}, depth);
     if (relabel !== null) return { kind: 'found', relabel };
   }
-  return greedy(rules, keys, {});
+  return searchLabelChangesGreedily(constraints, keys, {});
 };
 
 /**
- * The canary Deployment's selector: stable's with the changed values, and every changed label besides, so that it cannot
- * select stable's pods even where stable selects by expressions alone. Expressions that the canary's pods do not fulfil
- * are the ones that the change broke; the changed labels stand in for them, and for labels that a copy does not carry.
+ * Builds the canary Deployment's selector from stable's selector plus every changed label. It therefore cannot select
+ * stable's pods, even if stable uses only `matchExpressions`. The changed labels replace any expression that the
+ * canary's pods do not satisfy, and any tracking label that is not copied.
  */
 export const canarySelector = (selector: LabelSelector, labels: Labels, relabel: Labels): LabelSelector => ({
   matchLabels: { ...untracked(selector.matchLabels), ...relabel },

@@ -5,76 +5,87 @@ import { containerStatusesOf } from '../../../kube/objects/pods.ts';
 import { countOf, textOf } from '../../../util/shape.ts';
 import { plain } from './shape.ts';
 
-/** Waiting reasons of a pod that is on its way. */
-const STARTING = new Set(['ContainerCreating', 'PodInitializing']);
+/** Container waiting reasons that are normal while a pod starts. */
+const STARTUP_WAITING_REASONS = new Set(['ContainerCreating', 'PodInitializing']);
 
-interface Trouble {
-  /** The higher, the more it explains. */
+interface PodProblem {
+  /** A higher rank means that the problem better explains why the pod is not ready. */
   readonly rank: number;
   readonly text: string;
 }
 
-const lastState = (status: ContainerStatus): string => {
+const describeLastTermination = (status: ContainerStatus): string => {
   const terminated = status.lastState?.terminated;
-  const code = countOf(terminated?.exitCode);
+  const exitCode = countOf(terminated?.exitCode);
   const restarts = countOf(status.restartCount) ?? 0;
-  const how = reasonAndMessage(terminated);
-  const ended = code === null ? [] : [`last exit code ${code}${how === '' ? '' : ` (${how})`}`];
-  return [...ended, ...(restarts === 0 ? [] : [`${restarts} restart${restarts === 1 ? '' : 's'}`])].join(', ');
+  const exitReason = reasonAndMessage(terminated);
+  const exitParts =
+    exitCode === null ? [] : [`last exit code ${exitCode}${exitReason === '' ? '' : ` (${exitReason})`}`];
+  return [...exitParts, ...(restarts === 0 ? [] : [`${restarts} restart${restarts === 1 ? '' : 's'}`])].join(', ');
 };
 
-const containerTrouble = (status: ContainerStatus): Trouble | null => {
+const findContainerProblem = (status: ContainerStatus): PodProblem | null => {
   const name = textOf(status.name) ?? '?';
   const { waiting, terminated, running } = status.state ?? {};
-  const last = lastState(status);
-  const after = last === '' ? '' : `; ${last}`;
+  const lastTermination = describeLastTermination(status);
+  const suffix = lastTermination === '' ? '' : `; ${lastTermination}`;
   const reason = textOf(waiting?.reason);
   if (reason !== null) {
-    // Its message says how long the kubelet waits, and the name of the container again.
+    // The CrashLoopBackOff message is omitted. It only gives the back-off delay and repeats the container name.
     const text = reason === 'CrashLoopBackOff' ? reason : reasonAndMessage(waiting);
-    return { rank: STARTING.has(reason) ? 1 : 5, text: `container ${name}: ${text}${after}` };
+    return { rank: STARTUP_WAITING_REASONS.has(reason) ? 1 : 5, text: `container ${name}: ${text}${suffix}` };
   }
-  const code = countOf(terminated?.exitCode);
-  if (code !== null && code !== 0) {
-    const how = reasonAndMessage(terminated);
-    return { rank: 5, text: `container ${name}: exit code ${code}${how === '' ? '' : ` (${how})`}${after}` };
+  const exitCode = countOf(terminated?.exitCode);
+  if (exitCode !== null && exitCode !== 0) {
+    const exitReason = reasonAndMessage(terminated);
+    return {
+      rank: 5,
+      text: `container ${name}: exit code ${exitCode}${exitReason === '' ? '' : ` (${exitReason})`}${suffix}`,
+    };
   }
   if (status.ready === true || running === undefined) return null;
-  return { rank: last === '' ? 2 : 4, text: `container ${name}: running, not ready${after}` };
+  return { rank: lastTermination === '' ? 2 : 4, text: `container ${name}: running, not ready${suffix}` };
 };
 
-const podTrouble = (pod: KubeObject): Trouble => {
+const diagnoseUnreadyPod = (pod: KubeObject): PodProblem => {
   const { status } = asKind('Pod', pod);
-  const scheduled = conditionOf(status, 'PodScheduled');
-  const containers = containerStatusesOf(pod)
-    .map(containerTrouble)
-    .filter((trouble) => trouble !== null);
-  const conditions = [
-    scheduled?.['status'] === 'False' ? { rank: 4, text: reasonAndMessage(scheduled) } : null,
-    // A pod that was evicted or refused by its node.
+  const scheduledCondition = conditionOf(status, 'PodScheduled');
+  const containerProblems = containerStatusesOf(pod)
+    .map(findContainerProblem)
+    .filter((problem) => problem !== null);
+  const conditionProblems = [
+    scheduledCondition?.['status'] === 'False' ? { rank: 4, text: reasonAndMessage(scheduledCondition) } : null,
+    // The phase is `Failed` if the pod was evicted, or if its node rejected it.
     status?.phase === 'Failed' ? { rank: 4, text: reasonAndMessage(status) || 'Failed' } : null,
     { rank: 1.5, text: reasonAndMessage(conditionOf(status, 'Ready')) },
-  ].filter((trouble) => trouble !== null);
-  const worst = [...containers, ...conditions]
+  ].filter((problem) => problem !== null);
+  const worst = [...containerProblems, ...conditionProblems]
     .filter(({ text }) => text !== '')
-    .reduce<Trouble>((most, one) => (one.rank > most.rank ? one : most), { rank: 0, text: 'not ready' });
+    .reduce<PodProblem>((worstSoFar, problem) => (problem.rank > worstSoFar.rank ? problem : worstSoFar), {
+      rank: 0,
+      text: 'not ready',
+    });
   return { rank: worst.rank, text: `pod ${pod.metadata.name}: ${worst.text}` };
 };
 
-const worstTrouble = (pods: readonly KubeObject[]): Trouble | null =>
+const findWorstPodProblem = (pods: readonly KubeObject[]): PodProblem | null =>
   pods
     .filter((pod) => pod.metadata.deletionTimestamp === undefined && !isReady(pod))
-    .map(podTrouble)
-    .reduce<Trouble | null>((most, one) => (most === null || one.rank > most.rank ? one : most), null);
+    .map(diagnoseUnreadyPod)
+    .reduce<PodProblem | null>(
+      (worstSoFar, problem) => (worstSoFar === null || problem.rank > worstSoFar.rank ? problem : worstSoFar),
+      null,
+    );
 
 /**
- * What keeps the worst of these pods from being ready, in words: waiting reason and message, last exit code, restarts,
- * why it is not scheduled. null when all are ready. Hostile text, one line, at most 300 characters.
+ * Describes why the worst of these pods is not ready: its waiting reason and message, last exit code, restarts or
+ * scheduling failure. Returns null if all pods are ready. The text is untrusted, and is cut to one line of at most 300
+ * characters.
  */
 export const worstPod = (pods: readonly KubeObject[]): string | null => {
-  const worst = worstTrouble(pods);
+  const worst = findWorstPodProblem(pods);
   return worst === null ? null : plain(worst.text);
 };
 
-/** Whether nothing is known against those that are not ready but that they have just been started. */
-export const areStarting = (pods: readonly KubeObject[]): boolean => (worstTrouble(pods)?.rank ?? 0) <= 2;
+/** True if the pods that are not ready show no problem other than having just started. */
+export const areStarting = (pods: readonly KubeObject[]): boolean => (findWorstPodProblem(pods)?.rank ?? 0) <= 2;

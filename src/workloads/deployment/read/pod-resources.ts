@@ -3,7 +3,7 @@ import { entriesOf } from '../../../kube/objects/pods.ts';
 import { quantityOf } from '../../../kube/objects/quantity.ts';
 import { fieldsOf } from '../../../util/shape.ts';
 
-/** By resource name: cores of `cpu`, bytes of `memory`, pieces of what else there is. */
+/** Resource quantities by resource name: cores for `cpu`, bytes for `memory`, and a plain count for other resources. */
 export type Amounts = ReadonlyMap<string, number>;
 
 export interface PodResources {
@@ -11,60 +11,65 @@ export interface PodResources {
   readonly limits: Amounts;
 }
 
-type Part = keyof PodResources;
+type RequestsOrLimits = keyof PodResources;
 
-const amountsOf = (value: unknown): Amounts =>
+const parseResourceAmounts = (value: unknown): Amounts =>
   new Map(
-    Object.entries(fieldsOf(value)).flatMap(([name, written]) => {
-      const amount = quantityOf(written);
+    Object.entries(fieldsOf(value)).flatMap(([name, quantity]) => {
+      const amount = quantityOf(quantity);
       return amount === null ? [] : [[name, amount] as const];
     }),
   );
 
-/** Names of both, each with what `combine` makes of the two amounts; what one does not name is 0 there. */
-const joined = (one: Amounts, other: Amounts, combine: (a: number, b: number) => number): Amounts =>
+/** Combines two sets of amounts, resource by resource. A resource that is missing from one set counts as 0 there. */
+const combineResourceAmounts = (first: Amounts, second: Amounts, combine: (a: number, b: number) => number): Amounts =>
   new Map(
-    [...new Set([...one.keys(), ...other.keys()])].map((name) => [
+    [...new Set([...first.keys(), ...second.keys()])].map((name) => [
       name,
-      combine(one.get(name) ?? 0, other.get(name) ?? 0),
+      combine(first.get(name) ?? 0, second.get(name) ?? 0),
     ]),
   );
 
-export const sumOf = (one: Amounts, other: Amounts): Amounts => joined(one, other, (a, b) => a + b);
-export const largerOf = (one: Amounts, other: Amounts): Amounts => joined(one, other, Math.max);
+export const sumOf = (first: Amounts, second: Amounts): Amounts =>
+  combineResourceAmounts(first, second, (a, b) => a + b);
+export const largerOf = (first: Amounts, second: Amounts): Amounts => combineResourceAmounts(first, second, Math.max);
 export const times = (amounts: Amounts, count: number): Amounts =>
   new Map([...amounts].map(([name, amount]) => [name, amount * count]));
 
-/** A limit without a request is the request too. */
-const wanted = ({ resources }: Pick<Container, 'resources'>, part: Part): Amounts => {
-  const limits = amountsOf(resources?.limits);
-  return part === 'limits' ? limits : new Map([...limits, ...amountsOf(resources?.requests)]);
+/** If a resource has a limit but no request, Kubernetes uses the limit as the request. */
+const readRequestsOrLimits = ({ resources }: Pick<Container, 'resources'>, part: RequestsOrLimits): Amounts => {
+  const limits = parseResourceAmounts(resources?.limits);
+  return part === 'limits' ? limits : new Map([...limits, ...parseResourceAmounts(resources?.requests)]);
 };
 
-const NONE: Amounts = new Map();
+const NO_RESOURCES: Amounts = new Map();
 
 /**
- * What the scheduler and quotas count for one pod: containers and sidecars run together, each init container beside the
- * sidecars that were started before it; the larger counts, and the runtime's overhead comes on top. Amounts of the pod
- * as a whole stand for those of its containers.
+ * Computes a pod's effective requests and limits, as the scheduler and quotas count them. App containers and sidecars
+ * run together. Each init container runs with the sidecars that started before it. The larger total counts, plus the
+ * runtime's overhead. Pod-level resources replace the containers' total.
  * https://kubernetes.io/docs/concepts/workloads/pods/init-containers/#resource-sharing-within-containers
  */
 export const podResources = (podSpec: Partial<PodSpec>): PodResources => ({
-  requests: partOf(podSpec, 'requests'),
-  limits: partOf(podSpec, 'limits'),
+  requests: computePodRequestsOrLimits(podSpec, 'requests'),
+  limits: computePodRequestsOrLimits(podSpec, 'limits'),
 });
 
-const partOf = (podSpec: Partial<PodSpec>, part: Part): Amounts => {
-  const running = entriesOf(podSpec.containers).reduce((sum, one) => sumOf(sum, wanted(one, part)), NONE);
-  let [sidecars, starting] = [NONE, NONE];
-  for (const one of entriesOf(podSpec.initContainers)) {
-    const together = sumOf(sidecars, wanted(one, part));
-    starting = largerOf(starting, together);
-    if (one.restartPolicy === 'Always') sidecars = together;
+const computePodRequestsOrLimits = (podSpec: Partial<PodSpec>, part: RequestsOrLimits): Amounts => {
+  const appContainers = entriesOf(podSpec.containers).reduce(
+    (sum, container) => sumOf(sum, readRequestsOrLimits(container, part)),
+    NO_RESOURCES,
+  );
+  let [sidecars, initPeak] = [NO_RESOURCES, NO_RESOURCES];
+  for (const container of entriesOf(podSpec.initContainers)) {
+    const withSidecars = sumOf(sidecars, readRequestsOrLimits(container, part));
+    initPeak = largerOf(initPeak, withSidecars);
+    if (container.restartPolicy === 'Always') sidecars = withSidecars;
   }
-  const ofContainers = largerOf(sumOf(running, sidecars), starting);
-  const overhead = amountsOf(podSpec.overhead);
-  // Overhead is added to limits only where there is one.
-  const known = part === 'requests' ? overhead : new Map([...overhead].filter(([name]) => ofContainers.has(name)));
-  return sumOf(new Map([...ofContainers, ...wanted(podSpec, part)]), known);
+  const containerTotal = largerOf(sumOf(appContainers, sidecars), initPeak);
+  const overhead = parseResourceAmounts(podSpec.overhead);
+  // Pod overhead is added to a limit only if the containers set a limit for that resource.
+  const applicableOverhead =
+    part === 'requests' ? overhead : new Map([...overhead].filter(([name]) => containerTotal.has(name)));
+  return sumOf(new Map([...containerTotal, ...readRequestsOrLimits(podSpec, part)]), applicableOverhead);
 };

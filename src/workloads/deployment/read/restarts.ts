@@ -3,33 +3,36 @@ import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { containerStatusesOf } from '../../../kube/objects/pods.ts';
 import { countOf, textOf } from '../../../util/shape.ts';
 
-/** More pods than an arm has; a list beyond it is no reason to hold on to all of it. */
-const MOST_PODS = 1000;
-const LONGEST_UID = 64;
-const TIME = /^\d{4}-\d\d-\d\dT[\d:.]{8,18}Z$/;
+/** Bounds how many pods are tracked. Neither stable nor the canary is expected to have more. */
+const MAX_PODS = 1000;
+const MAX_UID_LENGTH = 64;
+const RFC3339_UTC_TIMESTAMP = /^\d{4}-\d\d-\d\dT[\d:.]{8,18}Z$/;
 
-/** RFC 3339 in UTC as the kubelet writes it; '' while no container of the pod runs. */
-const newestStart = (statuses: readonly ContainerStatus[]): string =>
+/**
+ * Returns the latest container start time, in RFC 3339 UTC as the kubelet writes it, or '' if no container is running.
+ */
+const findLatestContainerStart = (statuses: readonly ContainerStatus[]): string =>
   statuses
     .map((status) => textOf(status.state?.running?.startedAt) ?? '')
-    .filter((text) => TIME.test(text))
+    .filter((text) => RFC3339_UTC_TIMESTAMP.test(text))
     .reduce((newest, text) => (text > newest ? text : newest), '');
 
-const lifeOf = (pod: KubeObject): string => {
-  // A sidecar may be either, and counts the requests of its pod in a mesh.
+const buildPodRestartFingerprint = (pod: KubeObject): string => {
+  // Init containers are included, because a mesh sidecar, which counts the pod's requests, may run as an init
+  // container.
   const statuses = containerStatusesOf(pod);
-  const restarts = statuses.reduce((sum, one) => sum + (countOf(one.restartCount) ?? 0), 0);
-  return `${(pod.metadata.uid ?? '').slice(0, LONGEST_UID)}/${restarts}/${newestStart(statuses)}`;
+  const restarts = statuses.reduce((sum, status) => sum + (countOf(status.restartCount) ?? 0), 0);
+  return `${(pod.metadata.uid ?? '').slice(0, MAX_UID_LENGTH)}/${restarts}/${findLatestContainerStart(statuses)}`;
 };
 
 /**
- * `uid/restarts/newest start` by pod name: another text means that a container of the pod began anew, and its counters with
- * it. Of the first 1000 pods; a name that every object has is left out.
+ * Maps each pod name to `uid/restarts/latest start`. If this text changes, a container has restarted and its counters
+ * were reset. Only the first 1000 pods are included. A pod named like an `Object.prototype` property is skipped.
  */
 export const livesOf = (pods: readonly KubeObject[]): Readonly<Record<string, string>> =>
   Object.fromEntries(
     pods
       .filter(({ metadata }) => !(metadata.name in {}))
-      .slice(0, MOST_PODS)
-      .map((pod) => [pod.metadata.name, lifeOf(pod)]),
+      .slice(0, MAX_PODS)
+      .map((pod) => [pod.metadata.name, buildPodRestartFingerprint(pod)]),
   );

@@ -2,17 +2,17 @@ import type { LabelSelector } from './shape.ts';
 
 export { matches, selects, serviceSelector } from '../../../kube/objects/selecting.ts';
 
-/** The label keys that a selector looks at, sorted, without repeats. */
+/** Lists the label keys that a selector uses, sorted and without duplicates. */
 export const selectorKeys = (selector: LabelSelector): readonly string[] => [
   ...new Set(
     [...Object.keys(selector.matchLabels), ...selector.matchExpressions.map((expression) => expression.key)].sort(),
   ),
 ];
 
-/** Matches nothing: the empty text would match everything. */
+/** A label selector that matches no pod. An empty selector would match every pod. */
 export const NO_PODS = 'pod-template-hash,!pod-template-hash';
 
-const expressionText = ({ key, operator, values }: LabelSelector['matchExpressions'][number]): string | null => {
+const formatMatchExpression = ({ key, operator, values }: LabelSelector['matchExpressions'][number]): string | null => {
   switch (operator) {
     case 'In':
       return `${key} in (${values.join(',')})`;
@@ -27,9 +27,12 @@ const expressionText = ({ key, operator, values }: LabelSelector['matchExpressio
   }
 };
 
-/** As the query parameter `labelSelector` has it. A selector without anything matches nothing here, as in a Service. */
+/**
+ * Formats a selector for the `labelSelector` query parameter. An empty selector matches nothing, as it does in a
+ * Service.
+ */
 export const selectorText = ({ matchLabels, matchExpressions }: LabelSelector): string => {
   const labels = Object.entries(matchLabels).map(([key, value]) => `${key}=${value}`);
-  const parts = [...labels.sort(), ...matchExpressions.map(expressionText).filter((part) => part !== null)];
+  const parts = [...labels.sort(), ...matchExpressions.map(formatMatchExpression).filter((part) => part !== null)];
   return parts.length === 0 ? NO_PODS : parts.join(',');
 };

@@ -6,38 +6,43 @@ import { type LabelSelector, selectorOf, texts } from '../../../kube/objects/sel
 import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 
-/** The objects of a list; what is none reads as an empty one. */
+/** Reads a value as an array of records. An element that is not an object becomes an empty record. */
 export const items = (value: unknown): readonly Fields[] => listOf(value).map(fieldsOf);
 
 export { type LabelSelector, selectorOf, texts };
 
-/** The value as JSON, `undefined` members left out. */
+/** Converts a value to JSON, and drops properties that are `undefined`. */
 export const toJson = (value: unknown): Json => {
   if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return value;
   if (Array.isArray(value)) return value.map(toJson);
   if (!isFields(value)) return null;
-  const known = Object.entries(value).filter(([, member]) => member !== undefined);
-  return Object.fromEntries(known.map(([name, member]) => [name, toJson(member)]));
+  const definedEntries = Object.entries(value).filter(([, member]) => member !== undefined);
+  return Object.fromEntries(definedEntries.map(([name, member]) => [name, toJson(member)]));
 };
 
-/** The fields without the named ones. */
 export const without = (value: Fields, names: ReadonlySet<string>): Fields =>
   Object.fromEntries(Object.entries(value).filter(([name]) => !names.has(name)));
 
-/** Hostile text fit for one line of a message: no control or format characters, at most 300 characters. Not escaped. */
-export const plain = (hostile: string): string => {
-  const line = [...hostile.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, ' ').trim()];
-  return line.length <= 300 ? line.join('') : `${line.slice(0, 299).join('')}…`;
+/**
+ * Turns untrusted text into one line of at most 300 characters, without control or format characters. The result is not
+ * escaped.
+ */
+export const plain = (untrustedText: string): string => {
+  const characters = [...untrustedText.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, ' ').trim()];
+  return characters.length <= 300 ? characters.join('') : `${characters.slice(0, 299).join('')}…`;
 };
 
 export interface Container {
   readonly name: string;
   readonly image: string;
+  /** The field of the pod spec in which the container is listed, at position `index`. */
   readonly list: 'containers' | 'initContainers';
   readonly index: number;
 }
 
-/** What the rollout needs of a Deployment. Counts that the API server omits are 0; `replicas` is 1 as it defaults. */
+/**
+ * The fields of a Deployment that a rollout uses. Counts that the API server omits are 0, and `replicas` defaults to 1.
+ */
 export interface Deployment {
   readonly object: KubeObject;
   readonly name: string;
@@ -53,19 +58,19 @@ export interface Deployment {
 }
 
 export interface DeploymentStatus {
-  /** The controller has seen the current generation: the counts below are about it. */
+  /** True if the Deployment controller has observed the current generation, so the status counts are up to date. */
   readonly observed: boolean;
-  /** Pods that are not terminating, of all templates. */
+  /** The number of pods that are not terminating, across all pod templates. */
   readonly replicas: number;
-  /** Pods of the current template. */
+  /** The number of pods that have the current pod template. */
   readonly updated: number;
   readonly ready: number;
-  /** Ready for `minReadySeconds`. */
+  /** The number of pods that have been ready for at least `minReadySeconds`. */
   readonly available: number;
   readonly conditions: NonNullable<NonNullable<BuiltIn<'Deployment'>['status']>['conditions']>;
 }
 
-/** Containers in the order of the template, and then its init containers: names are unique over both. */
+/** Lists the containers in template order, followed by the init containers. Names are unique across both lists. */
 export const containersOf = (podSpec: Fields): readonly Container[] =>
   (['containers', 'initContainers'] as const).flatMap((list) =>
     items(podSpec[list]).map((container, index) => ({
@@ -76,7 +81,7 @@ export const containersOf = (podSpec: Fields): readonly Container[] =>
     })),
   );
 
-const statusOf = (object: KubeObject): DeploymentStatus => {
+const readDeploymentStatus = (object: KubeObject): DeploymentStatus => {
   const { status } = asKind('Deployment', object);
   return {
     observed: (countOf(status?.observedGeneration) ?? 0) >= (object.metadata.generation ?? 0),
@@ -88,7 +93,10 @@ const statusOf = (object: KubeObject): DeploymentStatus => {
   };
 };
 
-/** Also reads ReplicaSets and Argo Rollouts, which share these fields: so counts are still checked. */
+/**
+ * Also accepts ReplicaSets and Argo Rollouts, which share these fields. The counts are therefore validated, not
+ * trusted.
+ */
 export const deploymentOf = (object: KubeObject): Deployment => {
   const { spec } = asKind('Deployment', object);
   const template = fieldsOf(spec?.template);
@@ -103,23 +111,29 @@ export const deploymentOf = (object: KubeObject): Deployment => {
     labels: texts(fieldsOf(template['metadata'])['labels']),
     containers: containersOf(fieldsOf(template['spec'])),
     strategy: spec?.strategy ?? {},
-    status: statusOf(object),
+    status: readDeploymentStatus(object),
   };
 };
 
-/** The message of a Deployment condition that has this status; null when it has another or none. */
+/**
+ * Returns the message of the Deployment condition with this type and status, and this reason if one is given. Returns
+ * null if there is no such condition.
+ */
 export const conditionMessage = (
   status: DeploymentStatus,
   type: string,
   value: 'True' | 'False',
   reason: string | null = null,
 ): string | null => {
-  const condition = status.conditions.find((one) => one.type === type && one.status === value);
+  const condition = status.conditions.find((candidate) => candidate.type === type && candidate.status === value);
   if (condition === undefined || (reason !== null && condition.reason !== reason)) return null;
   return textOf(condition.message) ?? textOf(condition.reason) ?? '';
 };
 
-/** Every pod is of the current template, ready and available; none of an older one is left, terminating ones excepted. */
+/**
+ * True if every pod has the current template and is ready and available. Old pods may remain only if they are
+ * terminating.
+ */
 export const isRolledOut = ({ replicas, status }: Deployment): boolean =>
   status.observed &&
   status.updated === replicas &&
@@ -127,18 +141,18 @@ export const isRolledOut = ({ replicas, status }: Deployment): boolean =>
   status.ready === replicas &&
   status.available === replicas;
 
-const rounded = (value: unknown, of: number, round: (value: number) => number): number => {
-  const written = value ?? '25%';
-  if (typeof written === 'number') return written;
-  const [, percent] = /^(\d+)%$/.exec(String(written)) ?? [];
-  return percent === undefined ? of : round((Number(percent) / 100) * of);
+const resolveIntOrPercent = (value: unknown, total: number, round: (value: number) => number): number => {
+  const intOrPercent = value ?? '25%';
+  if (typeof intOrPercent === 'number') return intOrPercent;
+  const [, percent] = /^(\d+)%$/.exec(String(intOrPercent)) ?? [];
+  return percent === undefined ? total : round((Number(percent) / 100) * total);
 };
 
 export const isRecreate = ({ strategy }: Pick<Deployment, 'strategy'>): boolean => strategy.type === 'Recreate';
 
 /**
- * How many pods an update may take away, and add, at once (ResolveFenceposts of the Deployment controller: where both come
- * to zero, one may be unavailable).
+ * Computes how many pods a Deployment's update may remove and add at once. As in the Deployment controller's
+ * `ResolveFenceposts`, one pod may be unavailable if both values round to zero.
  */
 export const fenceposts = (
   deployment: Pick<Deployment, 'strategy' | 'replicas'>,
@@ -146,7 +160,7 @@ export const fenceposts = (
   const { strategy, replicas } = deployment;
   if (isRecreate(deployment)) return { unavailable: replicas, surge: 0 };
 
-  const unavailable = rounded(strategy.rollingUpdate?.maxUnavailable, replicas, Math.floor);
-  const surge = rounded(strategy.rollingUpdate?.maxSurge, replicas, Math.ceil);
+  const unavailable = resolveIntOrPercent(strategy.rollingUpdate?.maxUnavailable, replicas, Math.floor);
+  const surge = resolveIntOrPercent(strategy.rollingUpdate?.maxSurge, replicas, Math.ceil);
   return { unavailable: unavailable === 0 && surge === 0 ? 1 : unavailable, surge };
 };

@@ -7,38 +7,39 @@ import type { ContainerImage, Target } from '../../../rollout/model/plan.ts';
 import { canonical, type Fields, fieldsOf, textOf } from '../../../util/shape.ts';
 import { containersOf, type Deployment, items, texts, without } from './shape.ts';
 
-/** Written by the Deployment controller into the template of each ReplicaSet, and into no Deployment's. */
-const HASH_LABEL = 'pod-template-hash';
+/** The Deployment controller adds this label to each ReplicaSet's pod template, but never to the Deployment's. */
+const POD_TEMPLATE_HASH_LABEL = 'pod-template-hash';
 
-/** sha256 of a pod template as canonical JSON: the same whatever the order of members. */
+/** Returns the SHA-256 of a pod template as canonical JSON, so the order of keys does not matter. */
 export const templateHash = (template: Fields): string => {
-  // Some API servers write `creationTimestamp: null` here and some leave it out.
+  // Some API servers write `creationTimestamp: null` in a pod template, and others omit it.
   const metadata = without(fieldsOf(template['metadata']), new Set(['creationTimestamp']));
   return createHash('sha256')
     .update(canonical({ ...template, metadata }))
     .digest('hex');
 };
 
-/** The same for every restart of one template. Without the markers of restarts it is `templateHash`. */
+/** Hashes a pod template without its restart markers, so that a restart does not change the hash. */
 export const restartlessHash = (template: Fields): string => templateHash(withoutRestartMarkers(template));
 
-export const isSameTemplate = (one: Fields, other: Fields): boolean => templateHash(one) === templateHash(other);
+export const isSameTemplate = (a: Fields, b: Fields): boolean => templateHash(a) === templateHash(b);
 
-const withWholeNames = (containers: unknown): readonly Fields[] =>
+const withFullyQualifiedImages = (containers: unknown): readonly Fields[] =>
   items(containers).map((container) => ({ ...container, image: wholeName(textOf(container['image']) ?? '') }));
 
-/** Without what makes another template of the same version. */
-const versionIn = (template: Fields): Fields => {
-  const bare = withoutRestartMarkers(template);
-  const spec = fieldsOf(bare['spec']);
-  const [containers, initContainers] = [spec['containers'], spec['initContainers']].map(withWholeNames);
-  return { metadata: bare['metadata'], spec: { ...spec, containers, initContainers } };
+/** Removes the differences that do not make a new version: restart markers, and the spelling of image names. */
+const normalizePodTemplate = (template: Fields): Fields => {
+  const stripped = withoutRestartMarkers(template);
+  const spec = fieldsOf(stripped['spec']);
+  const [containers, initContainers] = [spec['containers'], spec['initContainers']].map(withFullyQualifiedImages);
+  return { metadata: stripped['metadata'], spec: { ...spec, containers, initContainers } };
 };
 
-/** Whether users would notice no difference: a restart is no version, nor is another spelling of an image. */
-export const isSameVersion = (one: Fields, other: Fields): boolean => isSameTemplate(versionIn(one), versionIn(other));
+/** True if two pod templates differ at most in restart markers or in the spelling of image names. */
+export const isSameVersion = (a: Fields, b: Fields): boolean =>
+  isSameTemplate(normalizePodTemplate(a), normalizePodTemplate(b));
 
-/** A ReplicaSet's template as its Deployment had it. */
+/** Returns a ReplicaSet's pod template as it was in the Deployment, without the `pod-template-hash` label. */
 export const templateOf = (replicaSet: Fields): Fields => {
   const template = fieldsOf(fieldsOf(replicaSet['spec'])['template']);
   const metadata = fieldsOf(template['metadata']);
@@ -46,12 +47,11 @@ export const templateOf = (replicaSet: Fields): Fields => {
     ...template,
     metadata: {
       ...without(metadata, new Set(['creationTimestamp'])),
-      labels: without(fieldsOf(metadata['labels']), new Set([HASH_LABEL])),
+      labels: without(fieldsOf(metadata['labels']), new Set([POD_TEMPLATE_HASH_LABEL])),
     },
   };
 };
 
-/** The Deployment as it would be with another pod template. */
 export const withTemplate = (deployment: Deployment, template: Fields): Deployment => ({
   ...deployment,
   template,
@@ -59,11 +59,14 @@ export const withTemplate = (deployment: Deployment, template: Fields): Deployme
   containers: containersOf(fieldsOf(template['spec'])),
 });
 
-/** Stable with the template that the new version starts from: its own, or the whole one that is released. */
+/** Returns stable with the released pod template. If only images are released, stable is returned unchanged. */
 export const withNewTemplate = (stable: Deployment, { template }: Pick<Target, 'template'>): Deployment =>
   template === null ? stable : withTemplate(stable, fieldsOf(template));
 
-/** Whether a Deployment's template is the new version: the template released, or these images, however they are spelt, in whatever it has. */
+/**
+ * True if the Deployment's pod template is the released template. If only images are released, only the images are
+ * compared, regardless of how their names are spelt.
+ */
 export const isNewVersion = (deployment: Deployment, target: Pick<Target, 'template' | 'images'>): boolean =>
   target.template === null
     ? runsImages(deployment.containers, target.images)
@@ -71,10 +74,10 @@ export const isNewVersion = (deployment: Deployment, target: Pick<Target, 'templ
       restartlessHash(withEnvDigests(fieldsOf(target.template)));
 
 export const podSpecWithImages = (spec: Fields, images: readonly ContainerImage[]): Fields => {
-  const replaced = (container: Fields): Fields => {
-    const image = images.find((one) => one.container === container['name'])?.image;
+  const withNewImage = (container: Fields): Fields => {
+    const image = images.find((entry) => entry.container === container['name'])?.image;
     return image === undefined ? container : { ...container, image };
   };
   const lists = ['containers', 'initContainers'].filter((list) => Array.isArray(spec[list]));
-  return { ...spec, ...Object.fromEntries(lists.map((list) => [list, items(spec[list]).map(replaced)])) };
+  return { ...spec, ...Object.fromEntries(lists.map((list) => [list, items(spec[list]).map(withNewImage)])) };
 };
