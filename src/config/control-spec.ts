@@ -10,17 +10,20 @@ import { nameOf, type Reading, requireInput, textOf } from './text/fields.ts';
 import { under } from './text/tree.ts';
 import { nearest } from './text/words.ts';
 
-const EVERYWHERE = '*';
+const ALL_NAMESPACES = '*';
 
-/** The command covers all namespaces. */
-export const isEverywhere = (reading: Reading, command: ControlSpec['command']): boolean =>
-  isWide(command) && textOf(reading, 'namespace') === EVERYWHERE;
+/** Returns true if the command covers all namespaces, as requested with `namespace: *`. */
+export const isEverywhere = (reader: Reading, command: ControlSpec['command']): boolean =>
+  isWide(command) && textOf(reader, 'namespace') === ALL_NAMESPACES;
 
-/** What a command on open rollouts needs. null: something of it is missing or wrong, and reported. */
-export const controlSpec = (reading: Reading, parts: Parts, command: ControlSpec['command']): ControlSpec | null => {
-  const target = isEverywhere(reading, command) ? everywhere(reading) : targetOf(reading, command);
-  const sources = { ...soundSources(under('invalid-provider', reading)), ...(parts.store && { store: parts.store }) };
-  const until = untilOf(reading, parts, command);
+/**
+ * Builds the spec for a command that acts on existing rollouts, such as `abort` or `status`. Returns null if the target
+ * Deployment is missing or invalid, which is reported.
+ */
+export const controlSpec = (reader: Reading, parts: Parts, command: ControlSpec['command']): ControlSpec | null => {
+  const target = isEverywhere(reader, command) ? readAllNamespacesTarget(reader) : readCommandTarget(reader, command);
+  const sources = { ...soundSources(under('invalid-provider', reader)), ...(parts.store && { store: parts.store }) };
+  const until = readResumeUntil(reader, parts, command);
   const { podLogs, failOnRollback } = parts;
   const jobs = parts.jobs?.filter(({ manifest }) => manifest !== null);
   return target === null
@@ -31,7 +34,7 @@ export const controlSpec = (reading: Reading, parts: Parts, command: ControlSpec
         sources,
         until,
         podLogs,
-        ...followedControl(reading, parts),
+        ...followedControl(reader, parts),
         failOnRollback,
         ...(jobs && { jobs }),
         ...(parts.load && { load: parts.load }),
@@ -39,68 +42,81 @@ export const controlSpec = (reading: Reading, parts: Parts, command: ControlSpec
       };
 };
 
-type Where = Pick<ControlSpec, 'deployment' | 'namespace'>;
+type CommandTarget = Pick<ControlSpec, 'deployment' | 'namespace'>;
 
-const targetOf = (reading: Reading, command: ControlSpec['command']): Where | null => {
-  if (!isWide(command)) requireInput(reading, 'deployment');
-  const deployment = nameOf(reading, 'deployment', 'subdomain');
-  const namespace = namespaceOf(reading);
-  const isNamed = deployment !== null || (isWide(command) && reading.given('deployment') === null);
-  return isNamed ? { deployment, namespace } : null;
+const readCommandTarget = (reader: Reading, command: ControlSpec['command']): CommandTarget | null => {
+  if (!isWide(command)) requireInput(reader, 'deployment');
+  const deployment = nameOf(reader, 'deployment', 'subdomain');
+  const namespace = namespaceOf(reader);
+  const isTargetValid = deployment !== null || (isWide(command) && reader.given('deployment') === null);
+  return isTargetValid ? { deployment, namespace } : null;
 };
 
-/** The Deployment of the config file is what `run` releases; only one given for this job contradicts. */
-const everywhere = (reading: Reading): Where => {
-  const given = reading.given('deployment');
-  if (given?.source === 'input')
-    reading.report(given.tree.place, '`deployment` cannot be combined with `namespace: *`. Remove one of them');
-  return { deployment: null, namespace: EVERYWHERE };
+/**
+ * With `namespace: *`, a `deployment` in the config file is ignored, because it is meant for `run`. Only a `deployment`
+ * input in the workflow is a conflict.
+ */
+const readAllNamespacesTarget = (reader: Reading): CommandTarget => {
+  const deploymentInput = reader.given('deployment');
+  if (deploymentInput?.source === 'input')
+    reader.report(
+      deploymentInput.tree.place,
+      '`deployment` cannot be combined with `namespace: *`. Remove one of them',
+    );
+  return { deployment: null, namespace: ALL_NAMESPACES };
 };
 
-/** A file that says where every `run` ends would also end every `resume` there, before it has begun. */
-const untilOf = (reading: Reading, parts: Parts, command: ControlSpec['command']): Until | null =>
-  command === 'resume' && reading.given('until')?.source === 'input' ? parts.conduct.until : null;
+/**
+ * `resume` takes `until` only from the workflow's inputs. The config file's value is meant for `run`, and would pause
+ * the resumed rollout again immediately.
+ */
+const readResumeUntil = (reader: Reading, parts: Parts, command: ControlSpec['command']): Until | null =>
+  command === 'resume' && reader.given('until')?.source === 'input' ? parts.conduct.until : null;
 
 /** The inputs that identify the rollout and its cluster. */
-const TARGET = ['command', 'deployment', 'namespace', 'kubeconfig', 'context'];
-const NAMES = INPUTS.map(({ name }) => name);
+const TARGET_INPUT_NAMES = ['command', 'deployment', 'namespace', 'kubeconfig', 'context'];
+const INPUT_NAMES = INPUTS.map(({ name }) => name);
 
 export interface Texts {
-  /** Names of the inputs that were given. */
+  /** The names of the inputs that are set in the workflow. */
   readonly inputs: readonly string[];
-  /** Path of the config file; null when there is none. */
+  /** The path of the config file, or null if there is none. */
   readonly file: string | null;
 }
 
 /**
- * Whether this error could make an urgent command target the wrong rollout. A misspelt name is treated as its closest
- * match, and file keys that an input overrides are ignored.
+ * Returns true if a configuration error could make an urgent command, such as `abort`, target the wrong rollout. A
+ * misspelt name is treated as its closest match, and config file keys that an input overrides are ignored.
  */
-export const concernsTarget = (at: Position, texts: Texts, reach: 'one' | 'all' | 'everywhere'): boolean => {
-  const isGiven = (name: string): boolean => texts.inputs.includes(name);
-  const isInFile = at.file === texts.file || at.file === 'config';
-  if (concernsEnvironment(at, isInFile)) return reach === 'one' && !isGiven('deployment');
-  if (!isInFile && inputNamed(at.file) !== null) return TARGET.includes(at.file);
-  const intended = isInFile ? keyOf(at.path) : nearest(at.file, NAMES);
-  // An unreadable file may have named the Deployment, but listing extra rollouts is harmless.
-  const isFile = isInFile ? at.path === '' : intended === 'config';
-  if (isFile) return reach === 'one' && !isGiven('deployment');
-  if (intended === null || !TARGET.includes(intended) || isGiven(intended)) return false;
-  return !(isInFile && reach === 'everywhere' && intended === 'deployment');
+export const concernsTarget = (at: Position, configSources: Texts, scope: 'one' | 'all' | 'everywhere'): boolean => {
+  const isInputSet = (name: string): boolean => configSources.inputs.includes(name);
+  const isInFile = at.file === configSources.file || at.file === 'config';
+  if (affectsEnvironmentSelection(at, isInFile)) return scope === 'one' && !isInputSet('deployment');
+  if (!isInFile && inputNamed(at.file) !== null) return TARGET_INPUT_NAMES.includes(at.file);
+  const intendedName = isInFile ? guessTopLevelKey(at.path) : nearest(at.file, INPUT_NAMES);
+  // An unreadable config file may have named the Deployment. That only matters to a command on one rollout, because
+  // listing extra rollouts is harmless.
+  const affectsWholeFile = isInFile ? at.path === '' : intendedName === 'config';
+  if (affectsWholeFile) return scope === 'one' && !isInputSet('deployment');
+  if (intendedName === null || !TARGET_INPUT_NAMES.includes(intendedName) || isInputSet(intendedName)) return false;
+  return !(isInFile && scope === 'everywhere' && intendedName === 'deployment');
 };
 
-/** Maps `metrics[1].max` to `metrics`, and an unknown key to its closest match. */
-const keyOf = (path: string): string | null => {
-  const top = path.split(/[.[]/)[0] ?? '';
-  return inputNamed(top) === null ? nearest(path, NAMES) : top;
+/** Maps a key path such as `metrics[1].max` to its input, `metrics`. An unknown key maps to the closest input name. */
+const guessTopLevelKey = (path: string): string | null => {
+  const topLevelKey = path.split(/[.[]/)[0] ?? '';
+  return inputNamed(topLevelKey) === null ? nearest(path, INPUT_NAMES) : topLevelKey;
 };
 
-/** An environment that was not found may have named another Deployment than the top of the file does. */
-const concernsEnvironment = ({ file, path }: Position, isInFile: boolean): boolean => {
+/**
+ * Returns true for an error about `environment`. The intended environment may name a different Deployment than the top
+ * level of the config file.
+ */
+const affectsEnvironmentSelection = ({ file, path }: Position, isInFile: boolean): boolean => {
   const name = isInFile ? (path.split('.')[0] ?? '') : file;
-  return /^envs?$/.test(name) || (inputNamed(name)?.name ?? nearest(name, NAMES)) === 'environment';
+  return /^envs?$/.test(name) || (inputNamed(name)?.name ?? nearest(name, INPUT_NAMES)) === 'environment';
 };
 
-/** If a page was requested, an error in its inputs fails `status`. */
+/** Returns true for an error in the status page's inputs. If `page` is set, such an error fails `command: status`. */
 export const concernsPage = ({ file }: Position, inputs: Texts['inputs']): boolean =>
   inputs.includes('page') && ['page', 'page-history', 'cluster-name', 'clusters'].includes(file);

@@ -11,58 +11,72 @@ import { type Entry, inputTree, type MapTree, type Parsed, type Place, parseYaml
 import { listed, nearest, quote, suggestion } from './text/words.ts';
 
 export interface ConfigFile {
-  /** Relative to the workspace, as annotations need it. */
+  /** The config file's path relative to the workspace, which is the form that GitHub annotations need. */
   readonly path: string;
   readonly text: string;
-  /** The text as YAML, where it is read once for each service and environment. */
+  /**
+   * The already parsed YAML. Set when the file is validated once for each service and environment, to avoid parsing it
+   * again.
+   */
   readonly parsed?: Parsed;
 }
 
 export interface FileRead {
-  /** null when the file cannot be read as YAML, lacks the environment, or no service is selected. */
+  /**
+   * Null if the config file is not valid YAML, lacks the requested environment, or has `services` of which none is
+   * selected.
+   */
   readonly tree: MapTree | null;
   readonly issues: readonly ConfigFinding[];
   readonly environments?: readonly Environment[];
   readonly services?: readonly Service[];
-  /** The one that `deployment` selects. */
+  /** The entry of `services` that the `deployment` input selects. */
   readonly service?: Service | undefined;
 }
 
 type Inputs = Readonly<Record<string, string>>;
 
-const CREDENTIAL = /token|password|passwd|secret|credential|authorization|bearer|api-?key|private-?key|headers?$/i;
-const INPUT_NAMES = INPUTS.map((one) => one.name);
+const CREDENTIAL_KEY = /token|password|passwd|secret|credential|authorization|bearer|api-?key|private-?key|headers?$/i;
+const INPUT_NAMES = INPUTS.map((input) => input.name);
 
-/** The config file as a map of the keys that it may hold, for the environment and service of the inputs; every other key is a mistake. */
+/**
+ * Parses the config file, and applies the overrides for the environment and service that the inputs select. Keys that
+ * the file may not set are reported as errors.
+ */
 export const readFile = (file: ConfigFile, inputs: Inputs = {}): FileRead => {
   const { tree, issues } = file.parsed ?? parseYaml(file.path, file.text, '');
   const start: Place = { file: file.path, line: 1, column: 1, path: '' };
-  const empty: MapTree = { kind: 'map', entries: [], place: start };
-  if (tree === null) return { tree: issues.length > 0 ? null : empty, issues };
+  const emptyMap: MapTree = { kind: 'map', entries: [], place: start };
+  if (tree === null) return { tree: issues.length > 0 ? null : emptyMap, issues };
   if (tree.kind !== 'map') {
-    const blank = tree.kind === 'scalar' && tree.text.trim() === '';
-    if (blank) return { tree: empty, issues };
+    const isBlank = tree.kind === 'scalar' && tree.text.trim() === '';
+    if (isBlank) return { tree: emptyMap, issues };
     const message = 'The config file must be a map of input names to values, such as `deployment: checkout`';
     return { tree: null, issues: [...issues, findingAt('invalid-config-file', tree.place, message)] };
   }
-  const other = otherFile(tree);
-  if (other !== null) return { tree: null, issues: [...issues, findingAt('invalid-config-file', tree.place, other)] };
-  const read = readKeys(tree, file.text, inputs);
-  return { ...read, issues: [...issues, ...read.issues] };
+  const fileTypeProblem = findWrongFileTypeProblem(tree);
+  if (fileTypeProblem !== null)
+    return { tree: null, issues: [...issues, findingAt('invalid-config-file', tree.place, fileTypeProblem)] };
+  const result = mergeConfigLayers(tree, file.text, inputs);
+  return { ...result, issues: [...issues, ...result.issues] };
 };
 
-/** '': none. */
+/** Returns the `environment` input, or the empty string if it is unset. */
 export const requestedEnvironment = (inputs: Inputs): string => unquoted(inputs['environment'] ?? '').trim();
 
-const requestedDeployment = (inputs: Inputs, defaults: readonly Entry[]): string => {
-  const inFile = defaults.find(({ key }) => key === 'deployment')?.value;
-  return inputs['deployment']?.trim() || (inFile?.kind === 'scalar' ? inFile.text.trim() : '');
+const getRequestedDeployment = (inputs: Inputs, defaults: readonly Entry[]): string => {
+  const fileValue = defaults.find(({ key }) => key === 'deployment')?.value;
+  return inputs['deployment']?.trim() || (fileValue?.kind === 'scalar' ? fileValue.text.trim() : '');
 };
 
-const isRelease = (inputs: Inputs): boolean => /^(?:run|plan|)$/i.test(unquoted(inputs['command'] ?? '').trim());
+const isRunOrPlanCommand = (inputs: Inputs): boolean =>
+  /^(?:run|plan|)$/i.test(unquoted(inputs['command'] ?? '').trim());
 
-/** Each layer overrides the one before: the top level, its environment, the service, and the service's environment. */
-const readKeys = (tree: MapTree, text: string, inputs: Inputs): FileRead => {
+/**
+ * Merges the layers of the config file. Each overrides the one before: the top level, its environment, the service, and
+ * the service's environment.
+ */
+const mergeConfigLayers = (tree: MapTree, text: string, inputs: Inputs): FileRead => {
   const environment = requestedEnvironment(inputs);
   const { all, chosen, issues } = environmentsIn(tree, environment);
   const services = servicesIn(
@@ -71,25 +85,25 @@ const readKeys = (tree: MapTree, text: string, inputs: Inputs): FileRead => {
   );
   const base = tree.entries.filter(({ key }) => key !== ENVIRONMENTS && key !== SERVICES);
   const defaults = overlaid(base, chosen ?? [], text);
-  const deployment = requestedDeployment(inputs, defaults);
+  const deployment = getRequestedDeployment(inputs, defaults);
   const service = services.all.find(({ name }) => isSameService(name, deployment));
-  const own = [service, service?.environments.find(({ name }) => isSameName(name, environment))].map(
+  const serviceLayers = [service, service?.environments.find(({ name }) => isSameName(name, environment))].map(
     (layer) => layer?.entries ?? [],
   );
-  const open = openKeys(inputs['config-keys']);
-  const written = [...base, ...(chosen ?? []), ...own.flat()];
-  const missing = unchosen(services, deployment, isRelease(inputs));
-  const entries = own.reduce((below, layer) => overlaid(below, layer, text), defaults);
-  const isUnknown = chosen === null || (deployment === '' && missing.length > 0);
+  const allowlist = parseAllowedConfigKeys(inputs['config-keys']);
+  const writtenEntries = [...base, ...(chosen ?? []), ...serviceLayers.flat()];
+  const selectionIssues = unchosen(services, deployment, isRunOrPlanCommand(inputs));
+  const entries = serviceLayers.reduce((lowerLayers, layer) => overlaid(lowerLayers, layer, text), defaults);
+  const isSelectionInvalid = chosen === null || (deployment === '' && selectionIssues.length > 0);
   return {
-    tree: isUnknown ? null : { ...tree, entries: entries.filter(({ key }) => open.keys.includes(key)) },
+    tree: isSelectionInvalid ? null : { ...tree, entries: entries.filter(({ key }) => allowlist.keys.includes(key)) },
     issues: [
       issues,
       services.issues,
-      missing,
-      open.issues,
-      keyIssues(written, open.keys),
-      credentialIssues(written),
+      selectionIssues,
+      allowlist.issues,
+      checkConfigKeys(writtenEntries, allowlist.keys),
+      checkCommittedCredentials(writtenEntries),
     ].flat(),
     environments: all,
     services: services.all,
@@ -97,16 +111,16 @@ const readKeys = (tree: MapTree, text: string, inputs: Inputs): FileRead => {
   };
 };
 
-const keyIssues = (written: readonly Entry[], open: readonly string[]): readonly ConfigFinding[] =>
-  written.flatMap((entry) => {
-    const invalid = placeProblem(entry) ?? keyProblem(entry);
-    const message = invalid ?? fixedProblem(entry, open);
+const checkConfigKeys = (writtenEntries: readonly Entry[], allowedKeys: readonly string[]): readonly ConfigFinding[] =>
+  writtenEntries.flatMap((entry) => {
+    const keyError = findMisplacedSectionProblem(entry) ?? findInvalidKeyProblem(entry);
+    const message = keyError ?? findDisallowedKeyProblem(entry, allowedKeys);
     return message === null
       ? []
-      : [findingAt(invalid === null ? 'config-key-fixed' : 'invalid-config-key', entry.place, message)];
+      : [findingAt(keyError === null ? 'config-key-fixed' : 'invalid-config-key', entry.place, message)];
   });
 
-const placeProblem = ({ key, value }: Entry): string | null => {
+const findMisplacedSectionProblem = ({ key, value }: Entry): string | null => {
   if (key === ENVIRONMENTS)
     return '`environments` cannot be nested. Use `<<: *anchor` to share keys between environments';
   if (key === SERVICES)
@@ -119,13 +133,16 @@ const placeProblem = ({ key, value }: Entry): string | null => {
   return `${problem}. Did you mean \`${isEnvironments ? ENVIRONMENTS : SERVICES}\`?`;
 };
 
-const fixedProblem = ({ key }: Entry, open: readonly string[]): string | null =>
-  open.includes(key)
+const findDisallowedKeyProblem = ({ key }: Entry, allowedKeys: readonly string[]): string | null =>
+  allowedKeys.includes(key)
     ? null
-    : `\`${key}\` cannot be set here. The workflow's \`config-keys\` allows ${listed(open) || 'nothing'} in this file. Remove the key`;
+    : `\`${key}\` cannot be set here. The workflow's \`config-keys\` allows ${listed(allowedKeys) || 'nothing'} in this file. Remove the key`;
 
-/** Detects another kind of file, to report one error instead of one per key. */
-const otherFile = ({ entries }: MapTree): string | null => {
+/**
+ * Detects that the config file is really a manifest, a workflow or a `with:` block, to report one error instead of one
+ * for each key.
+ */
+const findWrongFileTypeProblem = ({ entries }: MapTree): string | null => {
   const keys = entries.map(({ key }) => key);
   if (keys.includes('apiVersion') && keys.includes('kind'))
     return 'This is a Kubernetes manifest. The config file takes input names as keys, such as `deployment: checkout`. Pass a Deployment as `manifest`';
@@ -136,8 +153,11 @@ const otherFile = ({ entries }: MapTree): string | null => {
     : null;
 };
 
-/** Reported even if an input overrides the key, because the value is committed. */
-const credentialIssues = (entries: readonly Entry[]): readonly ConfigFinding[] =>
+/**
+ * Credentials in the config file are reported even if an input overrides the key, because the value is committed to the
+ * repository.
+ */
+const checkCommittedCredentials = (entries: readonly Entry[]): readonly ConfigFinding[] =>
   entries.flatMap(({ key, value }) => {
     if (key !== 'prometheus' || value.kind !== 'scalar' || !holdsCredentials(value.text)) return [];
     const message =
@@ -145,30 +165,36 @@ const credentialIssues = (entries: readonly Entry[]): readonly ConfigFinding[] =
     return [findingAt('credentials-in-config-file', value.place, message)];
   });
 
-const keyProblem = (entry: Entry): string | null => {
+const findInvalidKeyProblem = (entry: Entry): string | null => {
   const definition = inputNamed(entry.key);
   if (definition === null) {
-    if (CREDENTIAL.test(entry.key))
+    if (CREDENTIAL_KEY.test(entry.key))
       return `${quote(entry.key)} is not allowed in the config file. Pass credentials as inputs, from secrets`;
-    return `Unknown key ${quote(entry.key)}${inputInstead(entry.key) ?? suggestion(entry.key, suggestible(entry.key))}`;
+    return `Unknown key ${quote(entry.key)}${inputInstead(entry.key) ?? suggestion(entry.key, listKeysToSuggest(entry.key))}`;
   }
   if (!definition.inConfigFile) {
-    const why = definition.secret ? '. Pass credentials as inputs, from secrets' : '. Set it in the workflow';
-    return `\`${entry.key}\` is not allowed in the config file${why}`;
+    const advice = definition.secret ? '. Pass credentials as inputs, from secrets' : '. Set it in the workflow';
+    return `\`${entry.key}\` is not allowed in the config file${advice}`;
   }
   return null;
 };
 
-/** A typo of a forbidden key should name that key too, so that its own message follows. */
-const suggestible = (key: string): readonly string[] =>
+/**
+ * A misspelling of an input that is forbidden in the config file still suggests that input. The user then gets the
+ * message that explains why it is forbidden.
+ */
+const listKeysToSuggest = (key: string): readonly string[] =>
   INPUT_NAMES.some((name) => name.toLowerCase() === key.toLowerCase().replaceAll('_', '-'))
     ? INPUT_NAMES
     : FILE_KEY_NAMES;
 
 /**
- * The keys that `config-keys` allows. It is an allowlist, so that inputs added later cannot bypass a platform's rules.
+ * Returns the config file keys that the `config-keys` input allows. It is an allowlist, so that inputs added in later
+ * versions cannot bypass a platform team's restrictions.
  */
-const openKeys = (text = ''): { readonly keys: readonly string[]; readonly issues: readonly ConfigFinding[] } => {
+const parseAllowedConfigKeys = (
+  text = '',
+): { readonly keys: readonly string[]; readonly issues: readonly ConfigFinding[] } => {
   if (['', 'all'].includes(text.trim())) return { keys: FILE_KEY_NAMES, issues: [] };
   const tree = inputTree('config-keys', text);
   const names = namesIn(tree).filter((name) => !['none', ENVIRONMENTS, SERVICES].includes(name));

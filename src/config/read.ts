@@ -24,30 +24,36 @@ import { inputTree, type MapTree, parseYaml, type Tree } from './text/tree.ts';
 import { quote, suggestion } from './text/words.ts';
 import { asList, normalisedChoice, typedInput, YAML_INPUTS } from './typed-inputs.ts';
 
-/** What the user wrote, as texts. */
+/** The user's inputs and config file as unparsed text. */
 export interface ConfigText {
   /** The inputs that are set, by kebab-case name. An empty string counts as unset. */
   readonly inputs: Readonly<Record<string, string>>;
-  /** Keys of the step's `with:` that action.yml does not have. */
+  /** The keys in the step's `with:` that action.yml does not declare. */
   readonly unknownInputs: readonly string[];
-  /** null when there is none. */
+  /** The config file, or null if there is none. */
   readonly file: ConfigFile | null;
-  /** A file of the other usual name, which is not read. */
+  /** A second config file with the other default name. It is ignored, with a warning. */
   readonly spareFile?: string;
-  /** Why a file that should be there could not be had: `file` is null then. */
+  /** The error if an expected config file could not be read. `file` is null in that case. */
   readonly fileIssue?: ConfigFinding | null;
-  /** Reads a file that an input names; absent: there are none. */
+  /** Reads a file that an input refers to. If this is unset, every file counts as missing. */
   readonly workspaceFile?: (path: string) => WorkspaceText;
-  /** Whether a path leads to the temporary folder of the job, where other steps leave what they make; absent: none does. */
+  /**
+   * Returns true for a file that belongs to the job, such as one that an earlier step wrote to the runner's temporary
+   * folder. If this is unset, no file does.
+   */
   readonly isOfJob?: (path: string) => boolean;
   readonly findConversions?: FindConversions | undefined;
-  /** The release is run by an external controller. */
+  /** True if an external controller, Flagger or Argo Rollouts, runs the release. */
   readonly follows?: boolean;
-  /** It is read for the job of another environment or service, which may have more inputs. */
+  /** Set when validating the config file for another environment or service, whose job may set more inputs. */
   readonly isPartial?: true;
 }
 
-/** Settings are always returned, with defaults for invalid values, because a rejection is reported too. */
+/**
+ * The result of parsing the configuration. Settings are always included, with defaults for invalid values, because they
+ * are needed to report a rejection too.
+ */
 export type ConfigRead = (
   | { readonly spec: Spec }
   | { readonly control: ControlSpec }
@@ -55,105 +61,133 @@ export type ConfigRead = (
 ) & { readonly settings: Settings; readonly warnings: readonly Finding[]; readonly allow: readonly string[] };
 
 /**
- * Parses inputs and config file into a spec, or returns every error, sorted by file, line and column. Errors in inputs
- * that an urgent command does not use become warnings. Never throws.
+ * Parses the inputs and config file into a spec, or returns every error, sorted by file, line and column. For an urgent
+ * command such as `abort`, errors in inputs that it does not use become warnings. Never throws.
  */
 export const readSpec = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
-  const read = withoutCredentials(withOthers(readAll(text, catalogue), text, catalogue), text);
-  return { ...read, warnings: withoutAcknowledged(read.warnings, read.allow) };
+  const result = withoutCredentials(
+    withOtherEnvironmentIssues(parseSelectedConfig(text, catalogue), text, catalogue),
+    text,
+  );
+  return { ...result, warnings: withoutAcknowledged(result.warnings, result.allow) };
 };
 
-const issuesIn = (read: ConfigRead): readonly ConfigFinding[] => ('issues' in read ? read.issues : []);
+const getConfigIssues = (result: ConfigRead): readonly ConfigFinding[] => ('issues' in result ? result.issues : []);
 
-const withOthers = (read: ConfigRead, text: ConfigText, catalogue: Catalogue): ConfigRead => {
-  const command = 'spec' in read ? read.spec.command : 'control' in read ? read.control.command : 'run';
-  const others = otherEnvironments(text, { command, known: issuesIn(read) }, (inputs, file) =>
-    issuesIn(readAll({ inputs, unknownInputs: [], file, follows: text.follows ?? false, isPartial: true }, catalogue)),
+const withOtherEnvironmentIssues = (result: ConfigRead, text: ConfigText, catalogue: Catalogue): ConfigRead => {
+  const command = 'spec' in result ? result.spec.command : 'control' in result ? result.control.command : 'run';
+  const otherEnvironmentFindings = otherEnvironments(
+    text,
+    { command, known: getConfigIssues(result) },
+    (inputs, file) =>
+      getConfigIssues(
+        parseSelectedConfig(
+          { inputs, unknownInputs: [], file, follows: text.follows ?? false, isPartial: true },
+          catalogue,
+        ),
+      ),
   );
-  const warnings = [...read.warnings, ...others.warnings];
-  if (others.issues.length === 0) return { ...read, warnings };
+  const warnings = [...result.warnings, ...otherEnvironmentFindings.warnings];
+  if (otherEnvironmentFindings.issues.length === 0) return { ...result, warnings };
   return {
-    issues: inOrder([...issuesIn(read), ...others.issues]),
-    settings: read.settings,
-    allow: read.allow,
+    issues: sortByPosition([...getConfigIssues(result), ...otherEnvironmentFindings.issues]),
+    settings: result.settings,
+    allow: result.allow,
     warnings,
   };
 };
 
-const readAll = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
+const parseSelectedConfig = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
   const issues: ConfigFinding[] = [];
   const warnings: Finding[] = [];
-  const texts = readTexts(text, issues, (rule, message) => warnings.push(asWarning(finding(rule, '', message))));
+  const baseReader = createConfigReader(text, issues, (rule, message) =>
+    warnings.push(asWarning(finding(rule, '', message))),
+  );
   if (text.spareFile !== undefined)
-    texts.warn(
+    baseReader.warn(
       'config-file-shadowed',
       `\`${text.spareFile}\` is ignored, because \`${text.file?.path}\` also exists. Remove one of them`,
     );
-  const word = choiceOf(texts, 'command', ALL_COMMANDS, texts.given('command') === null ? 'run' : null);
-  // `migrate` needs what `status` does: where to look.
-  const command = word === 'migrate' ? 'status' : word;
+  const commandWord = choiceOf(
+    baseReader,
+    'command',
+    ALL_COMMANDS,
+    baseReader.given('command') === null ? 'run' : null,
+  );
+  // `migrate` is parsed like `status`, because it also only needs to know the cluster and namespace to read.
+  const command = commandWord === 'migrate' ? 'status' : commandWord;
   const isRelease = command !== null && !isControl(command);
-  const isFast = skipsAnalysis(texts) && isRelease;
-  const all: Reading =
+  const isAnalysisSkipped = skipsAnalysis(baseReader) && isRelease;
+  const commandReader: Reading =
     command === 'rollback'
-      ? { ...texts, reportBlind: (...found) => warnings.push(asWarning(findingAt(...found))) }
-      : texts;
-  const reading = isFast ? withoutAnalysis(all) : all;
-  if (isFast && command !== 'rollback')
-    texts.warn(
+      ? { ...baseReader, reportBlind: (...args) => warnings.push(asWarning(findingAt(...args))) }
+      : baseReader;
+  const reader = isAnalysisSkipped ? withoutAnalysis(commandReader) : commandReader;
+  if (isAnalysisSkipped && command !== 'rollback')
+    baseReader.warn(
       'analysis-skipped',
       '`skip-analysis` is set, so the new version gets all traffic without canary analysis',
     );
-  // Warnings about a new release are irrelevant to a command on an open rollout.
+  // Warnings about a new release are suppressed for commands that act on an existing rollout.
   const parts = readParts(
-    isRelease ? reading : { ...reading, warn: () => undefined, reportBlind: () => undefined },
+    isRelease ? reader : { ...reader, warn: () => undefined, reportBlind: () => undefined },
     catalogue,
   );
-  const common = { settings: readSettings(reading), allow: parts.surroundings.allow, warnings };
+  const commonFields = { settings: readSettings(reader), allow: parts.surroundings.allow, warnings };
   if (isRelease) {
-    const spec = releaseSpec(reading, isFast ? inOneStep(parts) : parts, command);
-    return spec === null || issues.length > 0 ? { issues: inOrder(issues), ...common } : { spec, ...common };
+    const spec = releaseSpec(reader, isAnalysisSkipped ? withSingleStep(parts) : parts, command);
+    return spec === null || issues.length > 0
+      ? { issues: sortByPosition(issues), ...commonFields }
+      : { spec, ...commonFields };
   }
-  // Treat an unknown command as `status`, which requires the least, so that other format errors are reported too.
-  const control = controlSpec(reading, parts, command ?? 'status');
-  const { fatal, harmless } = sorted(inOrder(issues), text, reading, command);
+  // An unknown command is parsed as `status`, which requires the fewest inputs, so that other format errors are
+  // reported too.
+  const control = controlSpec(reader, parts, command ?? 'status');
+  const { fatal, harmless } = splitIssuesByFatality(sortByPosition(issues), text, reader, command);
   if (control === null || command === null || fatal.length > 0)
-    return { issues: fatal.length > 0 ? fatal : harmless, ...common };
-  const ignored = harmless.map((issue) =>
-    asWarning({ ...issue, message: `${issue.message} (ignored by \`${word}\`)` }),
+    return { issues: fatal.length > 0 ? fatal : harmless, ...commonFields };
+  const ignoredErrors = harmless.map((issue) =>
+    asWarning({ ...issue, message: `${issue.message} (ignored by \`${commandWord}\`)` }),
   );
-  return { control, ...common, warnings: [...warnings, ...ignored] };
+  return { control, ...commonFields, warnings: [...warnings, ...ignoredErrors] };
 };
 
-const inOneStep = (parts: Parts): Parts => ({
+const withSingleStep = (parts: Parts): Parts => ({
   ...parts,
   skipsAnalysis: true,
   steps: [onlyStep(parts.splitBy === 'replicas' || parts.surroundings.promoteAt === 'last-step')],
 });
 
-const sorted = (issues: readonly ConfigFinding[], text: ConfigText, reading: Reading, command: CommandWord | null) => {
+const splitIssuesByFatality = (
+  issues: readonly ConfigFinding[],
+  text: ConfigText,
+  reader: Reading,
+  command: CommandWord | null,
+) => {
   if (command === null || !isControl(command) || !isUrgent(command)) return { fatal: issues, harmless: [] };
   const inputs = Object.keys(text.inputs).filter((name) => !isBlank(text.inputs[name]));
-  const reach = isEverywhere(reading, command) ? 'everywhere' : command === 'status' ? 'all' : 'one';
+  const scope = isEverywhere(reader, command) ? 'everywhere' : command === 'status' ? 'all' : 'one';
   const isFatal = ({ at }: ConfigFinding): boolean =>
     (command === 'status' && concernsPage(at, inputs)) ||
-    concernsTarget(at, { inputs, file: text.file?.path ?? null }, reach);
+    concernsTarget(at, { inputs, file: text.file?.path ?? null }, scope);
   return { fatal: issues.filter(isFatal), harmless: issues.filter((issue) => !isFatal(issue)) };
 };
 
-/** Parses inputs and config file into trees, and reports format errors. */
-const readTexts = (text: ConfigText, issues: ConfigFinding[], warn: Reading['warn']): Reading => {
+/**
+ * Parses the inputs and config file into YAML trees, reports format errors, and returns a reader for the merged values.
+ */
+const createConfigReader = (text: ConfigText, issues: ConfigFinding[], warn: Reading['warn']): Reading => {
   const file = text.file === null ? null : readFile(text.file, text.inputs);
   const fileIssue = text.fileIssue ?? null;
   if (fileIssue !== null) issues.push(fileIssue);
-  issues.push(...(file?.issues ?? []), ...inputNameIssues(text));
-  const inputs = inputTrees(text.inputs, issues);
-  const values = merge(inputs, file?.tree ?? null);
-  const broken = new Set<string>();
+  issues.push(...(file?.issues ?? []), ...checkUnknownInputs(text));
+  const inputs = parseInputTrees(text.inputs, issues);
+  const values = mergeInputsOverFile(inputs, file?.tree ?? null);
+  const typeErrorPaths = new Set<string>();
   for (const [name, { tree, source }] of values) {
-    const wrong = source === 'file' || YAML_INPUTS.includes(name) ? shapeIssues(name, tree) : [];
-    issues.push(...wrong.filter((issue) => !issues.some((other) => isSamePlace(issue, other))));
-    for (const issue of wrong) broken.add(issue.at.path);
+    const typeIssues = source === 'file' || YAML_INPUTS.includes(name) ? shapeIssues(name, tree) : [];
+    issues.push(...typeIssues.filter((issue) => !issues.some((other) => isSamePosition(issue, other))));
+    for (const issue of typeIssues) typeErrorPaths.add(issue.at.path);
   }
   return {
     given: (name) => values.get(name) ?? null,
@@ -163,24 +197,23 @@ const readTexts = (text: ConfigText, issues: ConfigFinding[], warn: Reading['war
       (file !== null && file.tree === null) ||
       inputs.get(name) === null,
     report: (place, message, rule = 'invalid-input') => issues.push(findingAt(rule, place, message)),
-    reportBlind: (...found) => issues.push(findingAt(...found)),
+    reportBlind: (...args) => issues.push(findingAt(...args)),
     warn,
     workspaceFile: text.workspaceFile ?? (() => ({ kind: 'missing' })),
     isOfJob: text.isOfJob ?? (() => false),
     findConversions: text.findConversions ?? (() => undefined),
     follows: text.follows === true,
-    broken: (path) => broken.has(path),
+    broken: (path) => typeErrorPaths.has(path),
   };
 };
 
-const isSamePlace = (one: ConfigFinding, other: ConfigFinding): boolean =>
-  one.where === other.where && one.at.path === other.at.path;
+const isSamePosition = (a: ConfigFinding, b: ConfigFinding): boolean => a.where === b.where && a.at.path === b.at.path;
 
-const inputNameIssues = (text: ConfigText): readonly ConfigFinding[] => {
-  const given = Object.keys(text.inputs).filter((name) => !isBlank(text.inputs[name]));
-  const names = INPUTS.map((one) => one.name);
-  const unknown = [...text.unknownInputs, ...given.filter((name) => inputNamed(name) === null)];
-  return unknown.map((name) =>
+const checkUnknownInputs = (text: ConfigText): readonly ConfigFinding[] => {
+  const setNames = Object.keys(text.inputs).filter((name) => !isBlank(text.inputs[name]));
+  const names = INPUTS.map((input) => input.name);
+  const unknownNames = [...text.unknownInputs, ...setNames.filter((name) => inputNamed(name) === null)];
+  return unknownNames.map((name) =>
     findingAt(
       'unknown-input',
       atInput(name),
@@ -191,12 +224,13 @@ const inputNameIssues = (text: ConfigText): readonly ConfigFinding[] => {
 
 const isBlank = (text: string | undefined): boolean => text === undefined || text.trim() === '';
 
-const inputTrees = (inputs: ConfigText['inputs'], issues: ConfigFinding[]): ReadonlyMap<string, Tree | null> => {
+const parseInputTrees = (inputs: ConfigText['inputs'], issues: ConfigFinding[]): ReadonlyMap<string, Tree | null> => {
   const trees = new Map<string, Tree | null>();
   for (const [name, text] of Object.entries(inputs)) {
     const definition = inputNamed(name);
     if (definition === null || isBlank(text)) continue;
-    // An image may have other text round it, and has words of its own for this.
+    // The `image` input is exempt, because it may have other text around the reference and has its own message for this
+    // mistake.
     if (name !== 'image' && LIST_AS_TEXT.test(text.trim())) {
       const message = `${quote(text)} is how GitHub renders an array or object. Wrap the expression in \`toJSON(…)\``;
       issues.push(findingAt('invalid-type', atInput(name), message));
@@ -205,45 +239,58 @@ const inputTrees = (inputs: ConfigText['inputs'], issues: ConfigFinding[]): Read
     }
     if (!YAML_INPUTS.includes(name)) trees.set(name, typedInput(name, text));
     else {
-      const parsed = parseYaml(name, text, name);
-      issues.push(...parsed.issues);
-      const bare = inputTree(name, '');
-      const empty = { ...bare, value: null, place: { ...bare.place, path: name } };
-      const tree = parsed.tree ?? (parsed.issues.length > 0 ? null : empty);
+      const parsedYaml = parseYaml(name, text, name);
+      issues.push(...parsedYaml.issues);
+      const blankTree = inputTree(name, '');
+      const nullTree = { ...blankTree, value: null, place: { ...blankTree.place, path: name } };
+      const tree = parsedYaml.tree ?? (parsedYaml.issues.length > 0 ? null : nullTree);
       trees.set(name, tree === null ? null : asList(name, tree));
     }
   }
   return trees;
 };
 
-/** An input wins over the file; `weights` as an input also over the `steps` of the file, and the other way round. */
-const merge = (inputs: ReadonlyMap<string, Tree | null>, file: MapTree | null): ReadonlyMap<string, Given> => {
+/**
+ * An input overrides the same key in the config file. A `weights` input also overrides the file's `steps`, and vice
+ * versa.
+ */
+const mergeInputsOverFile = (
+  inputs: ReadonlyMap<string, Tree | null>,
+  file: MapTree | null,
+): ReadonlyMap<string, Given> => {
   const values = new Map<string, Given>();
   for (const entry of file?.entries ?? []) {
-    const beaten = isReplaced(entry.key, [...inputs.keys()]);
-    if (!beaten)
+    const isOverridden = isReplaced(entry.key, [...inputs.keys()]);
+    if (!isOverridden)
       values.set(entry.key, { tree: asList(entry.key, normalisedChoice(entry.key, entry.value)), source: 'file' });
   }
   for (const [name, tree] of inputs) if (tree !== null) values.set(name, { tree, source: 'input' });
   return values;
 };
 
-const inOrder = (issues: readonly ConfigFinding[]): readonly ConfigFinding[] =>
+const sortByPosition = (issues: readonly ConfigFinding[]): readonly ConfigFinding[] =>
   [...issues].sort(
-    ({ at: one }, { at: other }) =>
-      (one.file < other.file ? -1 : one.file > other.file ? 1 : 0) ||
-      (one.line ?? 0) - (other.line ?? 0) ||
-      (one.column ?? 0) - (other.column ?? 0),
+    ({ at: a }, { at: b }) =>
+      (a.file < b.file ? -1 : a.file > b.file ? 1 : 0) ||
+      (a.line ?? 0) - (b.line ?? 0) ||
+      (a.column ?? 0) - (b.column ?? 0),
   );
 
 /**
- * Some errors do not apply under an external controller (`until` at one of its weights, a Rollout). Defer them until
- * the cluster has been read.
+ * Some errors do not apply if Flagger or Argo Rollouts runs the release, such as `until` at one of its weights, or a
+ * Rollout as `deployment`. Defers these errors until the cluster has been read.
  */
-export const unlessFollowed = (own: Extract<ConfigRead, { issues: unknown }>, other: ConfigRead): ConfigRead => {
-  if ('control' in other) return other.control.engine === 'none' ? own : other;
-  if (!('spec' in other)) return own;
-  const { followed, engine } = other.spec;
-  if (followed === undefined || engine === 'none' || (followed.foreign.length > 0 && !followed.isKindNamed)) return own;
-  return { ...other, spec: { ...other.spec, followed: { ...followed, otherwise: own.issues } } };
+export const unlessFollowed = (
+  rejection: Extract<ConfigRead, { issues: unknown }>,
+  controllerResult: ConfigRead,
+): ConfigRead => {
+  if ('control' in controllerResult) return controllerResult.control.engine === 'none' ? rejection : controllerResult;
+  if (!('spec' in controllerResult)) return rejection;
+  const { followed, engine } = controllerResult.spec;
+  if (followed === undefined || engine === 'none' || (followed.foreign.length > 0 && !followed.isKindNamed))
+    return rejection;
+  return {
+    ...controllerResult,
+    spec: { ...controllerResult.spec, followed: { ...followed, otherwise: rejection.issues } },
+  };
 };

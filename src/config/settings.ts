@@ -9,17 +9,25 @@ import { unquoted } from './text/quotes.ts';
 import { type Place, under } from './text/tree.ts';
 import { quote } from './text/words.ts';
 
-/** `@here`, `<@U123>` and `<!subteam^S123>` as Slack writes them. */
-const people = (text: string): string | null => {
-  const all = text
+/**
+ * Parses a list of Slack mentions. It also accepts Slack's own syntax, such as `@here`, `<@U123>` and
+ * `<!subteam^S123>`.
+ */
+const parseSlackMentions = (text: string): string | null => {
+  const mentions = text
     .split(/[\s,]+/)
-    .filter((one) => one !== '')
-    .map((one) => one.replace(/^<?[@!]?(?:subteam\^)?|>$/g, ''));
-  return all.length > 0 && all.every((one) => /^(?:here|channel|[UWS][A-Z\d]{6,20})$/.test(one)) ? all.join(' ') : null;
+    .filter((mention) => mention !== '')
+    .map((mention) => mention.replace(/^<?[@!]?(?:subteam\^)?|>$/g, ''));
+  return mentions.length > 0 && mentions.every((mention) => /^(?:here|channel|[UWS][A-Z\d]{6,20})$/.test(mention))
+    ? mentions.join(' ')
+    : null;
 };
 
-/** Nothing that was written is quoted: any of it may be a secret. */
-const FORMS: Readonly<
+/**
+ * The parser and error message for each kind of notification input. The messages never quote the value, which may be a
+ * secret.
+ */
+const NOTIFIER_VALUE_PARSERS: Readonly<
   Record<Exclude<ReceiverInput['form'], 'headers'>, readonly [read: (text: string) => string | null, expected: string]>
 > = {
   address: [
@@ -38,98 +46,105 @@ const FORMS: Readonly<
     'Expected one channel name or ID, such as `C0123456789`',
   ],
   people: [
-    people,
+    parseSlackMentions,
     'Slack mentions need IDs instead of names. Use `here`, `channel`, member IDs (`U…`) or group IDs (`S…`)',
   ],
 };
 
-const isSecret = (name: string): boolean => RECEIVER_INPUTS.some((one) => one.name === name && one.secret);
+const isSecretNotifierInput = (name: string): boolean =>
+  RECEIVER_INPUTS.some((input) => input.name === name && input.secret);
 
-/** A run without secrets, as Dependabot's are, must still release: only what the workflow itself lacks is a mistake. */
-const checkNeeds = (reading: Reading, { name, needs }: ReceiverInput, place: Place): void => {
-  if (needs.length === 0 || needs.some((other) => reading.given(other) !== null)) return;
-  const wanted = needs.map((other) => `\`${other}\``).join(' or ');
-  const hint = wanted.includes('channel')
+/**
+ * Checks that a notification input has the other inputs that it needs. A missing secret is only a warning, because runs
+ * without secrets, such as Dependabot's, must still release.
+ */
+const checkNotifierDependencies = (reader: Reading, { name, needs }: ReceiverInput, place: Place): void => {
+  if (needs.length === 0 || needs.some((other) => reader.given(other) !== null)) return;
+  const requiredNames = needs.map((other) => `\`${other}\``).join(' or ');
+  const hint = requiredNames.includes('channel')
     ? '. In YAML, `#` starts a comment, so write the channel name without it'
     : '';
-  if (needs.every(isSecret))
-    reading.warn(
+  if (needs.every(isSecretNotifierInput))
+    reader.warn(
       'notifier-secret-missing',
-      `\`${name}\` has no effect without ${wanted}. Check that the secret exists`,
+      `\`${name}\` has no effect without ${requiredNames}. Check that the secret exists`,
     );
-  else reading.report(place, `This input requires ${wanted}${hint}`);
+  else reader.report(place, `This input requires ${requiredNames}${hint}`);
 };
 
-const readValue = (
-  reading: Reading,
+const readNotifierValue = (
+  reader: Reading,
   { form, mistaken }: ReceiverInput,
-  written: string,
+  rawText: string,
   place: Place,
 ): string | null => {
   if (form === 'headers') return null;
-  const text = unquoted(written.trim()).replace(/^bearer\s+/i, '');
-  const [read, expected] = FORMS[form];
-  const known = mistaken.find(([pattern]) => pattern.test(text))?.[1];
-  const value = known === undefined ? read(text) : null;
-  if (value === null) reading.report(place, known ?? expected);
+  const text = unquoted(rawText.trim()).replace(/^bearer\s+/i, '');
+  const [parseValue, formatHint] = NOTIFIER_VALUE_PARSERS[form];
+  const knownMistake = mistaken.find(([pattern]) => pattern.test(text))?.[1];
+  const value = knownMistake === undefined ? parseValue(text) : null;
+  if (value === null) reader.report(place, knownMistake ?? formatHint);
   return value;
 };
 
-/** Spread into the settings. Empty if no notifications are configured. */
-const readReceivers = (reading: Reading): { readonly receivers?: ReceiverSettings } => {
+/** Returns the `receivers` field of the settings, or an empty object if no notifications are configured. */
+const readNotifierSettings = (reader: Reading): { readonly receivers?: ReceiverSettings } => {
   const values: Record<string, string> = {};
   const headers: Record<string, readonly Header[]> = {};
   for (const definition of RECEIVER_INPUTS) {
-    const tree = scalarOf(reading, definition.name);
+    const tree = scalarOf(reader, definition.name);
     if (tree === null) continue;
-    const value = readValue(reading, definition, tree.text, tree.place);
+    const value = readNotifierValue(reader, definition, tree.text, tree.place);
     if (value !== null) values[definition.name] = value;
-    if (definition.form === 'headers') headers[definition.name] = readHeaders(tree, reading.report) ?? [];
-    if (value !== null || definition.form === 'headers') checkNeeds(reading, definition, tree.place);
+    if (definition.form === 'headers') headers[definition.name] = readHeaders(tree, reader.report) ?? [];
+    if (value !== null || definition.form === 'headers') checkNotifierDependencies(reader, definition, tree.place);
   }
   return Object.keys(values).length === 0 ? {} : { receivers: { values, headers } };
 };
 
-/** Inputs that only the surroundings need: they say nothing about the rollout itself. */
+/** The inputs for cluster access, reporting and notifications. They do not affect how the rollout itself runs. */
 export interface Settings extends FleetSettings {
-  /** A path or the content, in whatever form it was pasted. null: it is looked for as kubectl does. */
+  /**
+   * The kubeconfig's path or content, in whatever form it was pasted. If it is null, the kubeconfig is located in the
+   * same way as by kubectl.
+   */
   readonly kubeconfig: string | null;
   readonly context: string | null;
-  /** null: comment and status are skipped with one warning. */
+  /** If the token is null, the pull request comment and the commit status are skipped with one warning. */
   readonly githubToken: string | null;
-  /** Absent: no input names one. */
+  /** The notification settings. Unset if no notification target is configured. */
   readonly receivers?: ReceiverSettings;
   readonly comment: Switch;
   readonly commitStatus: Switch;
-  /** What reports call the cluster; absent: nothing. */
+  /** The cluster's display name in reports. Unset if the user did not set `cluster-name`. */
   readonly clusterName?: string;
 }
 
 export type Switch = 'auto' | 'true' | 'false';
 
-const SWITCH = ['auto', 'true', 'false'] as const;
+const AUTO_SWITCH_VALUES = ['auto', 'true', 'false'] as const;
 
-export const readSettings = (reading: Reading): Settings => {
-  warnOfSources(reading);
-  const clusterName = readClusterName(reading);
+export const readSettings = (reader: Reading): Settings => {
+  warnOfSources(reader);
+  const clusterName = readClusterName(reader);
   return {
-    kubeconfig: textOf(reading, 'kubeconfig'),
-    context: textOf(reading, 'context'),
-    githubToken: textOf(reading, 'github-token'),
-    ...readReceivers(under('invalid-notifier', reading)),
-    comment: choiceOf(reading, 'comment', SWITCH, 'auto'),
-    commitStatus: choiceOf(reading, 'commit-status', SWITCH, 'auto'),
+    kubeconfig: textOf(reader, 'kubeconfig'),
+    context: textOf(reader, 'context'),
+    githubToken: textOf(reader, 'github-token'),
+    ...readNotifierSettings(under('invalid-notifier', reader)),
+    comment: choiceOf(reader, 'comment', AUTO_SWITCH_VALUES, 'auto'),
+    commitStatus: choiceOf(reader, 'commit-status', AUTO_SWITCH_VALUES, 'auto'),
     ...(clusterName === null ? {} : { clusterName }),
-    ...readFleet(reading, clusterName),
+    ...readFleet(reader, clusterName),
   };
 };
 
-/** null: none was given, or it was reported. */
-const readClusterName = (reading: Reading): string | null => {
-  const tree = scalarOf(reading, 'cluster-name');
+/** Returns null if `cluster-name` is unset or invalid. An invalid name is reported. */
+const readClusterName = (reader: Reading): string | null => {
+  const tree = scalarOf(reader, 'cluster-name');
   const name = tree?.text.trim() ?? '';
   if (tree === null || name === '') return null;
   if (isClusterName(name)) return name;
-  reading.report(tree.place, `Invalid cluster name ${quote(name)}. Use ${CLUSTER_NAME_RULE}`);
+  reader.report(tree.place, `Invalid cluster name ${quote(name)}. Use ${CLUSTER_NAME_RULE}`);
   return null;
 };

@@ -4,8 +4,8 @@ import { type Advice, adviceParts } from '../util/advice.ts';
 import type { Finding } from './finding.ts';
 
 /**
- * The next step for each reason, for messages that do not give one. null: there is nothing to do, or the message always
- * says it.
+ * The advice for each reason code, used when a message has no advice of its own. An entry is null if the user has
+ * nothing to do, or if the message always includes the advice.
  */
 const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   completed: null,
@@ -72,7 +72,7 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'internal-error': 'Please report it, with the log of this job',
 };
 
-const AFTER_SIGNAL: Readonly<Record<Cause, string | null>> = {
+const NEXT_STEP_BY_CAUSE: Readonly<Record<Cause, string | null>> = {
   'client-errors':
     'Fix the new version and release it. If the new statuses are intended, such as a login or a redirect, add `client-errors: false` to the preset for this release',
   unanswered: "Look for a deadlock or an exhausted connection pool in the canary's logs, and release the fixed version",
@@ -83,8 +83,11 @@ const AFTER_SIGNAL: Readonly<Record<Cause, string | null>> = {
     'Check whether stable recovered with the rollback. If it did, the new version overloads a shared dependency. If it did not, release again after the incident',
 };
 
-/** By reason code and `failed-metric`. */
-const AFTER_LOAD: ReadonlyMap<string, string> = new Map([
+/**
+ * The advice after a rollback caused by the `load` input's generated requests. The key is the reason code and the
+ * `failed-metric` output.
+ */
+const NEXT_STEP_BY_LOAD_METRIC: ReadonlyMap<string, string> = new Map([
   [
     'metric-no-data load: errors',
     'Check that the requests in `load` succeed and can reach the pods (`command: plan` tries them on stable), and release again',
@@ -99,23 +102,32 @@ const AFTER_LOAD: ReadonlyMap<string, string> = new Map([
   ],
 ]);
 
-/** The next step after a rollback. */
+/**
+ * Returns the advice to show after a rollback. Advice for the specific cause or metric takes precedence over advice for
+ * the reason code.
+ */
 export const nextStepAfter = ({ code, cause, metric }: Reason): string | null =>
-  (cause && AFTER_SIGNAL[cause]) ?? AFTER_LOAD.get(`${code} ${metric}`) ?? nextStep(code);
+  (cause && NEXT_STEP_BY_CAUSE[cause]) ?? NEXT_STEP_BY_LOAD_METRIC.get(`${code} ${metric}`) ?? nextStep(code);
 
-/** Every rollback report refers to this page. */
+/** Every rollback report links to this documentation page. */
 export const ROLLED_BACK_PAGE = 'docs/operate/rolled-back.md';
 
 export const nextStep = (code: ReasonCode): string | null => NEXT_STEPS[code];
 
-/** What to do about a finding: its own advice, else the next step for its reason. A warning may have none. */
+/**
+ * Returns a finding's own advice. An error without advice falls back to the default for its reason code, but a warning
+ * does not.
+ */
 export const adviceOf = ({ severity, code, advice }: Pick<Finding, 'severity' | 'code' | 'advice'>): Advice => {
-  const own = adviceParts(advice ?? '');
-  const hasOwn = own.text !== '' || own.toPaste !== '';
-  return hasOwn || severity !== 'error' ? own : { text: nextStep(code) ?? '', toPaste: '' };
+  const findingAdvice = adviceParts(advice ?? '');
+  const hasAdvice = findingAdvice.text !== '' || findingAdvice.toPaste !== '';
+  return hasAdvice || severity !== 'error' ? findingAdvice : { text: nextStep(code) ?? '', toPaste: '' };
 };
 
-/** As a sentence: the snippet to paste is in the job summary. */
+/**
+ * Formats advice as one line. If the advice includes a snippet to paste, the line points to the job summary instead of
+ * including it.
+ */
 export const adviceLine = ({ text, toPaste }: Advice): string => {
   const line = text.replace(/[:.]$/, '');
   if (toPaste === '') return line;

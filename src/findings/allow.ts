@@ -1,47 +1,60 @@
-// The input `allow`. It takes rule ids, and the words that errors offer (`NetworkPolicy/deny-all`, `drift`).
+// Applies the `allow` input. It accepts rule ids, and the values that error messages suggest, such as
+// `NetworkPolicy/deny-all` or `drift`.
 
 import { RULES } from './catalog/index.ts';
 import { type Finding, finding } from './finding.ts';
 import { METRIC_ALLOWANCES } from './metric-allowances.ts';
 import { sentence } from './sentence.ts';
 
-const entryFor = (name: string | undefined, allow: readonly string[]): string | undefined =>
+const findAllowEntry = (name: string | undefined, allow: readonly string[]): string | undefined =>
   allow.find((entry) => entry.toLowerCase() === name?.toLowerCase());
 
 export const isAllowed = (name: string | undefined, allow: readonly string[]): boolean =>
-  entryFor(name, allow) !== undefined;
+  findAllowEntry(name, allow) !== undefined;
 
-/** Errors that the user allows become warnings that say so. An error that offers no word is not allowed by its id either. */
+/**
+ * Downgrades the errors listed in `allow` to warnings, and notes that in their message. An error without an `allow`
+ * value cannot be downgraded, even by its rule id.
+ */
 export const allowing = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] =>
-  findings.map((found) => {
-    if (found.severity !== 'error' || found.allow === undefined) return found;
-    const allowedBy = entryFor(found.allow, allow) ?? entryFor(found.rule, allow);
+  findings.map((candidate) => {
+    if (candidate.severity !== 'error' || candidate.allow === undefined) return candidate;
+    const allowedBy = findAllowEntry(candidate.allow, allow) ?? findAllowEntry(candidate.rule, allow);
     if (allowedBy !== undefined)
       return {
-        ...found,
+        ...candidate,
         severity: 'warning',
         allowedBy,
-        message: `${found.message.replace(/\.$/, '')} (allowed by \`allow: ${allowedBy}\`).`,
+        message: `${candidate.message.replace(/\.$/, '')} (allowed by \`allow: ${allowedBy}\`).`,
       };
-    const way = `To continue with a warning, set \`allow: ${found.allow}\`.`;
-    return { ...found, advice: found.advice === null ? way : `${sentence(found.advice)} ${way}` };
+    const allowHint = `To continue with a warning, set \`allow: ${candidate.allow}\`.`;
+    return {
+      ...candidate,
+      advice: candidate.advice === null ? allowHint : `${sentence(candidate.advice)} ${allowHint}`,
+    };
   });
 
-/** Without the warnings whose id is allowed. One entry takes one step: an error that it made a warning stays visible. */
+/**
+ * Removes warnings whose rule id is listed in `allow`. An error that the same `allow` entry downgraded to a warning
+ * stays visible.
+ */
 export const withoutAcknowledged = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] =>
   findings.filter(({ severity, rule, allowedBy }) => {
-    const entry = entryFor(rule, allow);
+    const entry = findAllowEntry(rule, allow);
     return severity === 'error' || entry === undefined || entry === allowedBy;
   });
 
-/** Entries that no finding needed, so that a typo is noticed. Rule ids and the words of metrics may be needed on some days only. */
+/**
+ * Warns about `allow` entries that match no finding, so that typos are noticed. Rule ids and the `allow` values for
+ * metrics are exempt, because they may be needed in some runs only.
+ */
 export const unusedAllowances = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] => {
-  const known = [
+  const knownNames = [
     ...Object.keys(RULES),
     ...Object.values(METRIC_ALLOWANCES),
-    ...findings.flatMap((one) => one.allow ?? []),
+    ...findings.flatMap((candidate) => candidate.allow ?? []),
   ];
   return allow
-    .filter((entry) => !isAllowed(entry, known))
+    .filter((entry) => !isAllowed(entry, knownNames))
     .map((entry) => finding('allow-unused', 'allow', `\`${entry}\` does not match any finding in this run.`));
 };

@@ -3,17 +3,17 @@ import { adviceParts } from '../util/advice.ts';
 import { RULES, type RuleId } from './catalog/index.ts';
 import type { Rule, Severity } from './catalog/rule.ts';
 
-/** A place in the user's configuration. Line and column start at 1; null where the text has no lines (a single input). */
+/** A position in the user's inputs or config file. Line and column start at 1, and are null for a single-line input. */
 export interface Position {
-  /** The input (`weights`), or the config file's path relative to the workspace. */
+  /** The input's name, such as `weights`, or the config file's path relative to the workspace. */
   readonly file: string;
   readonly line: number | null;
   readonly column: number | null;
-  /** Where in the document: `metrics[1].max-increase`; '' at the top. */
+  /** The key path within the YAML document, such as `metrics[1].max-increase`. It is empty at the top level. */
   readonly path: string;
 }
 
-/** Why a warning expects a rollback. The first line of a plan names it. */
+/** The reason why a pre-flight warning predicts a rollback. It is shown in the first line of the `plan` report. */
 export type RollbackCause =
   | 'too-little-traffic'
   | 'pods-do-not-start'
@@ -25,60 +25,74 @@ export type RollbackCause =
 
 export interface RollbackRisk {
   readonly cause: RollbackCause;
-  /** false: the new version, or a cluster autoscaler, may still prevent it. */
+  /** False if the new version or a cluster autoscaler may still prevent the rollback. */
   readonly isCertain: boolean;
 }
 
-/** What a rule found before the first write. */
+/** An error, warning or note from a pre-flight rule, found before anything in the cluster is changed. */
 export interface Finding {
   readonly rule: RuleId;
   readonly severity: Severity;
   readonly code: ReasonCode;
   readonly message: string;
-  /** The object or input it is about: `Deployment shop/checkout`, `metrics[1]`. */
+  /** The Kubernetes object or input that the finding is about, such as `Deployment shop/checkout` or `metrics[1]`. */
   readonly where: string;
-  /** Only for findings about the configuration. */
+  /** The position in the inputs or config file. Set only for findings about the configuration. */
   readonly at?: Position;
-  /** What to do, or what to paste (a Role, a snippet). */
+  /** Instructions for fixing the problem, which may include a snippet to paste, such as a Role. */
   readonly advice: string | null;
-  /** What `allow` names to turn this error into a warning: `NetworkPolicy/deny-all`, `drift`. Absent: it cannot be allowed. */
+  /**
+   * The value to list in the `allow` input to downgrade this error to a warning, such as `NetworkPolicy/deny-all` or
+   * `drift`. Unset if the error cannot be downgraded.
+   */
   readonly allow?: string;
-  /** The entry of `allow` that has turned this error into a warning. */
+  /** The entry of the `allow` input that downgraded this error to a warning. */
   readonly allowedBy?: string;
-  /** A warning by which the rollout is expected to be rolled back, whatever the new version does. */
+  /** Set on a warning if the rollout is expected to be rolled back even when the new version is healthy. */
   readonly cannotSucceed?: true;
-  /** Set on a warning that predicts a rollback, so that a plan does not say that the version can be released. */
+  /**
+   * Set on a warning that predicts a rollback, so that the `plan` report does not call the version ready to release.
+   */
   readonly rollbackRisk?: RollbackRisk;
-  /** The problem is transient: `soon` certainly, `perhaps` if the pods are new. */
+  /**
+   * Set if the problem is transient. With `soon` it will certainly clear up, and with `perhaps` it may, for example
+   * once new pods have started.
+   */
   readonly passes?: 'soon' | 'perhaps';
-  /** Objects that bypass the route to stable's pods. With any of them, the canary never has all traffic. */
+  /**
+   * The objects that send traffic to stable's pods and bypass the weighted route. If there are any, the canary never
+   * gets all traffic.
+   */
   readonly beside?: readonly string[];
 }
 
-/** Severity and reason code are the rule's, unless `more` has others. */
+/** Creates a finding with the severity and reason code from the rule catalog, unless `overrides` replaces them. */
 export const finding = (
   rule: RuleId,
   where: string,
   message: string,
   advice: string | null = null,
-  more: Partial<Omit<Finding, 'rule' | 'where' | 'message' | 'advice'>> = {},
+  overrides: Partial<Omit<Finding, 'rule' | 'where' | 'message' | 'advice'>> = {},
 ): Finding => {
   const { severity, code }: Rule = RULES[rule];
-  return { rule, severity, code, where, message, advice, ...more };
+  return { rule, severity, code, where, message, advice, ...overrides };
 };
 
 export const hasErrors = (findings: readonly Finding[]): boolean =>
   findings.some(({ severity }) => severity === 'error');
 
-/** `message [rule-id]`, as actionlint prints it. */
+/** Appends the rule id in the format that actionlint uses: `message [rule-id]`. */
 export const withRuleId = (message: string, rule: string): string => `${message} [${rule}]`;
 
-/** `message [rule-id] → next`. */
-export const findingLine = ({ message, rule }: Pick<Finding, 'message' | 'rule'>, next: string): string =>
-  next === '' ? withRuleId(message, rule) : `${withRuleId(message.replace(/\.$/, ''), rule)} → ${next}`;
+/** Formats a finding as `message [rule-id] → next step`. */
+export const findingLine = ({ message, rule }: Pick<Finding, 'message' | 'rule'>, nextStep: string): string =>
+  nextStep === '' ? withRuleId(message, rule) : `${withRuleId(message.replace(/\.$/, ''), rule)} → ${nextStep}`;
 
-/** What a rollout keeps of a warning: what to do in the same line, and in lines of its own what is to be pasted. */
-export const warningText = (found: Finding): string => {
-  const { text, toPaste } = adviceParts(found.advice ?? '');
-  return `${findingLine(found, text)}${toPaste === '' ? '' : `\n${toPaste}`}`;
+/**
+ * Formats a warning as it is saved with the rollout. The advice follows on the same line, and any snippet to paste
+ * follows on its own lines.
+ */
+export const warningText = (warning: Finding): string => {
+  const { text, toPaste } = adviceParts(warning.advice ?? '');
+  return `${findingLine(warning, text)}${toPaste === '' ? '' : `\n${toPaste}`}`;
 };

@@ -1,14 +1,17 @@
 /**
- * What `allow` takes beside the names of checks: a user knows of a metric what its series cannot tell. They may be needed
- * on some days only.
+ * The `allow` values that override pre-flight checks of metrics, for cases where the user knows more than the series
+ * show. They may be needed in some runs only.
  */
 export const METRIC_ALLOWANCES = {
-  /** Series that come with the first failure, under labels that no other series has. */
+  /** Accepts a selector whose series and labels only appear with the first failed request. */
   unseen: 'unseen-series',
-  /** Stable really fails, and its cure is released. */
+  /** Accepts a stable version that really fails most requests, so that a fix can be released. */
   failing: 'failing-stable',
-  /** It counts, whatever it is called. */
+  /** Accepts a series as a counter although it looks like a gauge or a recorded rate. */
   gauge: 'not-a-counter',
-  /** The gate is right, although stable's value suggests another unit, direction or selector. */
+  /**
+   * Accepts a metric's threshold although stable's value suggests a wrong unit, swapped `min` and `max`, or a wrong
+   * selector.
+   */
   gate: 'unusual-gate',
 } as const;

@@ -1,12 +1,12 @@
-// Findings about the configuration, which have a position in it.
+// Creates and formats findings that point to a position in the inputs or the config file.
 import type { RuleId } from './catalog/index.ts';
 import { type Finding, finding, type Position, withRuleId } from './finding.ts';
 
 export type ConfigFinding = Finding & { readonly rule: RuleId; readonly at: Position };
 
-export const hasPosition = (found: Finding): found is ConfigFinding => found.at !== undefined;
+export const hasPosition = (candidate: Finding): candidate is ConfigFinding => candidate.at !== undefined;
 
-/** `.github/canary.yml:14:9`, or the input's name. */
+/** Formats a position as `.github/canary.yml:14:9`, or as just the input's name if it has no line. */
 export const positionText = ({ file, line, column }: Position): string =>
   [file, ...(line === null ? [] : [line, ...(column === null ? [] : [column])])].join(':');
 
@@ -16,17 +16,19 @@ export const findingAt = (rule: RuleId, at: Position, message: string): ConfigFi
   at,
 });
 
-/** The position of an input as a whole, or of one that is missing. */
+/** Returns a position without line or column, for a finding about a whole input or a missing input. */
 export const atInput = (name: string): Position => ({ file: name, line: null, column: null, path: '' });
 
 export const asWarning = (error: Finding): Finding => ({ ...error, severity: 'warning' });
 
-// A line break or an escape sequence in a message would start a line of its own, which the runner may read as a command.
-const CONTROL = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
+// A line break or escape sequence in a message could start a new log line, which the GitHub runner may interpret as a
+// workflow command.
+const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
 
 /**
- * `.github/canary.yml:14:9: message [rule-id]` on one line, or `message [rule-id]` without a position. `::` at the start of a
- * line is the caller's concern: a path or an input's name stands there.
+ * Formats a finding on one line as `.github/canary.yml:14:9: message [rule-id]`, or as `message [rule-id]` if it has no
+ * position. The line starts with a path or an input's name, so the caller must guard against a leading `::`, which
+ * marks a workflow command.
  */
 export const renderFinding = ({ at, message, rule }: Finding): string =>
-  withRuleId(at === undefined ? message : `${positionText(at)}: ${message}`.replace(CONTROL, ' '), rule);
+  withRuleId(at === undefined ? message : `${positionText(at)}: ${message}`.replace(CONTROL_CHARACTERS, ' '), rule);

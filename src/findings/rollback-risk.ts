@@ -5,7 +5,10 @@ export const predictingRollback = (finding: Finding, cause: RollbackCause, isCer
   rollbackRisk: { cause, isCertain },
 });
 
-/** Warnings about metrics have their own marks: `cannotSucceed`, or the code with which the rollout would end. */
+/**
+ * Returns the rollback that a finding predicts, or null. Metric warnings have no `rollbackRisk` field, so their risk is
+ * derived from `cannotSucceed` and the reason code.
+ */
 export const rollbackRiskOf = (finding: Finding): RollbackRisk | null => {
   if (finding.rollbackRisk) return finding.rollbackRisk;
   if (finding.code === 'metric-failed') return { cause: 'metric', isCertain: finding.cannotSucceed === true };

@@ -1,9 +1,9 @@
 import type { Finding } from './finding.ts';
 
-/** A finding without `severity` is a warning. */
+/** A finding as it is saved in the rollout state. If `severity` is unset, it is a warning. */
 type SavedFinding = Record<'rule' | 'where' | 'message', string> & { readonly severity?: 'note' };
 
-/** The pre-flight warnings and notes that a rollout saves, for `result` and the report. */
+/** Reduces pre-flight warnings and notes to the fields that a rollout saves for the `result` output and the report. */
 export const savedFindings = (findings: readonly Finding[]): readonly SavedFinding[] =>
   findings.map(({ rule = '', where, message, severity }) => ({
     rule,

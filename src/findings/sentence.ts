@@ -1,8 +1,14 @@
-/** A first word with a hyphen, dot, slash or digit is a name, and keeps its case. */
-const PLAIN_WORD = /^[a-z](?=[a-z']*[ ,])/;
+/**
+ * Matches the first letter of an ordinary word. A first word with a hyphen, dot, slash or digit is an identifier, and
+ * must not be capitalised.
+ */
+const FIRST_LETTER_OF_PLAIN_WORD = /^[a-z](?=[a-z']*[ ,])/;
 
-/** A clause from a router, a preset or the API client as a sentence. Text that ends in a snippet gets no full stop. */
+/**
+ * Capitalises a message fragment from a router, a preset or the API client, and adds a full stop. Multi-line text ends
+ * in a snippet, so it gets no full stop.
+ */
 export const sentence = (clause: string): string => {
-  const text = clause.replace(PLAIN_WORD, (letter) => letter.toUpperCase());
+  const text = clause.replace(FIRST_LETTER_OF_PLAIN_WORD, (letter) => letter.toUpperCase());
   return /[.?!]$|\n/.test(text) ? text : `${text}.`;
 };

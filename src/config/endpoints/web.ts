@@ -10,22 +10,28 @@ import { quote } from '../text/words.ts';
 
 const SECRET_PARAMETER = /[?&](?:[\w-]*(?:token|secret|password|signature|api[-_]?key)|auth|pass|sig)=/i;
 
-/** Why a URL is invalid. The URL is never quoted. */
+/**
+ * Explains why a metric's URL is invalid, or returns null. The message never quotes the URL, which may hold
+ * credentials.
+ */
 export const urlProblem = (url: string): string | null => {
   if (/^\w+:\/\/[^/?]*@/.test(url) || SECRET_PARAMETER.test(url))
     return 'The URL must not contain credentials, because it is saved with the rollout. Pass them in `web-headers`';
-  const isKnown = serviceAddress(url) !== null || (/^https?:\/\/[^/]/i.test(url) && URL.canParse(url));
-  if (!isKnown) return 'Invalid URL. Use `https://…`, `http://…` or `service://NAMESPACE/NAME:PORT/PATH`';
+  const isSupportedUrl = serviceAddress(url) !== null || (/^https?:\/\/[^/]/i.test(url) && URL.canParse(url));
+  if (!isSupportedUrl) return 'Invalid URL. Use `https://…`, `http://…` or `service://NAMESPACE/NAME:PORT/PATH`';
   return climbs(url) || url.includes('#') ? 'The URL must not contain `..`, `\\` or `#`. Use the resolved path' : null;
 };
 
-/** Nothing, where it is not given or something of it is wrong and reported. */
-export const readWeb = (reading: Reading): Pick<SourcesSpec, 'web'> => {
-  const { report } = reading;
+/**
+ * Reads the `web`, `web-headers` and `web-ca` inputs. Returns an empty object if `web` is unset or any of them is
+ * invalid.
+ */
+export const readWeb = (reader: Reading): Pick<SourcesSpec, 'web'> => {
+  const { report } = reader;
   const [address, headersTree, caTree] = [
-    scalarOf(reading, 'web'),
-    scalarOf(reading, 'web-headers'),
-    scalarOf(reading, 'web-ca'),
+    scalarOf(reader, 'web'),
+    scalarOf(reader, 'web-headers'),
+    scalarOf(reader, 'web-ca'),
   ];
   const headers = headersTree === null ? [] : readHeaders(headersTree, report);
   const ca = caTree === null ? null : readCertificates(caTree, report);
@@ -35,41 +41,44 @@ export const readWeb = (reading: Reading): Pick<SourcesSpec, 'web'> => {
     return {};
   }
   const url = address.text.trim().replace(/\/+$/, '');
-  const isLost = serviceAddress(url) !== null && (ca !== null || headers?.some(([name]) => KEPT.test(name)));
-  const wrong = [
+  const isDroppedByProxy = serviceAddress(url) !== null && (ca !== null || headers?.some(([name]) => KEPT.test(name)));
+  const errors = [
     urlProblem(url),
     /[?{]/.test(url) && "`web` cannot contain query parameters or placeholders. Put them in the metric's `url`",
-    isLost &&
+    isDroppedByProxy &&
       'The API server proxies `service://` requests and does not forward `web-ca` or `Authorization`. Use another header, or an `https://…` URL',
   ].filter((message) => typeof message === 'string');
-  for (const message of wrong) report(address.place, message);
-  if (wrong.length > 0 || headers === null || (caTree !== null && ca === null)) return {};
+  for (const message of errors) report(address.place, message);
+  if (errors.length > 0 || headers === null || (caTree !== null && ca === null)) return {};
   if (goesInClear(url, headers))
-    reading.warn('credentials-over-http', 'Credentials are sent to `web` unencrypted, over `http://`');
+    reader.warn('credentials-over-http', 'Credentials are sent to `web` unencrypted, over `http://`');
   return { web: { url, headers, ca } };
 };
 
-/** Each `url` below `web` as a path: so a job that resumes the rollout knows that it needs `web` too. */
+/**
+ * Rewrites each metric `url` under the `web` base URL as a path, so that a job that resumes the rollout knows that it
+ * needs `web` too.
+ */
 export const belowWeb = (
-  reading: Reading,
+  reader: Reading,
   metrics: readonly AskedMetric[],
   web: WebSpec | undefined,
 ): readonly AskedMetric[] => {
-  const all = metrics.map((metric): AskedMetric => {
+  const relativeMetrics = metrics.map((metric): AskedMetric => {
     const { endpoint } = metric;
     return endpoint?.kind === 'web' && web !== undefined && endpoint.url.startsWith(`${web.url}/`)
       ? { ...metric, endpoint: { ...endpoint, url: endpoint.url.slice(web.url.length) } }
       : metric;
   });
-  const below = all.find(
+  const metricNeedingWeb = relativeMetrics.find(
     ({ endpoint }) => endpoint?.kind === 'web' && (endpoint.url.startsWith('/') || (web && isBelow(endpoint.url, web))),
   );
-  if (below !== undefined && reading.given('web') === null)
-    reading.report(
+  if (metricNeedingWeb !== undefined && reader.given('web') === null)
+    reader.report(
       atInput('web'),
-      `\`web\` is missing, and the \`url\` of metric ${quote(below.name)} is only a path. Add \`web: https://HOST\`, or use a full URL`,
+      `\`web\` is missing, and the \`url\` of metric ${quote(metricNeedingWeb.name)} is only a path. Add \`web: https://HOST\`, or use a full URL`,
     );
-  if (below === undefined && web !== undefined)
-    reading.warn('web-unused', "`web` is unused, because no metric's `url` is under it");
-  return all;
+  if (metricNeedingWeb === undefined && web !== undefined)
+    reader.warn('web-unused', "`web` is unused, because no metric's `url` is under it");
+  return relativeMetrics;
 };

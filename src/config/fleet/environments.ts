@@ -4,35 +4,42 @@ import { quote, suggestion } from '../text/words.ts';
 
 export const ENVIRONMENTS = 'environments';
 
-/** Each is read in every run. */
-const MOST = 100;
+/** The number of environments is limited because every run validates all of them. */
+const MAX_ENVIRONMENTS = 100;
 
 export interface Environment {
   readonly name: string;
-  /** With the paths that they would have at the top of the file. */
+  /** The overriding entries, with the key paths that they would have at the top level of the config file. */
   readonly entries: readonly Entry[];
 }
 
 export interface Environments {
   readonly all: readonly Environment[];
   /**
-   * The overrides of the selected environment; empty if none is selected. null: it does not exist, which is reported.
+   * The overrides of the selected environment, or an empty list if none is selected. Null if the selected environment
+   * does not exist, which is reported.
    */
   readonly chosen: readonly Entry[] | null;
   readonly issues: readonly ConfigFinding[];
 }
 
-/** GitHub's own environments, whose name is usually passed on, do not differ by their capitals either. */
-export const isSameName = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();
+/**
+ * Environment names are compared case-insensitively, like those of GitHub environments, whose name is usually passed
+ * in.
+ */
+export const isSameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
 
 export const isEmpty = (tree: Tree): boolean => tree.kind === 'scalar' && tree.value === null;
 
 export const overridesOf = ({ key, value }: Entry): Environment => {
-  const own = relocated(value, (place) => ({ ...place, path: place.path.slice(value.place.path.length + 1) }));
-  return { name: key, entries: own.kind === 'map' ? own.entries : [] };
+  const relocatedTree = relocated(value, (place) => ({
+    ...place,
+    path: place.path.slice(value.place.path.length + 1),
+  }));
+  return { name: key, entries: relocatedTree.kind === 'map' ? relocatedTree.entries : [] };
 };
 
-const formIssues = (tree: Tree): readonly ConfigFinding[] => {
+const checkEnvironmentsShape = (tree: Tree): readonly ConfigFinding[] => {
   if (tree.kind !== 'map' || tree.entries.length === 0)
     return [
       findingAt(
@@ -41,12 +48,12 @@ const formIssues = (tree: Tree): readonly ConfigFinding[] => {
         'Expected a map of environments by name, such as `staging: { weights: 50 }`',
       ),
     ];
-  if (tree.entries.length > MOST)
+  if (tree.entries.length > MAX_ENVIRONMENTS)
     return [
       findingAt(
         'invalid-environment',
         tree.place,
-        `Too many environments (${tree.entries.length}). The maximum is ${MOST}`,
+        `Too many environments (${tree.entries.length}). The maximum is ${MAX_ENVIRONMENTS}`,
       ),
     ];
   return tree.entries.flatMap(({ key, place, value }, index) => {
@@ -64,37 +71,49 @@ const formIssues = (tree: Tree): readonly ConfigFinding[] => {
 };
 
 /**
- * `name` is '' if none is selected. If the file has no environments, any name is valid and only labels deployment
- * records.
+ * Reads `environments` from the config file and selects the one called `name`, which is empty if none is requested. If
+ * the file has no environments, any name is valid and only labels deployment records.
  */
 export const environmentsIn = (file: MapTree, name: string): Environments => {
   const tree = entryOf(file, ENVIRONMENTS)?.value;
   if (tree === undefined) return { all: [], chosen: [], issues: [] };
-  const issues = formIssues(tree);
-  const all = tree.kind === 'map' ? tree.entries.slice(0, MOST).map(overridesOf) : [];
-  const chosen = name === '' ? [] : (all.find((one) => isSameName(one.name, name))?.entries ?? null);
-  if (chosen !== null || all.length === 0) return { all, chosen, issues };
-  const known = all.map((one) => one.name);
-  const message = `\`${file.place.file}\` has no environment ${quote(name)}${suggestion(name, known)}`;
-  return { all, chosen, issues: [...issues, findingAt('invalid-environment', atInput('environment'), message)] };
+  const issues = checkEnvironmentsShape(tree);
+  const environments = tree.kind === 'map' ? tree.entries.slice(0, MAX_ENVIRONMENTS).map(overridesOf) : [];
+  const selectedEntries =
+    name === '' ? [] : (environments.find((environment) => isSameName(environment.name, name))?.entries ?? null);
+  if (selectedEntries !== null || environments.length === 0)
+    return { all: environments, chosen: selectedEntries, issues };
+  const knownNames = environments.map((environment) => environment.name);
+  const message = `\`${file.place.file}\` has no environment ${quote(name)}${suggestion(name, knownNames)}`;
+  return {
+    all: environments,
+    chosen: selectedEntries,
+    issues: [...issues, findingAt('invalid-environment', atInput('environment'), message)],
+  };
 };
 
-/** Whether a key gives way to one of these: its namesake, or the other way to write the steps. */
-export const isReplaced = (key: string, by: readonly string[]): boolean =>
-  by.includes(key) ||
-  (key === 'steps' && by.includes('weights')) ||
-  (['weights', 'interval', 'strategy', 'keep-stable'].includes(key) && by.includes('steps'));
+/**
+ * Returns true if a key is overridden by the same key, or by the alternative way to define steps (`steps` versus
+ * `weights`).
+ */
+export const isReplaced = (key: string, overridingKeys: readonly string[]): boolean =>
+  overridingKeys.includes(key) ||
+  (key === 'steps' && overridingKeys.includes('weights')) ||
+  (['weights', 'interval', 'strategy', 'keep-stable'].includes(key) && overridingKeys.includes('steps'));
 
 /**
- * The file's keys with the environment applied. Only an explicit `null` unsets a key: an empty `metrics:` is a
- * mistake, and must not disable analysis.
+ * Applies an environment's or service's overrides to the base entries. Only an explicit `null` unsets a key, because an
+ * empty `metrics:` is a mistake that must not disable analysis.
  */
-export const overlaid = (base: readonly Entry[], own: readonly Entry[], text: string): readonly Entry[] => {
+export const overlaid = (base: readonly Entry[], overrides: readonly Entry[], text: string): readonly Entry[] => {
   const lines = text.split('\n');
-  const isNull = ({ value }: Entry): boolean =>
+  const isExplicitNull = ({ value }: Entry): boolean =>
     isEmpty(value) &&
     /^(?:null|~)/i.test(lines[(value.place.line ?? 0) - 1]?.slice((value.place.column ?? 1) - 1) ?? '');
-  const set = own.filter((entry) => !isNull(entry));
-  const keys = set.map(({ key }) => key);
-  return [...base.filter(({ key }) => !isReplaced(key, keys) && !own.some((one) => one.key === key)), ...set];
+  const setEntries = overrides.filter((entry) => !isExplicitNull(entry));
+  const keys = setEntries.map(({ key }) => key);
+  return [
+    ...base.filter(({ key }) => !isReplaced(key, keys) && !overrides.some((override) => override.key === key)),
+    ...setEntries,
+  ];
 };

@@ -8,48 +8,61 @@ import { SERVICES } from './services.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
-interface Written {
+interface RawConfig {
   readonly inputs: Inputs;
   readonly file: ConfigFile | null;
 }
 
-/** The mistakes of the file with these inputs, where whatever is not given may be given elsewhere. */
-type IssuesWith = (inputs: Inputs, file: ConfigFile) => readonly ConfigFinding[];
+/**
+ * Returns the config file's errors for these inputs. Missing inputs are not errors, because another job may set them.
+ */
+type PartialConfigValidator = (inputs: Inputs, file: ConfigFile) => readonly ConfigFinding[];
 
-const isAmong = (issue: ConfigFinding, issues: readonly ConfigFinding[]): boolean =>
+const hasIssueAtSamePosition = (issue: ConfigFinding, issues: readonly ConfigFinding[]): boolean =>
   issues.some(({ where }) => where === issue.where);
 
-/** One service in one environment, as another job would read the file. */
-interface Variant {
+/** One combination of service and environment, as another job would select it from the config file. */
+interface ConfigVariant {
   readonly selectedBy: Inputs;
   readonly overrides: readonly Entry[];
-  /** How it differs from this job; '': it does not. */
+  /**
+   * Names the service and environment where they differ from this job's. It is empty for this job's own combination.
+   */
   readonly label: string;
 }
 
-/** This job's environment comes first, so that a service's error names an environment only if it depends on one. */
-const variantsOf = (
-  { environments = [], services = [], service: own }: FileRead,
+/**
+ * Lists every combination of service and environment. This job's environment comes first, so that a service's error
+ * names an environment only if it is specific to that environment.
+ */
+const listConfigVariants = (
+  { environments = [], services = [], service: currentService }: FileRead,
   inputs: Inputs,
-): readonly Variant[] => {
-  const chosen = requestedEnvironment(inputs);
-  const names = [chosen, ...environments.map(({ name }) => name).filter((name) => !isSameName(name, chosen))];
-  const inOrder = own === undefined ? services : [own, ...services.filter((one) => one !== own)];
+): readonly ConfigVariant[] => {
+  const currentEnvironment = requestedEnvironment(inputs);
+  const names = [
+    currentEnvironment,
+    ...environments.map(({ name }) => name).filter((name) => !isSameName(name, currentEnvironment)),
+  ];
+  const orderedServices =
+    currentService === undefined
+      ? services
+      : [currentService, ...services.filter((service) => service !== currentService)];
   return names.flatMap((environment) =>
-    (inOrder.length === 0 ? [undefined] : inOrder).map((service) => {
-      const other = service === own ? undefined : service;
+    (orderedServices.length === 0 ? [undefined] : orderedServices).map((service) => {
+      const otherService = service === currentService ? undefined : service;
       const layers = [...environments, ...(service?.environments ?? [])].filter(({ name }) =>
         isSameName(name, environment),
       );
       return {
         selectedBy: {
           environment,
-          ...(service && { deployment: other?.name ?? (inputs['deployment'] || service.name) }),
+          ...(service && { deployment: otherService?.name ?? (inputs['deployment'] || service.name) }),
         },
-        overrides: [...layers, ...(other === undefined ? [] : [other])].flatMap(({ entries }) => entries),
+        overrides: [...layers, ...(otherService === undefined ? [] : [otherService])].flatMap(({ entries }) => entries),
         label: [
-          ...(other === undefined ? [] : [`service ${quote(other.name)}`]),
-          ...(environment === chosen ? [] : [`environment ${quote(environment)}`]),
+          ...(otherService === undefined ? [] : [`service ${quote(otherService.name)}`]),
+          ...(environment === currentEnvironment ? [] : [`environment ${quote(environment)}`]),
         ].join(', '),
       };
     }),
@@ -57,46 +70,51 @@ const variantsOf = (
 };
 
 /**
- * Another job may have other inputs or generate its manifest. So an error counts only if it occurs both with the file
- * alone and with this job's inputs.
+ * Validates the config file for another service or environment. That job may have other inputs or generate its
+ * manifest, so an error counts only if it occurs both with and without this job's inputs.
  */
-const issuesOf = (
-  { selectedBy, overrides }: Variant,
+const checkConfigVariant = (
+  { selectedBy, overrides }: ConfigVariant,
   inputs: Inputs,
   file: ConfigFile,
-  read: IssuesWith,
+  validate: PartialConfigValidator,
 ): readonly ConfigFinding[] => {
-  const there = { command: 'plan', ...selectedBy, 'config-keys': inputs['config-keys'] ?? '' };
-  const alone = read(there, file).filter(({ at }) => at.file === file.path && at.path !== 'manifest');
-  if (alone.length === 0) return [];
+  const variantInputs = { command: 'plan', ...selectedBy, 'config-keys': inputs['config-keys'] ?? '' };
+  const fileOnlyIssues = validate(variantInputs, file).filter(
+    ({ at }) => at.file === file.path && at.path !== 'manifest',
+  );
+  if (fileOnlyIssues.length === 0) return [];
   const keys = overrides.map(({ key }) => key);
-  const kept = Object.entries(inputs).filter(([key]) => !isReplaced(key, keys));
-  const together = read({ ...Object.fromEntries(kept), ...there }, file);
-  return alone.filter((issue) => isAmong(issue, together));
+  const keptInputs = Object.entries(inputs).filter(([key]) => !isReplaced(key, keys));
+  const issuesWithInputs = validate({ ...Object.fromEntries(keptInputs), ...variantInputs }, file);
+  return fileOnlyIssues.filter((issue) => hasIssueAtSamePosition(issue, issuesWithInputs));
 };
 
 /**
- * Errors in the other environments and services, excluding those in `known`. They block `run` and `plan`, but no other
- * command.
+ * Finds errors in the config file's other environments and services, excluding those in `known`. They block `run` and
+ * `plan`, and are only warnings for other commands.
  */
 export const otherEnvironments = (
-  { inputs, file: written }: Written,
+  { inputs, file: rawFile }: RawConfig,
   { command, known }: { readonly command: string | null; readonly known: readonly ConfigFinding[] },
-  read: IssuesWith,
+  validate: PartialConfigValidator,
 ): { readonly issues: readonly ConfigFinding[]; readonly warnings: readonly Finding[] } => {
-  if (written === null || ![ENVIRONMENTS, SERVICES].some((key) => written.text.includes(key)))
+  if (rawFile === null || ![ENVIRONMENTS, SERVICES].some((key) => rawFile.text.includes(key)))
     return { issues: [], warnings: [] };
-  const file = { ...written, parsed: parseYaml(written.path, written.text, '') };
-  const whole = readFile(file, inputs);
-  const [all, chosen] = [whole.environments ?? [], requestedEnvironment(inputs)];
+  const file = { ...rawFile, parsed: parseYaml(rawFile.path, rawFile.text, '') };
+  const fileResult = readFile(file, inputs);
+  const [environments, currentEnvironment] = [fileResult.environments ?? [], requestedEnvironment(inputs)];
   const issues: ConfigFinding[] = [];
-  for (const one of variantsOf(whole, inputs).filter(({ label }) => label !== '')) {
-    const news = issuesOf(one, inputs, file, read).filter((issue) => !isAmong(issue, [...known, ...issues]));
-    issues.push(...news.map((issue) => ({ ...issue, message: `In ${one.label}: ${issue.message}` })));
+  for (const variant of listConfigVariants(fileResult, inputs).filter(({ label }) => label !== '')) {
+    const newIssues = checkConfigVariant(variant, inputs, file, validate).filter(
+      (issue) => !hasIssueAtSamePosition(issue, [...known, ...issues]),
+    );
+    issues.push(...newIssues.map((issue) => ({ ...issue, message: `In ${variant.label}: ${issue.message}` })));
   }
-  const names = listed(all.map(({ name }) => name));
-  const isUnchosen = chosen === '' && all.length > 0 && ['run', 'plan', 'rollback'].includes(command ?? '');
-  const warnings = isUnchosen
+  const names = listed(environments.map(({ name }) => name));
+  const isEnvironmentMissing =
+    currentEnvironment === '' && environments.length > 0 && ['run', 'plan', 'rollback'].includes(command ?? '');
+  const warnings = isEnvironmentMissing
     ? [
         finding(
           'environment-not-chosen',

@@ -1,6 +1,11 @@
-// The JSON Schema of `environments` and `services`, whose keys are those at the top of the config file.
+// Builds the JSON Schema for the config file's `environments` and `services`, whose entries accept the same keys as the
+// top level.
 
-const overrides = (description: string, keys: readonly string[], more: object = {}): object => ({
+const buildOverrideMapSchema = (
+  description: string,
+  keys: readonly string[],
+  extraProperties: object = {},
+): object => ({
   description,
   type: 'object',
   minProperties: 1,
@@ -9,23 +14,26 @@ const overrides = (description: string, keys: readonly string[], more: object = 
     additionalProperties: false,
     properties: {
       ...Object.fromEntries(keys.map((key) => [key, { anyOf: [{ $ref: `#/properties/${key}` }, { type: 'null' }] }])),
-      ...more,
+      ...extraProperties,
     },
   },
 });
 
 export const overridesSchemas = (keys: readonly string[]): Readonly<Record<string, object>> => {
-  const ofService = keys.filter((key) => key !== 'deployment');
+  const serviceKeys = keys.filter((key) => key !== 'deployment');
   return {
-    environments: overrides(
+    environments: buildOverrideMapSchema(
       'Overrides per environment, selected by the `environment` input. `null` unsets a key.',
       keys,
     ),
-    services: overrides(
+    services: buildOverrideMapSchema(
       'Overrides per Deployment, selected by the `deployment` input. `null` unsets a key.',
-      ofService,
+      serviceKeys,
       {
-        environments: overrides('Overrides for this service in one of the top-level `environments`.', ofService),
+        environments: buildOverrideMapSchema(
+          'Overrides for this service in one of the top-level `environments`.',
+          serviceKeys,
+        ),
       },
     ),
   };

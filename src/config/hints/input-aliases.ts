@@ -1,8 +1,11 @@
 import { INPUTS } from '../inputs/inputs.ts';
 import { nearest } from '../text/words.ts';
 
-/** What other tools that deploy call their settings, without capitals and marks, and what takes their place. */
-const INSTEAD: readonly (readonly [names: RegExp, advice: string])[] = [
+/**
+ * Input names of other deployment tools, lowercased and without `-` or `_`, with advice on which input to use instead.
+ */
+const ADVICE_BY_ALIAS: readonly (readonly [names: RegExp, advice: string])[] = [
+  // The first aliases are inputs of the Azure/k8s-deploy action:
   // https://github.com/Azure/k8s-deploy/blob/main/action.yml
   [/^percentage$/, "Use `weights` to set the canary's share of traffic"],
   [/^trafficsplitmethod$/, 'Use `route` to choose how traffic is split'],
@@ -28,6 +31,7 @@ const INSTEAD: readonly (readonly [names: RegExp, advice: string])[] = [
     'Use `kubeconfig`, which accepts a path, YAML or base64',
   ],
   [/^(?:prometheus(?:url|address|server)|metricsserver)$/, "Use `prometheus` for the metrics provider's URL"],
+  // Some tools take the cluster's URL, CA certificate and token as separate settings:
   // https://github.com/danielgormly/drone-plugin-kube/issues/10
   [
     /^(?:kube(?:rnetes)?|k8s|cluster|api)?(?:server(?:url)?|host|ca(?:cert|data)?|cert(?:ificate)?(?:authority)?(?:data)?)$|^(?:kube(?:rnetes)?|k8s|cluster)(?:url|token|secret)$/,
@@ -36,8 +40,8 @@ const INSTEAD: readonly (readonly [names: RegExp, advice: string])[] = [
   [/^token$/, 'Use `github-token` for GitHub, or `kubeconfig` for the cluster'],
 ];
 
-/** Workflows make up names of their own, and a word in them says what they are about. */
-const TOPICS: typeof INSTEAD = [
+/** Users also invent input names. A keyword in such a name shows which real input to recommend. */
+const ADVICE_BY_KEYWORD: typeof ADVICE_BY_ALIAS = [
   [
     /insecure|skiptls|tlsverify|verifyssl/,
     "TLS certificates are always verified. Put the CA for Prometheus in `prometheus-ca`, and the cluster's CA in `kubeconfig`",
@@ -50,22 +54,28 @@ const TOPICS: typeof INSTEAD = [
   [/^prometheus(?:token|bearer|user|password|auth)/, 'Use `prometheus-headers` for Prometheus credentials'],
 ];
 
-/** `. ADVICE` for an input of another tool; null if there is no advice. */
+/**
+ * Returns advice to append to the error for an unknown input that comes from another tool. The text starts with a full
+ * stop. Returns null if there is no advice.
+ */
 export const inputInstead = (name: string): string | null => {
-  const bare = name.toLowerCase().replaceAll(/[-_]/g, '');
+  const normalisedName = name.toLowerCase().replaceAll(/[-_]/g, '');
   const isTypo =
     nearest(
       name,
-      INPUTS.map((one) => one.name),
+      INPUTS.map((input) => input.name),
     ) !== null;
-  const found = [...INSTEAD, ...(isTypo ? [] : TOPICS)].find(([names]) => names.test(bare));
-  return found === undefined ? null : `. ${found[1]}`;
+  const match = [...ADVICE_BY_ALIAS, ...(isTypo ? [] : ADVICE_BY_KEYWORD)].find(([names]) =>
+    names.test(normalisedName),
+  );
+  return match === undefined ? null : `. ${match[1]}`;
 };
 
-// Keys of Flagger's and Argo Rollouts' metrics and steps, and of probes: https://docs.flagger.app/usage/metrics,
-// https://argo-rollouts.readthedocs.io/en/stable/features/analysis/
+// These tables give advice for keys copied from probes, or from the metrics and steps of Flagger
+// (https://docs.flagger.app/usage/metrics) and Argo Rollouts
+// (https://argo-rollouts.readthedocs.io/en/stable/features/analysis/).
 
-const OF_METRIC: Readonly<Record<string, string>> = {
+const METRIC_KEY_ADVICE: Readonly<Record<string, string>> = {
   interval: 'Did you mean `every`?',
   threshold: 'Set the healthy range with `min` and `max`',
   thresholdRange: 'Set `min` and `max` directly on the metric',
@@ -86,7 +96,7 @@ const OF_METRIC: Readonly<Record<string, string>> = {
   timeout: 'Remove it. Provider errors are retried until `no-data-timeout`',
 };
 
-const OF_STEP: typeof OF_METRIC = {
+const STEP_KEY_ADVICE: typeof METRIC_KEY_ADVICE = {
   analysis: 'Use the `metrics` input, which applies to every step',
   setWeight: 'Did you mean `weight`?',
   pause: 'Set the duration as `interval`, next to `weight`',
@@ -94,13 +104,13 @@ const OF_STEP: typeof OF_METRIC = {
   manual: 'Did you mean `approval`?',
 };
 
-const OF_CHECK: typeof OF_METRIC = {
+const CHECK_KEY_ADVICE: typeof METRIC_KEY_ADVICE = {
   url: 'Did you mean `path`?',
   timeout: 'Did you mean `within`?',
   expect: 'Use `status` for a status code, or `body` for text',
 };
 
-const OF_LOAD: typeof OF_METRIC = {
+const LOAD_KEY_ADVICE: typeof METRIC_KEY_ADVICE = {
   url: 'Use `path`, and the input `load-url` for the host',
   timeout: 'Did you mean `within`?',
   rps: 'Did you mean `rate`?',
@@ -109,10 +119,18 @@ const OF_LOAD: typeof OF_METRIC = {
   duration: 'Remove it. Requests are sent until the last step ends',
 };
 
-const ELSEWHERE = { load: OF_LOAD, metric: OF_METRIC, step: OF_STEP, check: OF_CHECK };
+const KEY_ADVICE_BY_ENTRY_KIND = {
+  load: LOAD_KEY_ADVICE,
+  metric: METRIC_KEY_ADVICE,
+  step: STEP_KEY_ADVICE,
+  check: CHECK_KEY_ADVICE,
+};
 
-export type Listed = keyof typeof ELSEWHERE;
+export type Listed = keyof typeof KEY_ADVICE_BY_ENTRY_KIND;
 
-/** The same for a key of a metric, step or check. Each has its own table, so that the suggested key is valid there. */
-export const keyInstead = (key: string, of: Listed): string | null =>
-  Object.hasOwn(ELSEWHERE[of], key) ? `. ${ELSEWHERE[of][key]}` : null;
+/**
+ * Returns advice for another tool's key in a metric, step, check or `load` entry. Each kind of entry has its own table,
+ * so that the suggested key is valid there.
+ */
+export const keyInstead = (key: string, entryKind: Listed): string | null =>
+  Object.hasOwn(KEY_ADVICE_BY_ENTRY_KIND[entryKind], key) ? `. ${KEY_ADVICE_BY_ENTRY_KIND[entryKind][key]}` : null;

@@ -5,52 +5,58 @@ import { type Dimension, scaleOf } from '../metrics/query-scale.ts';
 import { shareOf, wholeOf } from '../metrics/shares.ts';
 import { entryOf, type MapTree } from '../text/tree.ts';
 
-const NUMBER = '(-?\\d+(?:\\.\\d+)?)';
-const PLAIN = new RegExp(`^${NUMBER}$`);
-/** `1,250` may be a thousand and more. */
-const WITH_COMMA = /^(?:0,\d+|\d+,(?:\d{1,2}|\d{4,}))$/;
-/** As conditions have them: what is healthy lies below `max` and above `min`. */
-const CONDITIONS: Readonly<Record<string, RegExp>> = {
-  max: new RegExp(`^<=?\\s*${NUMBER}$`),
-  min: new RegExp(`^>=?\\s*${NUMBER}$`),
+const NUMBER_PATTERN = '(-?\\d+(?:\\.\\d+)?)';
+const PLAIN_NUMBER = new RegExp(`^${NUMBER_PATTERN}$`);
+/** Matches a number with a decimal comma. `1,250` does not match, because its comma may be a thousands separator. */
+const DECIMAL_COMMA_NUMBER = /^(?:0,\d+|\d+,(?:\d{1,2}|\d{4,}))$/;
+/** Matches a threshold written as a condition for healthy values, such as `max: < 5` or `min: >= 0.99`. */
+const COMPARISON_BY_KEY: Readonly<Record<string, RegExp>> = {
+  max: new RegExp(`^<=?\\s*${NUMBER_PATTERN}$`),
+  min: new RegExp(`^>=?\\s*${NUMBER_PATTERN}$`),
 };
-const TIME = new RegExp(`^${NUMBER}\\s*(ms|milliseconds?|s|secs?|seconds?)$`, 'i');
-const PERCENTAGE = new RegExp(`^${NUMBER}\\s*%$`);
-const BYTES = new RegExp(`^${NUMBER}\\s*([kKMGT])(i?)B?$`);
-const MILLICORES = new RegExp(`^${NUMBER}m$`);
+const TIME_QUANTITY = new RegExp(`^${NUMBER_PATTERN}\\s*(ms|milliseconds?|s|secs?|seconds?)$`, 'i');
+const PERCENTAGE = new RegExp(`^${NUMBER_PATTERN}\\s*%$`);
+const BYTE_QUANTITY = new RegExp(`^${NUMBER_PATTERN}\\s*([kKMGT])(i?)B?$`);
+const MILLICORES = new RegExp(`^${NUMBER_PATTERN}m$`);
 
-/** A number as people write limits, in the unit that the query returns. null: none, or its scale is ambiguous. */
+/**
+ * Parses a threshold such as `5%` or `500ms`, and converts it to the unit that the query returns. Returns null if the
+ * text is not a number, or if the query's unit is ambiguous.
+ */
 export const intendedNumber = (key: string, text: string, metric: MapTree): number | null => {
-  if (PLAIN.test(text)) return Number(text);
-  if (WITH_COMMA.test(text)) return Number(text.replace(',', '.'));
-  const compared = CONDITIONS[key]?.exec(text)?.[1];
-  if (compared !== undefined) return Number(compared);
+  if (PLAIN_NUMBER.test(text)) return Number(text);
+  if (DECIMAL_COMMA_NUMBER.test(text)) return Number(text.replace(',', '.'));
+  const comparedNumber = COMPARISON_BY_KEY[key]?.exec(text)?.[1];
+  if (comparedNumber !== undefined) return Number(comparedNumber);
   const quantity = quantityOf(text);
   if (quantity === null) return null;
   if (key === 'bound' && quantity.dimension === 'time' && textIn(metric, 'preset') !== '') return quantity.value;
-  const found = unitOf(metric, quantity.dimension);
-  return found === null ? null : rounded(quantity.value * found.unit.factor);
+  const queryUnit = unitOf(metric, quantity.dimension);
+  return queryUnit === null ? null : rounded(quantity.value * queryUnit.unit.factor);
 };
 
 export interface Quantity {
   readonly dimension: Dimension;
-  /** As a fraction, or in seconds, bytes or cores. */
+  /** The value in its base unit: a fraction, seconds, bytes or cores. */
   readonly value: number;
 }
 
-/** `5%`, `500ms`, and `512Mi` or `500m` as in the resources of a pod. */
+/** Parses a number with a unit: `5%`, `500ms`, or a Kubernetes resource quantity such as `512Mi` or `500m`. */
 export const quantityOf = (text: string): Quantity | null => {
-  const [, time, unit = ''] = TIME.exec(text) ?? [];
+  const [, time, unit = ''] = TIME_QUANTITY.exec(text) ?? [];
   if (time !== undefined) return { dimension: 'time', value: Number(time) / (/^m/i.test(unit) ? 1000 : 1) };
-  const [, count, prefix = '', binary] = BYTES.exec(text) ?? [];
+  const [, count, prefix = '', binarySuffix] = BYTE_QUANTITY.exec(text) ?? [];
   const power = 'KMGT'.indexOf(prefix.toUpperCase()) + 1;
-  if (count !== undefined) return { dimension: 'bytes', value: Number(count) * (binary ? 1024 : 1000) ** power };
+  if (count !== undefined) return { dimension: 'bytes', value: Number(count) * (binarySuffix ? 1024 : 1000) ** power };
   const [cores, percentage] = [MILLICORES.exec(text)?.[1], PERCENTAGE.exec(text)?.[1]];
   if (cores !== undefined) return { dimension: 'cores', value: Number(cores) / 1000 };
   return percentage === undefined ? null : { dimension: 'ratio', value: Number(percentage) / 100 };
 };
 
-/** Which histogram a preset finds is not known yet: a bound that was written with its unit is kept in seconds. */
+/**
+ * A preset's `bound` that has a time unit is stored in seconds, because the preset's histogram and its unit are not
+ * known yet.
+ */
 export const unitOfBound = (metric: MapTree): { readonly boundUnit?: 's' } =>
   quantityOf(textIn(metric, 'bound').trim())?.dimension === 'time' ? { boundUnit: 's' } : {};
 
@@ -64,7 +70,7 @@ export interface Unit {
   readonly symbols: readonly string[];
   readonly dimension: Dimension;
   readonly factor: number;
-  /** Completes "the query returns …". */
+  /** The phrase that completes "the query returns …" in messages. */
   readonly words: string;
 }
 
@@ -78,21 +84,24 @@ export const UNITS: readonly Unit[] = [
 ];
 
 export const unitNamed = (text: string | null): Unit | undefined => {
-  const lower = text?.trim().toLowerCase() ?? '';
-  return UNITS.find(({ name, symbols }) => name === lower || symbols.includes(lower));
+  const lowerCaseText = text?.trim().toLowerCase() ?? '';
+  return UNITS.find(({ name, symbols }) => name === lowerCaseText || symbols.includes(lowerCaseText));
 };
 
 export interface QueryUnit {
   readonly unit: Unit;
-  /** `proved`: the query is a part of a counter over all of it. `inferred`: from arithmetic and names. */
+  /**
+   * How the unit was determined. It is `proved` if the query divides part of a counter by its total, and `inferred` if
+   * it follows from the arithmetic and metric names.
+   */
   readonly source: 'proved' | 'declared' | 'inferred' | 'guessed';
-  /** What the query and `unit` say, where they disagree. */
+  /** The unit inferred from the query and the unit declared in `unit`, if they disagree. */
   readonly conflict: { readonly inferred: Unit; readonly declared: Unit } | null;
 }
 
 /**
- * The unit that a metric's query returns; null: it is ambiguous. The name of a unit overrides an inference. A symbol does not,
- * because `unit: "%"` has always been allowed as a mere label beside a ratio with `max: 5%`.
+ * Returns the unit of a metric's query, or null if it is ambiguous. A unit name in `unit` overrides the inferred unit.
+ * A symbol does not, because `unit: "%"` is also allowed as a display label for a ratio with `max: 5%`.
  */
 export const unitOf = (metric: MapTree, dimension: Dimension): QueryUnit | null => {
   const histogram = textIn(metric, 'histogram');
@@ -101,14 +110,19 @@ export const unitOf = (metric: MapTree, dimension: Dimension): QueryUnit | null 
       ? normalisedQuery(textIn(metric, 'query'), 'expression')
       : `histogram_quantile(1, ${normalisedQuery(histogram, 'histogram')}\n)`;
   const scale = scaleOf(query, dimension);
-  const inferred = UNITS.find((one) => one.dimension === dimension && one.factor === scale?.factor);
-  const written = textIn(metric, 'unit');
-  const declared = unitNamed(written)?.dimension === dimension ? unitNamed(written) : undefined;
-  if (inferred === undefined) return declared ? { unit: declared, source: 'declared', conflict: null } : null;
-  const conflict = declared !== undefined && declared !== inferred ? { inferred, declared } : null;
+  const inferredUnit = UNITS.find((unit) => unit.dimension === dimension && unit.factor === scale?.factor);
+  const unitText = textIn(metric, 'unit');
+  const declaredUnit = unitNamed(unitText)?.dimension === dimension ? unitNamed(unitText) : undefined;
+  if (inferredUnit === undefined)
+    return declaredUnit ? { unit: declaredUnit, source: 'declared', conflict: null } : null;
+  const conflict =
+    declaredUnit !== undefined && declaredUnit !== inferredUnit
+      ? { inferred: inferredUnit, declared: declaredUnit }
+      : null;
   const share = dimension === 'ratio' ? shareOf(parseQuery(query)) : null;
-  if (share !== null && wholeOf(share) === inferred.factor) return { unit: inferred, source: 'proved', conflict };
-  if (declared === inferred || declared?.name === written.trim().toLowerCase())
-    return { unit: declared, source: 'declared', conflict };
-  return { unit: inferred, source: scale?.isGuess ? 'guessed' : 'inferred', conflict };
+  if (share !== null && wholeOf(share) === inferredUnit.factor)
+    return { unit: inferredUnit, source: 'proved', conflict };
+  if (declaredUnit === inferredUnit || declaredUnit?.name === unitText.trim().toLowerCase())
+    return { unit: declaredUnit, source: 'declared', conflict };
+  return { unit: inferredUnit, source: scale?.isGuess ? 'guessed' : 'inferred', conflict };
 };

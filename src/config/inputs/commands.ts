@@ -1,7 +1,7 @@
 import { ROLLOUT_COMMANDS } from '../../rollout/model/command.ts';
 import type { ControlSpec, Spec } from '../../rollout/model/spec.ts';
 
-/** The values of `command`, in the order of the documentation. */
+/** The values of the `command` input, in documentation order. */
 export const COMMANDS = [
   'run',
   'plan',
@@ -15,21 +15,24 @@ export const COMMANDS = [
 ] as const satisfies readonly (Spec['command'] | ControlSpec['command'])[];
 export type CommandWord = (typeof COMMANDS)[number];
 
-/** With the one that is about no rollout. */
+/** All commands including `migrate`, which does not act on a rollout. */
 export const ALL_COMMANDS: readonly (CommandWord | 'migrate')[] = [...COMMANDS, 'migrate'];
 
-const CONTROL: readonly string[] = [...ROLLOUT_COMMANDS, 'status', 'sweep'];
+const CONTROL_COMMANDS: readonly string[] = [...ROLLOUT_COMMANDS, 'status', 'sweep'];
 
-/** It works on rollouts that are open, and brings no version of its own. */
-export const isControl = (command: CommandWord): command is ControlSpec['command'] => CONTROL.includes(command);
+/** Returns true for commands that act on existing rollouts and do not release a version themselves. */
+export const isControl = (command: CommandWord): command is ControlSpec['command'] =>
+  CONTROL_COMMANDS.includes(command);
 
-/** It works on every rollout of a namespace, or of all namespaces, where no Deployment is named. */
+/**
+ * Returns true for commands that cover every rollout in a namespace, or in all namespaces, if no Deployment is named.
+ */
 export const isWide = (command: CommandWord): boolean => command === 'status' || command === 'sweep';
 
-const URGENT: readonly CommandWord[] = ['status', 'pause', 'abort', 'sweep'];
+const URGENT_COMMANDS: readonly CommandWord[] = ['status', 'pause', 'abort', 'sweep'];
 
 /**
  * Commands that inspect, stop or recover must not be blocked by an error in an input that they do not use. Commands
  * that send more traffic to the canary fail on any error.
  */
-export const isUrgent = (command: CommandWord): boolean => URGENT.includes(command);
+export const isUrgent = (command: CommandWord): boolean => URGENT_COMMANDS.includes(command);

@@ -8,13 +8,13 @@ import { below, quote, suggestion } from '../text/words.ts';
 import type { InputDefinition } from './input-definition.ts';
 import { INPUTS, inputHelp } from './inputs.ts';
 
-// The schema of each key's value, with its error messages.
+// The schemas and type error messages for the values of the config file's keys.
 
-const DURATION = '^(?=.)([0-9]+h)?([0-9]+m)?([0-9]+s)?$';
+const DURATION_PATTERN = '^(?=.)([0-9]+h)?([0-9]+m)?([0-9]+s)?$';
 
-const NO_WEIGHTS = 'At least one weight is required, such as `5, 10, 20, 50, 80`';
+const NO_WEIGHTS_MESSAGE = 'At least one weight is required, such as `5, 10, 20, 50, 80`';
 
-const got = (value: unknown): string => {
+const describeActualValue = (value: unknown): string => {
   if (value === undefined || value === null) return 'nothing';
   if (Array.isArray(value)) return 'a list';
   if (typeof value === 'object') return 'a map';
@@ -25,177 +25,204 @@ export interface Raw {
   readonly input?: unknown;
 }
 
-const expected =
-  (what: string) =>
+const createTypeErrorFormatter =
+  (expectation: string) =>
   ({ input }: Raw): string =>
-    `Expected ${what}, got ${got(input)}`;
+    `Expected ${expectation}, got ${describeActualValue(input)}`;
 
-const unitless = ({ input }: Raw): string =>
-  typeof input === 'number' ? withoutUnit(String(input)) : `Expected a duration such as \`60s\`, got ${got(input)}`;
+const formatDurationTypeError = ({ input }: Raw): string =>
+  typeof input === 'number'
+    ? withoutUnit(String(input))
+    : `Expected a duration such as \`60s\`, got ${describeActualValue(input)}`;
 
-/** The error for a value that is a number or percentage. */
-const asNumber =
-  (what: string, problemOf: (given: string) => string) =>
+/**
+ * Creates the error formatter for a field that expects a percentage or ratio. A wrong number gets a more specific
+ * message than any other type.
+ */
+const createNumberErrorFormatter =
+  (expectation: string, describeProblem: (text: string) => string) =>
   ({ input }: Raw): string =>
-    typeof input === 'number' ? problemOf(String(input)) : `Expected ${what}, got ${got(input)}`;
+    typeof input === 'number'
+      ? describeProblem(String(input))
+      : `Expected ${expectation}, got ${describeActualValue(input)}`;
 
-const unquoted = ({ input }: Raw): string => {
+const formatStringTypeError = ({ input }: Raw): string => {
   const hint = typeof input === 'number' || typeof input === 'boolean' ? '. Put it in quotes' : '';
-  return `Expected a string, got ${got(input)}${hint}`;
+  return `Expected a string, got ${describeActualValue(input)}${hint}`;
 };
 
-const text = () => z.string({ error: unquoted });
-const duration = () => z.string({ error: unitless }).meta({ pattern: DURATION, examples: ['60s', '5m', '1h30m'] });
-const number = () => z.number({ error: expected("a number in the metric's unit") });
-const flag = () => z.boolean({ error: expected('`true` or `false`') });
-const closed = <const Values extends readonly [string, ...string[]]>(values: Values) =>
+const buildStringSchema = () => z.string({ error: formatStringTypeError });
+const buildDurationSchema = () =>
+  z.string({ error: formatDurationTypeError }).meta({ pattern: DURATION_PATTERN, examples: ['60s', '5m', '1h30m'] });
+const buildNumberSchema = () => z.number({ error: createTypeErrorFormatter("a number in the metric's unit") });
+const buildBooleanSchema = () => z.boolean({ error: createTypeErrorFormatter('`true` or `false`') });
+const buildEnumSchema = <const Values extends readonly [string, ...string[]]>(values: Values) =>
   z.enum(values, {
     error: ({ input }: Raw) =>
       typeof input === 'string'
         ? `Unknown value ${quote(input)}${suggestion(input, values)}`
-        : `Expected one of ${values.map((value) => `\`${value}\``).join(', ')}, got ${got(input)}`,
+        : `Expected one of ${values.map((value) => `\`${value}\``).join(', ')}, got ${describeActualValue(input)}`,
   });
 
-/** One line of text per item, or all of them as one text. */
-const lines = () =>
+/** Accepts a list of strings, or one string with an item on each line. */
+const buildStringListSchema = () =>
   z.union([z.string(), z.array(z.string()).min(1, { error: 'The list is empty' })], {
-    error: expected('a string or a list of strings'),
+    error: createTypeErrorFormatter('a string or a list of strings'),
   });
-const flagOrText = () => z.union([z.boolean(), z.enum(['true', 'false'])], { error: expected('`true` or `false`') });
-const weight = () => z.union([z.number(), z.string()], { error: expected('a weight such as `5`') });
-const until = () => z.union([z.number(), z.string()], { error: expected('a weight such as `20`, or `promotion`') });
-const promoteAt = () => z.union([z.number(), z.string()], { error: expected('`100` or `last-step`') });
-const whole = (least: number) => {
-  const error = expected(`an integer of at least ${least}`);
-  return z.int({ error }).min(least, { error });
+const buildBooleanOrStringSchema = () =>
+  z.union([z.boolean(), z.enum(['true', 'false'])], { error: createTypeErrorFormatter('`true` or `false`') });
+const buildWeightSchema = () =>
+  z.union([z.number(), z.string()], { error: createTypeErrorFormatter('a weight such as `5`') });
+const buildUntilInputSchema = () =>
+  z.union([z.number(), z.string()], { error: createTypeErrorFormatter('a weight such as `20`, or `promotion`') });
+const buildPromoteAtSchema = () =>
+  z.union([z.number(), z.string()], { error: createTypeErrorFormatter('`100` or `last-step`') });
+const buildIntegerSchema = (min: number) => {
+  const error = createTypeErrorFormatter(`an integer of at least ${min}`);
+  return z.int({ error }).min(min, { error });
 };
-const multiple = () =>
+const buildMultiplierSchema = () =>
   z.union([z.number(), z.string().meta({ pattern: '^[0-9]+([.][0-9]+)?x?$' })], {
-    error: expected('a multiple such as `3x`'),
+    error: createTypeErrorFormatter('a multiple such as `3x`'),
   });
-const count = () =>
-  z.union([whole(1), z.string().meta({ pattern: '^[1-9][0-9]*$' })], { error: expected('an integer of at least 1') });
-/** YAML takes a bare port for a number. */
-const scrape = () =>
+const buildCountSchema = () =>
+  z.union([buildIntegerSchema(1), z.string().meta({ pattern: '^[1-9][0-9]*$' })], {
+    error: createTypeErrorFormatter('an integer of at least 1'),
+  });
+/** YAML parses a bare port as a number, so the error message suggests the `:PORT` form for it. */
+const buildScrapeEndpointSchema = () =>
   z.string({
     error: ({ input }: Raw) =>
-      `Expected a port and path such as \`:9102/metrics\`, got ${got(input)}${Number.isInteger(input) ? `. Did you mean \`:${input}\`?` : ''}`,
+      `Expected a port and path such as \`:9102/metrics\`, got ${describeActualValue(input)}${Number.isInteger(input) ? `. Did you mean \`:${input}\`?` : ''}`,
   });
-const weights = () =>
-  z.union([z.number(), z.string(), z.array(z.union([z.number(), z.string()])).min(1, { error: NO_WEIGHTS })], {
-    error: expected('weights such as `5, 10, 20, 50, 80`'),
+const buildWeightListSchema = () =>
+  z.union([z.number(), z.string(), z.array(z.union([z.number(), z.string()])).min(1, { error: NO_WEIGHTS_MESSAGE })], {
+    error: createTypeErrorFormatter('weights such as `5, 10, 20, 50, 80`'),
   });
 
-const PERCENT = '^[0-9]+([.][0-9]+)?\\s*%$';
-const percentage = (what: string, problemOf: (given: string) => string) =>
-  z.string({ error: asNumber(what, problemOf) }).meta({ pattern: PERCENT });
-const ratio = () => {
-  const error = asNumber('a ratio such as `0.02` or `2%`', ratioProblem);
-  const number = z.number({ error }).gt(0, { error }).lt(1, { error });
-  return z.union([number, z.string().meta({ pattern: PERCENT })], { error });
+const PERCENTAGE_PATTERN = '^[0-9]+([.][0-9]+)?\\s*%$';
+const buildPercentageSchema = (expectation: string, describeProblem: (text: string) => string) =>
+  z.string({ error: createNumberErrorFormatter(expectation, describeProblem) }).meta({ pattern: PERCENTAGE_PATTERN });
+const buildRatioSchema = () => {
+  const error = createNumberErrorFormatter('a ratio such as `0.02` or `2%`', ratioProblem);
+  const numberSchema = z.number({ error }).gt(0, { error }).lt(1, { error });
+  return z.union([numberSchema, z.string().meta({ pattern: PERCENTAGE_PATTERN })], { error });
 };
-/** A number of 1 or more is converted to a percentage string before this check. */
-const objective = () => {
-  const error = asNumber('an SLO such as `99.9%`', objectiveProblem);
-  return z.union([z.string().meta({ pattern: PERCENT }), z.number({ error }).gte(1, { error }).lt(100, { error })], {
-    error,
-  });
+/** An SLO written as a number of 1 or more is converted to a percentage string before this schema is applied. */
+const buildSloSchema = () => {
+  const error = createNumberErrorFormatter('an SLO such as `99.9%`', objectiveProblem);
+  return z.union(
+    [z.string().meta({ pattern: PERCENTAGE_PATTERN }), z.number({ error }).gte(1, { error }).lt(100, { error })],
+    {
+      error,
+    },
+  );
 };
-const above0 = (what: string) => {
-  const error = expected(what);
+const buildPositiveNumberSchema = (expectation: string) => {
+  const error = createTypeErrorFormatter(expectation);
   return z.number({ error }).gt(0, { error });
 };
 
-const NO_METRICS = '`metrics` is empty. Add a metric, or remove the key to rely on pod readiness alone';
+const NO_METRICS_MESSAGE = '`metrics` is empty. Add a metric, or remove the key to rely on pod readiness alone';
 
-const METRIC = z
+const METRIC_SCHEMA = z
   .strictObject(
     {
-      name: text().describe('A unique name for reports. Optional with `preset`.').optional(),
-      requests: text().describe('The selector for the counter of all requests.').optional(),
-      failures: text().describe('The selector for the counter of failed requests.').optional(),
-      histogram: text().describe('The selector for the `_bucket` series of a latency histogram.').optional(),
-      bound: above0("a positive number in the histogram's unit")
+      name: buildStringSchema().describe('A unique name for reports. Optional with `preset`.').optional(),
+      requests: buildStringSchema().describe('The selector for the counter of all requests.').optional(),
+      failures: buildStringSchema().describe('The selector for the counter of failed requests.').optional(),
+      histogram: buildStringSchema()
+        .describe('The selector for the `_bucket` series of a latency histogram.')
+        .optional(),
+      bound: buildPositiveNumberSchema("a positive number in the histogram's unit")
         .describe(
           "For `histogram` and `preset`, the bucket boundary above which a request counts as slow. Default: chosen from stable's history.",
         )
         .optional(),
-      preset: text()
+      preset: buildStringSchema()
         .describe('`auto`, or the router or instrumentation whose standard metrics are analysed.')
         .optional(),
-      'client-errors': flag()
+      'client-errors': buildBooleanSchema()
         .describe('For presets, roll back if the canary returns 3xx or 4xx where stable succeeds. Default: true.')
         .optional(),
-      unanswered: flag()
+      unanswered: buildBooleanSchema()
         .describe('For presets, roll back if the canary leaves requests unanswered. Default: true.')
         .optional(),
-      'per-route': flag().describe('For presets, also compare canary and stable per route. Default: true.').optional(),
-      overload: flag()
+      'per-route': buildBooleanSchema()
+        .describe('For presets, also compare canary and stable per route. Default: true.')
+        .optional(),
+      overload: buildBooleanSchema()
         .describe(
           'For presets, hold and then roll back while both versions are far worse than before the rollout. Default: true.',
         )
         .optional(),
-      'exclude-probes': flag()
+      'exclude-probes': buildBooleanSchema()
         .describe('For presets, exclude probes and scrapes from user traffic. Default: true.')
         .optional(),
-      ceiling: ratio()
+      ceiling: buildRatioSchema()
         .describe(
           'The error rate above which a canary that looks worse than stable is rolled back. Not valid with `query`.',
         )
         .optional(),
-      floor: ratio()
+      floor: buildRatioSchema()
         .describe('The error rate below which the canary is never rolled back. Not valid with `query`.')
         .optional(),
-      slo: objective()
+      slo: buildSloSchema()
         .describe('An SLO that sets `ceiling` to `burn-rate` times its error budget. Not valid with `query`.')
         .optional(),
-      'burn-rate': above0('a positive number')
+      'burn-rate': buildPositiveNumberSchema('a positive number')
         .describe('The error budget burn rate for `slo`. Default: 14.4.')
         .optional(),
-      query: text().describe('A PromQL query that returns one value.').optional(),
-      url: text()
+      query: buildStringSchema().describe('A PromQL query that returns one value.').optional(),
+      url: buildStringSchema()
         .describe('A JSON endpoint. `requests` and `failures`, or `query`, are then JSONPath expressions.')
         .optional(),
-      external: text().describe('A metric name in the External Metrics API, instead of `query`.').optional(),
+      external: buildStringSchema()
+        .describe('A metric name in the External Metrics API, instead of `query`.')
+        .optional(),
       labels: z
-        .string({ error: expected('`labels` to be a selector such as `queue=orders`') })
+        .string({ error: createTypeErrorFormatter('`labels` to be a selector such as `queue=orders`') })
         .describe('A label selector for `external`.')
         .optional(),
-      min: number().describe('The lowest healthy value of the query.').optional(),
-      max: number().describe('The highest healthy value of the query.').optional(),
-      'max-increase': percentage('an increase such as `20%`', increaseProblem)
+      min: buildNumberSchema().describe('The lowest healthy value of the query.').optional(),
+      max: buildNumberSchema().describe('The highest healthy value of the query.').optional(),
+      'max-increase': buildPercentageSchema('an increase such as `20%`', increaseProblem)
         .describe("How far the canary's value may exceed stable's, such as `20%`.")
         .optional(),
-      'max-decrease': percentage('a decrease such as `10%`', decreaseProblem)
+      'max-decrease': buildPercentageSchema('a decrease such as `10%`', decreaseProblem)
         .describe("How far the canary's value may fall below stable's, such as `10%`.")
         .optional(),
-      unit: text().describe('The unit of the query or histogram.').optional(),
-      'failure-limit': whole(0)
+      unit: buildStringSchema().describe('The unit of the query or histogram.').optional(),
+      'failure-limit': buildIntegerSchema(0)
         .describe('The number of failed measurements tolerated per step. Default: 0.')
         .optional(),
-      'failed-checks': whole(1)
+      'failed-checks': buildIntegerSchema(1)
         .describe(
           'The total number of failed measurements that triggers a rollback. The weight is held while measurements fail. Default: off.',
         )
         .optional(),
-      every: duration().describe('The time between measurements of the query. Default: 10s.').optional(),
-      'on-no-data': closed(['wait', 'fail', 'ignore'])
+      every: buildDurationSchema().describe('The time between measurements of the query. Default: 10s.').optional(),
+      'on-no-data': buildEnumSchema(['wait', 'fail', 'ignore'])
         .describe('What to do when the metric has no data. Default: wait.')
         .optional(),
-      'dry-run': flag().describe('Report this metric, but never roll back because of it.').optional(),
-      language: closed(['promql'])
+      'dry-run': buildBooleanSchema().describe('Report this metric, but never roll back because of it.').optional(),
+      language: buildEnumSchema(['promql'])
         .describe('When `store` is set, read this metric from `prometheus` or `scrape` instead.')
         .optional(),
       'replica-labels': z
         .union([z.string(), z.array(z.string())], {
-          error: expected('label names such as `prometheus_replica, replica`'),
+          error: createTypeErrorFormatter('label names such as `prometheus_replica, replica`'),
         })
         .describe(
           'The labels that distinguish Prometheus replicas, for deduplication. Default: prometheus_replica, replica.',
         )
         .optional(),
     },
-    { error: expected('a map with `name` and `requests` and `failures`, `histogram`, `query` or `preset`') },
+    {
+      error: createTypeErrorFormatter(
+        'a map with `name` and `requests` and `failures`, `histogram`, `query` or `preset`',
+      ),
+    },
   )
   .meta({
     oneOf: [
@@ -208,142 +235,160 @@ const METRIC = z
     dependencies: { requests: ['failures'], failures: ['requests'], 'burn-rate': ['slo'] },
   });
 
-const METRICS = z
-  .array(METRIC, {
+const METRICS_SCHEMA = z
+  .array(METRIC_SCHEMA, {
     error: ({ input }: Raw) =>
       input === null || input === ''
-        ? NO_METRICS
-        : `Expected a list of metrics, got ${got(input)}${typeof input === 'string' && input.startsWith('- ') ? '. Remove the `|` after `metrics:`' : '. Use entries such as `- preset: auto` or `- { name: errors, query: …, max: 0.01 }`'}`,
+        ? NO_METRICS_MESSAGE
+        : `Expected a list of metrics, got ${describeActualValue(input)}${typeof input === 'string' && input.startsWith('- ') ? '. Remove the `|` after `metrics:`' : '. Use entries such as `- preset: auto` or `- { name: errors, query: …, max: 0.01 }`'}`,
   })
-  .min(1, { error: NO_METRICS });
+  .min(1, { error: NO_METRICS_MESSAGE });
 
-const STEPS = z
+const STEPS_SCHEMA = z
   .array(
     z.strictObject(
       {
-        weight: weight(),
-        interval: duration().describe('How long the step lasts. Default: 60s.').optional(),
-        approval: flag()
+        weight: buildWeightSchema(),
+        interval: buildDurationSchema().describe('How long the step lasts. Default: 60s.').optional(),
+        approval: buildBooleanSchema()
           .describe('Hold this weight until it is approved. Analysis continues meanwhile. Default: false.')
           .optional(),
       },
-      { error: expected('a step such as `{weight: 5, interval: 60s}`') },
+      { error: createTypeErrorFormatter('a step such as `{weight: 5, interval: 60s}`') },
     ),
-    { error: expected('a list of steps') },
+    { error: createTypeErrorFormatter('a list of steps') },
   )
   .min(1, { error: '`steps` is empty' });
 
-const CHECK = z
+const CHECK_SCHEMA = z
   .strictObject(
     {
-      path: text().describe('The HTTP path to request from a canary pod, such as `/healthz`.').optional(),
-      workflow: text()
+      path: buildStringSchema().describe('The HTTP path to request from a canary pod, such as `/healthz`.').optional(),
+      workflow: buildStringSchema()
         .describe('A workflow in this repository that tests the canary, such as `smoke-test.yml`.')
         .optional(),
-      job: text().describe('A file with a Kubernetes Job that tests the canary.').optional(),
-      status: whole(100).describe('The expected status code for `path`. Default: 200 to 399.').optional(),
-      body: text().describe('Text that the response to `path` must contain.').optional(),
-      within: duration().describe('The time limit. Default: 5s for `path`, 10m for `workflow` and `job`.').optional(),
-      at: closed(['start'])
+      job: buildStringSchema().describe('A file with a Kubernetes Job that tests the canary.').optional(),
+      status: buildIntegerSchema(100).describe('The expected status code for `path`. Default: 200 to 399.').optional(),
+      body: buildStringSchema().describe('Text that the response to `path` must contain.').optional(),
+      within: buildDurationSchema()
+        .describe('The time limit. Default: 5s for `path`, 10m for `workflow` and `job`.')
+        .optional(),
+      at: buildEnumSchema(['start'])
         .describe('With `start`, a workflow or Job runs only once, before the canary gets traffic.')
         .optional(),
       port: z
-        .union([z.number(), z.string()], { error: expected('a port such as `8080`') })
+        .union([z.number(), z.string()], { error: createTypeErrorFormatter('a port such as `8080`') })
         .describe('The port number or container port name for `path`. Default: the port of the Service.')
         .optional(),
     },
-    { error: expected('a path such as `/healthz`, or a map with `path`, `workflow` or `job`') },
+    { error: createTypeErrorFormatter('a path such as `/healthz`, or a map with `path`, `workflow` or `job`') },
   )
   .meta({ oneOf: [{ required: ['path'] }, { required: ['workflow'] }, { required: ['job'] }] });
 
-const LOAD = z
+const LOAD_SCHEMA = z
   .strictObject(
     {
-      path: text().describe('The HTTP path, such as `/api/orders?limit=1`.').optional(),
-      method: text().describe('GET, HEAD, POST, PUT, PATCH or DELETE. Default: GET.').optional(),
-      body: text().describe('The request body.').optional(),
-      rate: whole(1).describe('Requests per second to each version. Entries without it share 5.').optional(),
-      status: CHECK.shape.status,
-      within: duration().describe('The timeout, at most 30s. Default: 5s.').optional(),
-      port: CHECK.shape.port,
-      'min-size': whole(0).describe("The smallest healthy body in bytes. Default: a quarter of stable's.").optional(),
-      latency: flag().describe("Compare the latency with stable's. Default: true.").optional(),
+      path: buildStringSchema().describe('The HTTP path, such as `/api/orders?limit=1`.').optional(),
+      method: buildStringSchema().describe('GET, HEAD, POST, PUT, PATCH or DELETE. Default: GET.').optional(),
+      body: buildStringSchema().describe('The request body.').optional(),
+      rate: buildIntegerSchema(1)
+        .describe('Requests per second to each version. Entries without it share 5.')
+        .optional(),
+      status: CHECK_SCHEMA.shape.status,
+      within: buildDurationSchema().describe('The timeout, at most 30s. Default: 5s.').optional(),
+      port: CHECK_SCHEMA.shape.port,
+      'min-size': buildIntegerSchema(0)
+        .describe("The smallest healthy body in bytes. Default: a quarter of stable's.")
+        .optional(),
+      latency: buildBooleanSchema().describe("Compare the latency with stable's. Default: true.").optional(),
     },
-    { error: expected('a path such as `/api/orders`, or a map with `path`') },
+    { error: createTypeErrorFormatter('a path such as `/api/orders`, or a map with `path`') },
   )
   .meta({ required: ['path'] });
 
-const NO_CHECKS = '`checks` is empty';
+const NO_CHECKS_MESSAGE = '`checks` is empty';
 
-const shapeOf = ({ name, type, allowed }: InputDefinition): z.ZodType => {
-  if (name === 'metrics') return METRICS;
-  if (name === 'steps') return STEPS;
-  if (name === 'checks') return z.union([z.string(), z.array(z.union([z.string(), CHECK])).min(1)]);
-  if (name === 'load') return z.union([z.string(), z.array(z.union([z.string(), LOAD])).min(1)]);
-  if (name === 'weights') return weights();
-  if (name === 'until') return until();
-  if (name === 'promote-at') return promoteAt();
-  if (type === 'list') return lines();
-  if (type === 'duration') return duration();
-  if (name === 'require-evidence') return multiple();
-  if (['min-requests', 'canary-replicas', 'min-canary-replicas'].includes(name)) return count();
-  if (name === 'scrape') return scrape();
-  if (allowed === null) return text();
-  const [first, ...more] = allowed;
-  if (first === undefined) return text();
-  const words = closed([first, ...more]);
-  if (!allowed.includes('true')) return words;
+const buildInputSchema = ({ name, type, allowed }: InputDefinition): z.ZodType => {
+  if (name === 'metrics') return METRICS_SCHEMA;
+  if (name === 'steps') return STEPS_SCHEMA;
+  if (name === 'checks') return z.union([z.string(), z.array(z.union([z.string(), CHECK_SCHEMA])).min(1)]);
+  if (name === 'load') return z.union([z.string(), z.array(z.union([z.string(), LOAD_SCHEMA])).min(1)]);
+  if (name === 'weights') return buildWeightListSchema();
+  if (name === 'until') return buildUntilInputSchema();
+  if (name === 'promote-at') return buildPromoteAtSchema();
+  if (type === 'list') return buildStringListSchema();
+  if (type === 'duration') return buildDurationSchema();
+  if (name === 'require-evidence') return buildMultiplierSchema();
+  if (['min-requests', 'canary-replicas', 'min-canary-replicas'].includes(name)) return buildCountSchema();
+  if (name === 'scrape') return buildScrapeEndpointSchema();
+  if (allowed === null) return buildStringSchema();
+  const [firstValue, ...otherValues] = allowed;
+  if (firstValue === undefined) return buildStringSchema();
+  const enumSchema = buildEnumSchema([firstValue, ...otherValues]);
+  if (!allowed.includes('true')) return enumSchema;
   return allowed.length === 2
-    ? flagOrText()
-    : z.union([z.boolean(), words], { error: expected(`one of ${allowed.join(', ')}`) });
+    ? buildBooleanOrStringSchema()
+    : z.union([z.boolean(), enumSchema], { error: createTypeErrorFormatter(`one of ${allowed.join(', ')}`) });
 };
 
-/** The keys that the config file may have, with their shapes. */
-const FILE_KEYS: Readonly<Record<string, z.ZodType>> = Object.fromEntries(
-  INPUTS.filter((one) => one.inConfigFile).map((one) => [one.name, shapeOf(one).describe(inputHelp(one))]),
+/** The schema of each key that the config file may contain. */
+const FILE_KEY_SCHEMAS: Readonly<Record<string, z.ZodType>> = Object.fromEntries(
+  INPUTS.filter((input) => input.inConfigFile).map((input) => [
+    input.name,
+    buildInputSchema(input).describe(inputHelp(input)),
+  ]),
 );
 
-export const FILE_KEY_NAMES: readonly string[] = Object.keys(FILE_KEYS);
-export const METRIC_KEYS: readonly string[] = Object.keys(METRIC.shape);
-export const CHECK_KEYS: readonly string[] = Object.keys(CHECK.shape);
-export const LOAD_KEYS: readonly string[] = Object.keys(LOAD.shape);
+export const FILE_KEY_NAMES: readonly string[] = Object.keys(FILE_KEY_SCHEMAS);
+export const METRIC_KEYS: readonly string[] = Object.keys(METRIC_SCHEMA.shape);
+export const CHECK_KEYS: readonly string[] = Object.keys(CHECK_SCHEMA.shape);
+export const LOAD_KEYS: readonly string[] = Object.keys(LOAD_SCHEMA.shape);
 export const STEP_KEYS: readonly string[] = ['weight', 'interval', 'approval'];
 
-/** The schemas after bare paths in `checks` have been expanded to maps. */
-const READ_KEYS: Readonly<Record<string, z.ZodType>> = {
-  ...FILE_KEYS,
-  checks: z.array(CHECK, { error: expected('a list of paths and workflows') }).min(1, { error: NO_CHECKS }),
-  load: z.array(LOAD, { error: expected('a list of paths') }).min(1, { error: '`load` is empty' }),
+/** The schemas used for validation. They apply after bare paths in `checks` and `load` have been expanded to maps. */
+const VALIDATION_SCHEMAS: Readonly<Record<string, z.ZodType>> = {
+  ...FILE_KEY_SCHEMAS,
+  checks: z
+    .array(CHECK_SCHEMA, { error: createTypeErrorFormatter('a list of paths and workflows') })
+    .min(1, { error: NO_CHECKS_MESSAGE }),
+  load: z
+    .array(LOAD_SCHEMA, { error: createTypeErrorFormatter('a list of paths') })
+    .min(1, { error: '`load` is empty' }),
 };
 
-/** The JSON Schema of the config file, for editors. */
+/** Builds the config file's JSON Schema, which editors use for completion and validation. */
 export const configJsonSchema = (): Record<string, unknown> => {
-  const shapes = Object.fromEntries(Object.entries(FILE_KEYS).map(([key, shape]) => [key, shape.optional()]));
+  const shapes = Object.fromEntries(Object.entries(FILE_KEY_SCHEMAS).map(([key, shape]) => [key, shape.optional()]));
   const schema = z.toJSONSchema(z.strictObject(shapes), { target: 'draft-7' });
   const properties = { ...schema.properties, ...overridesSchemas(FILE_KEY_NAMES) };
   return { ...schema, properties, title: 'Canary Rollout configuration' };
 };
 
 /**
- * What does not have the shape that an input of this name needs: a wrong type, a value off a closed list, a missing key.
+ * Validates an input against its schema, and returns errors for wrong types, invalid enum values and missing keys.
  * Unknown keys are not reported here.
  */
 export const shapeIssues = (name: string, tree: Tree): readonly ConfigFinding[] => {
-  const shape = READ_KEYS[name];
-  const checked = shape?.safeParse(plain(tree));
-  if (checked === undefined || checked.success) return [];
-  return checked.error.issues
+  const shape = VALIDATION_SCHEMAS[name];
+  const result = shape?.safeParse(plain(tree));
+  if (result === undefined || result.success) return [];
+  return result.error.issues
     .filter((issue) => issue.code !== 'unrecognized_keys')
     .map((issue) => {
-      const at = treeAt(tree, issue.path);
+      const node = treeAt(tree, issue.path);
       const path = issue.path.reduce<string>(
-        (all, key) => below(all, typeof key === 'number' ? key : String(key)),
+        (parentPath, key) => below(parentPath, typeof key === 'number' ? key : String(key)),
         tree.place.path,
       );
-      const last = issue.path.at(-1);
+      const lastKey = issue.path.at(-1);
       const parent = treeAt(tree, issue.path.slice(0, -1));
-      const absent = typeof last === 'string' && at === parent && at.kind === 'map' && !hasKey(at, last);
-      return findingAt('invalid-type', { ...at.place, path }, absent ? `\`${last}\` is missing` : issue.message);
+      const isKeyMissing =
+        typeof lastKey === 'string' && node === parent && node.kind === 'map' && !hasKey(node, lastKey);
+      return findingAt(
+        'invalid-type',
+        { ...node.place, path },
+        isKeyMissing ? `\`${lastKey}\` is missing` : issue.message,
+      );
     });
 };
 

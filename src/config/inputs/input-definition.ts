@@ -1,4 +1,4 @@
-/** The format of an input's text. docs/reference/inputs.md explains each. */
+/** The format of an input's value. Each format is explained in docs/reference/inputs.md. */
 export type InputType =
   | 'string'
   | 'number'
@@ -15,22 +15,25 @@ export type InputType =
 export interface InputDefinition {
   readonly name: string;
   readonly type: InputType;
-  /** The default for display: a value, or a description in Markdown. null: none. */
+  /**
+   * The default as shown in the documentation, either a value or a description in Markdown. Null if the input has no
+   * default.
+   */
   readonly default: string | null;
-  /** A one-line value that the parser accepts (test/config/examples.test.ts). */
+  /** A one-line example value. test/config/examples.test.ts checks that the parser accepts it. */
   readonly example: string;
-  /** One plain sentence, used in action.yml. */
+  /** The input's one-sentence description in action.yml. */
   readonly description: string;
-  /** Formats, limits and permissions, as sentences in Markdown. */
+  /** Further documentation in Markdown about the input's formats, limits and required permissions. */
   readonly details: string | null;
-  /** The value is masked before anything else happens. */
+  /** True if the input's value is a secret, which is masked before anything else runs. */
   readonly secret: boolean;
   readonly inConfigFile: boolean;
-  /** The valid values of a choice or boolean; otherwise null. */
+  /** The valid values of a choice or boolean input, or null for other types. */
   readonly allowed: readonly string[] | null;
   /**
-   * The default that the runner fills in. Only for inputs that the config file cannot set: it looks like an explicit
-   * input, so it would override the file.
+   * The default in action.yml, which the runner fills in. Use it only for inputs that the config file cannot set,
+   * because it looks like an explicit input and would override the file.
    */
   readonly actionDefault: string | null;
 }
@@ -40,17 +43,20 @@ export interface InputGroup {
   readonly inputs: readonly InputDefinition[];
 }
 
-type Given = Partial<InputDefinition> & Pick<InputDefinition, 'name' | 'type' | 'example' | 'description'>;
+type InputOptions = Partial<InputDefinition> & Pick<InputDefinition, 'name' | 'type' | 'example' | 'description'>;
 
-/** A workflow expression. Never use one in a description: the runner rejects it anywhere in action.yml but a default. */
+/**
+ * Wraps text in GitHub's `${{ … }}` expression syntax. Never use it in a description, because the runner rejects
+ * expressions anywhere in action.yml except in a default.
+ */
 export const expression = (context: string): string => `\${{ ${context} }}`;
 
-export const input = (given: Given): InputDefinition => ({
+export const input = (options: InputOptions): InputDefinition => ({
   default: null,
   details: null,
   secret: false,
   inConfigFile: true,
   allowed: null,
   actionDefault: null,
-  ...given,
+  ...options,
 });

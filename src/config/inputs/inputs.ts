@@ -7,10 +7,13 @@ import { RECEIVER_INPUTS } from './receiver-inputs.ts';
 export const ODDS = ['strict', 'balanced', 'fast'] as const satisfies readonly AnalysisSpec['odds'][];
 export const MODES = ['decide', 'dry-run'] as const satisfies readonly AnalysisSpec['mode'][];
 
-const GITHUB_TOKEN = expression('github.token');
-const BOOLEAN = ['true', 'false'];
+const GITHUB_TOKEN_EXPRESSION = expression('github.token');
+const BOOLEAN_CHOICES = ['true', 'false'];
 
-/** Not in the config file: each of these affects where credentials are sent. */
+/**
+ * The inputs for non-Prometheus metrics providers. The config file cannot set them, because each affects where
+ * credentials are sent.
+ */
 export const VENDOR_INPUTS: readonly InputDefinition[] = [
   input({
     name: 'store',
@@ -60,7 +63,10 @@ export const VENDOR_INPUTS: readonly InputDefinition[] = [
   }),
 ];
 
-/** Every input, in documentation order. action.yml, the JSON schema and docs/reference/inputs.md are generated from it. */
+/**
+ * Every input, in documentation order. action.yml, the JSON schema and docs/reference/inputs.md are generated from this
+ * list.
+ */
 export const INPUT_GROUPS: readonly InputGroup[] = [
   {
     title: 'Essentials',
@@ -296,7 +302,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       input({
         name: 'sticky',
         type: 'boolean',
-        allowed: BOOLEAN,
+        allowed: BOOLEAN_CHOICES,
         default: 'false',
         example: 'true',
         description: 'Keep each client on one version with a cookie (session affinity).',
@@ -342,7 +348,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       input({
         name: 'skip-analysis',
         type: 'boolean',
-        allowed: BOOLEAN,
+        allowed: BOOLEAN_CHOICES,
         default: 'false',
         example: 'true',
         description: 'Whether to shift all traffic as soon as the pods are ready, for a fast rollback or a hotfix.',
@@ -395,7 +401,8 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         secret: true,
         inConfigFile: false,
       }),
-      // Not in the config file: a pull request must not choose the job's identity or where its token is exchanged.
+      // The config file cannot set `prometheus-login`, because a pull request must not choose the job's cloud identity
+      // or where its OIDC token is exchanged.
       input({
         name: 'prometheus-login',
         type: 'string',
@@ -429,7 +436,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: 'Catches failed requests that never reach the pods.',
       }),
       ...VENDOR_INPUTS,
-      // Not in the config file: a pull request must not choose where the headers are sent.
+      // The config file cannot set `web`, because a pull request must not choose where `web-headers` are sent.
       input({
         name: 'web',
         type: 'url',
@@ -487,7 +494,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       input({
         name: 'self-approval',
         type: 'boolean',
-        allowed: BOOLEAN,
+        allowed: BOOLEAN_CHOICES,
         default: 'true',
         example: 'false',
         description: 'Whether the user who started the rollout may approve it.',
@@ -675,7 +682,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       input({
         name: 'github-token',
         type: 'string',
-        actionDefault: GITHUB_TOKEN,
+        actionDefault: GITHUB_TOKEN_EXPRESSION,
         default: "the job's token",
         example: expression('secrets.BOT_TOKEN'),
         description: 'The token for the pull request comment and the commit status.',
@@ -686,7 +693,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       input({
         name: 'comment',
         type: 'choice',
-        allowed: ['auto', ...BOOLEAN],
+        allowed: ['auto', ...BOOLEAN_CHOICES],
         default: 'auto',
         example: 'false',
         description: 'Whether to post a live report as a pull request comment.',
@@ -694,7 +701,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       input({
         name: 'commit-status',
         type: 'choice',
-        allowed: ['auto', ...BOOLEAN],
+        allowed: ['auto', ...BOOLEAN_CHOICES],
         default: 'auto',
         example: 'false',
         description: 'Whether to set a status on the head commit.',
@@ -718,7 +725,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       input({
         name: 'fail-on-rollback',
         type: 'boolean',
-        allowed: BOOLEAN,
+        allowed: BOOLEAN_CHOICES,
         default: 'true',
         example: 'false',
         description: 'Whether a rollback fails the step.',
@@ -726,7 +733,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       input({
         name: 'deployment-record',
         type: 'boolean',
-        allowed: BOOLEAN,
+        allowed: BOOLEAN_CHOICES,
         default: 'false',
         example: 'true',
         description: 'Whether to record in GitHub which digest runs in `environment`.',
@@ -756,8 +763,9 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
 
 export const INPUTS: readonly InputDefinition[] = INPUT_GROUPS.flatMap(({ inputs }) => inputs);
 
-export const inputNamed = (name: string): InputDefinition | null => INPUTS.find((one) => one.name === name) ?? null;
+export const inputNamed = (name: string): InputDefinition | null =>
+  INPUTS.find((definition) => definition.name === name) ?? null;
 
-/** The help text for editors: description, details and default. */
+/** Formats an input's description, details and default as help text for editors. */
 export const inputHelp = ({ description, details, default: fallback }: InputDefinition): string =>
   [description, details, fallback === null ? null : `Default: ${fallback}.`].filter((part) => part !== null).join(' ');

@@ -1,10 +1,10 @@
 export interface OutputDefinition {
   readonly name: string;
-  /** One plain sentence, in Markdown. */
+  /** The output's one-sentence description, in Markdown. */
   readonly description: string;
 }
 
-/** Every output, in documentation order. */
+/** Every output of the action, in documentation order. */
 export const OUTPUTS: readonly OutputDefinition[] = [
   {
     name: 'status',

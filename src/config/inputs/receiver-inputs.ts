@@ -1,15 +1,15 @@
 import { expression, type InputDefinition, type InputType, input } from './input-definition.ts';
 
-/** `form` determines how the input is parsed, validated and masked. */
+/** An input that configures a notification target. Its `form` determines how it is parsed, validated and masked. */
 export interface ReceiverInput extends InputDefinition {
   readonly form: 'address' | 'token' | 'headers' | 'channel' | 'people';
-  /** At least one of these inputs must also be set. */
+  /** If this input is set, at least one of the listed inputs must be set too. */
   readonly needs: readonly string[];
-  /** Values that are often given by mistake, with the error for each. */
+  /** Patterns for values that users often pass by mistake, each with its error message. */
   readonly mistaken: readonly (readonly [pattern: RegExp, message: string])[];
 }
 
-const TYPES: Readonly<Record<ReceiverInput['form'], InputType>> = {
+const INPUT_TYPE_BY_FORM: Readonly<Record<ReceiverInput['form'], InputType>> = {
   address: 'url',
   token: 'string',
   headers: 'headers',
@@ -17,20 +17,23 @@ const TYPES: Readonly<Record<ReceiverInput['form'], InputType>> = {
   people: 'list',
 };
 
-/** Not in the config file: a pull request must not choose where tokens and notifications are sent. */
-const row = (
-  given: Pick<ReceiverInput, 'name' | 'form' | 'example' | 'description'> & Partial<ReceiverInput>,
+/**
+ * The config file cannot set notification inputs, because a pull request must not choose where tokens and notifications
+ * are sent.
+ */
+const defineNotifierInput = (
+  options: Pick<ReceiverInput, 'name' | 'form' | 'example' | 'description'> & Partial<ReceiverInput>,
 ): ReceiverInput => ({
-  ...input({ ...given, type: TYPES[given.form] }),
-  form: given.form,
-  needs: given.needs ?? [],
-  mistaken: given.mistaken ?? [],
+  ...input({ ...options, type: INPUT_TYPE_BY_FORM[options.form] }),
+  form: options.form,
+  needs: options.needs ?? [],
+  mistaken: options.mistaken ?? [],
   inConfigFile: false,
 });
 
-/** Notifications outside GitHub. */
+/** The inputs for notification targets outside GitHub, such as Slack, Teams and PagerDuty. */
 export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
-  row({
+  defineNotifierInput({
     name: 'slack-token',
     form: 'token',
     secret: true,
@@ -42,14 +45,14 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
       [/^xapp-/, 'App-level tokens cannot post messages. Use the Bot User OAuth Token, which starts with `xoxb-`'],
     ],
   }),
-  row({
+  defineNotifierInput({
     name: 'slack-channel',
     form: 'channel',
     needs: ['slack-token'],
     example: 'C0123456789',
     description: 'The ID or name of the Slack channel.',
   }),
-  row({
+  defineNotifierInput({
     name: 'slack-webhook',
     form: 'address',
     secret: true,
@@ -63,14 +66,14 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
       ],
     ],
   }),
-  row({
+  defineNotifierInput({
     name: 'slack-mention',
     form: 'people',
     needs: ['slack-token', 'slack-webhook'],
     example: 'here',
     description: 'Who to mention on a rollback or when action is needed: `here`, `channel`, or member and group IDs.',
   }),
-  row({
+  defineNotifierInput({
     name: 'slack-url',
     form: 'address',
     default: 'https://slack.com/api',
@@ -78,21 +81,21 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     example: 'https://slack-gov.com/api',
     description: 'The Slack API URL, for GovSlack or a relay.',
   }),
-  row({
+  defineNotifierInput({
     name: 'teams-webhook',
     form: 'address',
     secret: true,
     example: expression('secrets.TEAMS_WEBHOOK'),
     description: 'The URL of a Microsoft Teams workflow that posts cards.',
   }),
-  row({
+  defineNotifierInput({
     name: 'events-webhook',
     form: 'address',
     secret: true,
     example: expression('secrets.EVENTS_WEBHOOK'),
     description: 'A URL that receives a CloudEvent for the start, each step, each manual wait and the end.',
   }),
-  row({
+  defineNotifierInput({
     name: 'events-headers',
     form: 'headers',
     secret: true,
@@ -100,7 +103,7 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     example: `Authorization: Bearer ${expression('secrets.EVENTS_TOKEN')}`,
     description: 'HTTP headers for `events-webhook`.',
   }),
-  row({
+  defineNotifierInput({
     name: 'pagerduty-key',
     form: 'token',
     secret: true,
@@ -113,7 +116,7 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
       ],
     ],
   }),
-  row({
+  defineNotifierInput({
     name: 'pagerduty-url',
     form: 'address',
     default: 'https://events.pagerduty.com',
@@ -121,14 +124,14 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     example: 'https://events.eu.pagerduty.com',
     description: 'The PagerDuty Events API URL.',
   }),
-  row({
+  defineNotifierInput({
     name: 'grafana-url',
     form: 'address',
     needs: ['grafana-token'],
     example: 'https://grafana.example.com',
     description: 'The Grafana instance to annotate with the rollout and its steps.',
   }),
-  row({
+  defineNotifierInput({
     name: 'grafana-token',
     form: 'token',
     secret: true,

@@ -4,43 +4,46 @@ import { MODES, ODDS } from '../inputs/inputs.ts';
 import { choiceOf, durationOf, type Reading, scalarOf } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
 
-const MIN_REQUESTS_DEFAULT = 20;
-const [SMALLEST_MULTIPLE] = MULTIPLES;
-const LARGEST_MULTIPLE = 100;
+const DEFAULT_MIN_REQUESTS = 20;
+const [MIN_MULTIPLE] = MULTIPLES;
+const MAX_MULTIPLE = 100;
 
 /** Reads the analysis inputs. Invalid values are reported and replaced by defaults. */
-export const readAnalysis = (reading: Reading): AnalysisSpec => ({
-  odds: choiceOf(reading, 'odds', ODDS, 'balanced'),
-  requireEvidence: multipleOf(reading, 'require-evidence'),
-  ignoreFirstMs: durationOf(reading, 'ignore-first', 0, 0),
-  minRequests: countOf(reading, 'min-requests', MIN_REQUESTS_DEFAULT),
-  ...(scalarOf(reading, 'min-requests') !== null && { isPerStep: true }),
-  mode: choiceOf(reading, 'mode', MODES, 'decide'),
+export const readAnalysis = (reader: Reading): AnalysisSpec => ({
+  odds: choiceOf(reader, 'odds', ODDS, 'balanced'),
+  requireEvidence: readMultiplierInput(reader, 'require-evidence'),
+  ignoreFirstMs: durationOf(reader, 'ignore-first', 0, 0),
+  minRequests: countOf(reader, 'min-requests', DEFAULT_MIN_REQUESTS),
+  ...(scalarOf(reader, 'min-requests') !== null && { isPerStep: true }),
+  mode: choiceOf(reader, 'mode', MODES, 'decide'),
 });
 
-/** `3` or `3x`. What cannot be shown by any evidence would hold every release to its end. */
-const multipleOf = (reading: Reading, name: string): number | null => {
-  const tree = scalarOf(reading, name);
+/**
+ * Reads a multiplier such as `3` or `3x`. It has a minimum, because no amount of traffic could prove a smaller one, and
+ * every release would wait until it times out.
+ */
+const readMultiplierInput = (reader: Reading, name: string): number | null => {
+  const tree = scalarOf(reader, name);
   if (tree === null) return null;
   const text = tree.text.trim();
-  const found = /^(\d{1,6}(?:\.\d{1,6})?)x?$/.exec(text);
-  const multiple = Number(found?.[1] ?? Number.NaN);
-  if (multiple >= SMALLEST_MULTIPLE && multiple <= LARGEST_MULTIPLE) return multiple;
-  const range = `from \`${SMALLEST_MULTIPLE}x\` to \`${LARGEST_MULTIPLE}x\``;
-  reading.report(
+  const match = /^(\d{1,6}(?:\.\d{1,6})?)x?$/.exec(text);
+  const multiple = Number(match?.[1] ?? Number.NaN);
+  if (multiple >= MIN_MULTIPLE && multiple <= MAX_MULTIPLE) return multiple;
+  const range = `from \`${MIN_MULTIPLE}x\` to \`${MAX_MULTIPLE}x\``;
+  reader.report(
     tree.place,
-    found === null
+    match === null
       ? `Invalid multiple ${quote(text)}. Use a value ${range}. For example, \`3x\` requires evidence that the canary's error rate is below 3 times stable's`
       : `${quote(text)} is out of range. Use a value ${range}`,
   );
   return null;
 };
 
-export const countOf = (reading: Reading, name: string, fallback: number): number => {
-  const tree = scalarOf(reading, name);
+export const countOf = (reader: Reading, name: string, fallback: number): number => {
+  const tree = scalarOf(reader, name);
   if (tree === null) return fallback;
   const text = tree.text.trim();
   const count = /^\d{1,15}$/.test(text) ? Number(text) : 0;
-  if (count < 1) reading.report(tree.place, `Expected an integer of at least 1, got ${quote(text)}`);
+  if (count < 1) reader.report(tree.place, `Expected an integer of at least 1, got ${quote(text)}`);
   return count < 1 ? fallback : count;
 };

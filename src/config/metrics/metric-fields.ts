@@ -5,30 +5,32 @@ import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
 import { entryOf, type MapTree, type Place, type Report, type ScalarTree } from '../text/tree.ts';
 import { nearest } from '../text/words.ts';
 
-/** One metric's map while it is read. */
+/** Accessors for the keys of one entry in `metrics`, used while it is parsed. */
 export interface MetricFields {
   readonly tree: MapTree;
-  /** null: not given, or of a wrong shape, which is reported. */
+  /**
+   * Returns a key's scalar value. Returns null if the key is unset or has a type error, which is reported separately.
+   */
   readonly scalar: (key: string) => ScalarTree | null;
   readonly number: (key: string) => number | null;
-  /** Where a mistake in a key is shown. */
+  /** Returns the position at which to report an error about a key. */
   readonly placeOf: (key: string) => Place;
   readonly report: Report;
-  /** In whose language its queries are; absent: PromQL. */
+  /** The metrics provider whose query language the metric uses. Unset for PromQL. */
   readonly store?: ProviderKind | undefined;
 }
 
 export const fieldsOf = (
   tree: MapTree,
   report: Report,
-  broken: (path: string) => boolean,
-  onBroken: () => void,
+  hasTypeError: (path: string) => boolean,
+  onTypeError: () => void,
 ): MetricFields => {
   const scalar = (key: string): ScalarTree | null => {
     const value = entryOf(tree, key)?.value;
     if (value === undefined) return null;
-    if (value.kind === 'scalar' && !broken(value.place.path)) return value;
-    onBroken();
+    if (value.kind === 'scalar' && !hasTypeError(value.place.path)) return value;
+    onTypeError();
     return null;
   };
   return {
@@ -43,78 +45,87 @@ export const fieldsOf = (
   };
 };
 
-/** A likely misspelling of one of these keys is reported once, not also as a missing key. */
-export const isMisspelt = (tree: MapTree, keys: readonly string[], known: readonly string[]): boolean =>
-  tree.entries.some(({ key }) => !known.includes(key) && keys.includes(nearest(key, known) ?? ''));
+/**
+ * Returns true if the map has a likely misspelling of one of `keys`. Callers use it to avoid also reporting that key as
+ * missing.
+ */
+export const isMisspelt = (tree: MapTree, keys: readonly string[], validKeys: readonly string[]): boolean =>
+  tree.entries.some(({ key }) => !validKeys.includes(key) && keys.includes(nearest(key, validKeys) ?? ''));
 
-type Kind = AskedMetric['kind'];
+type MetricKind = AskedMetric['kind'];
 
-const KINDS = ['counted', 'latency', 'measured', 'preset'] as const satisfies readonly Kind[];
-/** The keys that make a metric one of its kind. */
-const OWN: Readonly<Record<Kind, readonly string[]>> = {
+const METRIC_KINDS = ['counted', 'latency', 'measured', 'preset'] as const satisfies readonly MetricKind[];
+/** The keys whose presence determines the kind of a metric. */
+const DEFINING_KEYS: Readonly<Record<MetricKind, readonly string[]>> = {
   counted: ['requests', 'failures'],
   latency: ['histogram'],
   measured: ['query'],
   preset: ['preset'],
 };
-const EVIDENCE = ['ceiling', 'floor', 'slo', 'burn-rate'];
-/** What may be said of a metric of that kind alone; the other keys are for all. */
-const LIMITS: Readonly<Record<Kind, readonly string[]>> = {
-  counted: EVIDENCE,
-  latency: [...EVIDENCE, 'bound', 'unit'],
+const ERROR_RATE_LIMIT_KEYS = ['ceiling', 'floor', 'slo', 'burn-rate'];
+/** The optional keys that are valid only for certain kinds of metric. Any other optional key is valid for all kinds. */
+const OPTION_KEYS_BY_KIND: Readonly<Record<MetricKind, readonly string[]>> = {
+  counted: ERROR_RATE_LIMIT_KEYS,
+  latency: [...ERROR_RATE_LIMIT_KEYS, 'bound', 'unit'],
   measured: ['min', 'max', 'max-increase', 'max-decrease', 'unit', 'failure-limit', 'failed-checks', 'every'],
-  preset: [...EVIDENCE, 'bound', ...SIGNALS],
+  preset: [...ERROR_RATE_LIMIT_KEYS, 'bound', ...SIGNALS],
 };
-const ALL_OWN = KINDS.flatMap((kind) => OWN[kind]);
+const ALL_DEFINING_KEYS = METRIC_KINDS.flatMap((kind) => DEFINING_KEYS[kind]);
 
-const slashed = (kind: Kind): string => OWN[kind].map((key) => `\`${key}\``).join('/');
-/** `a`, `b` or `c`. */
-const joined = (kinds: readonly Kind[], word: 'and' | 'or'): string => {
-  const names = kinds.map(slashed);
+const formatDefiningKeys = (kind: MetricKind): string => DEFINING_KEYS[kind].map((key) => `\`${key}\``).join('/');
+/** Formats the defining keys of several metric kinds as a list, such as "`histogram`, `query` or `preset`". */
+const formatMetricKindList = (kinds: readonly MetricKind[], conjunction: 'and' | 'or'): string => {
+  const names = kinds.map(formatDefiningKeys);
   const last = names.at(-1) ?? '';
-  return names.length < 2 ? last : `${names.slice(0, -1).join(', ')} ${word} ${last}`;
+  return names.length < 2 ? last : `${names.slice(0, -1).join(', ')} ${conjunction} ${last}`;
 };
-const ONE_OF = joined(KINDS, 'or');
+const ALL_KINDS_TEXT = formatMetricKindList(METRIC_KINDS, 'or');
 
-/** Which kind of metric it is. null after reporting: none, or several. Keys of other kinds are mistakes, not noise. */
-export const kindOf = (tree: MapTree, report: Report): Kind | null => {
-  const found = KINDS.filter((kind) => OWN[kind].some((key) => entryOf(tree, key) !== null));
-  const [kind, ...others] = found;
+/**
+ * Determines a metric's kind from its keys. Reports an error and returns null if they match no kind or several. Keys
+ * that belong to other kinds are reported as errors.
+ */
+export const kindOf = (tree: MapTree, report: Report): MetricKind | null => {
+  const matchingKinds = METRIC_KINDS.filter((kind) => DEFINING_KEYS[kind].some((key) => entryOf(tree, key) !== null));
+  const [kind, ...otherKinds] = matchingKinds;
   if (kind === undefined) {
-    if (!isMisspelt(tree, ALL_OWN, METRIC_KEYS))
+    if (!isMisspelt(tree, ALL_DEFINING_KEYS, METRIC_KEYS))
       report(
         tree.place,
-        `The metric has nothing to measure. Set one of ${ONE_OF}. \`- preset: auto\` covers error rate and latency`,
+        `The metric has nothing to measure. Set one of ${ALL_KINDS_TEXT}. \`- preset: auto\` covers error rate and latency`,
       );
     return null;
   }
-  if (others.length > 0) {
-    report(tree.place, `${joined(found, 'and')} cannot be combined. Set one of ${ONE_OF}`);
+  if (otherKinds.length > 0) {
+    report(
+      tree.place,
+      `${formatMetricKindList(matchingKinds, 'and')} cannot be combined. Set one of ${ALL_KINDS_TEXT}`,
+    );
     return null;
   }
-  for (const key of OWN[kind]) {
+  for (const key of DEFINING_KEYS[kind]) {
     if (entryOf(tree, key) === null && !isMisspelt(tree, [key], METRIC_KEYS))
       report(tree.place, `\`${key}\` is missing. An error rate metric needs both \`requests\` and \`failures\``);
   }
-  reportForeign(tree, kind, report);
+  reportKeysOfOtherKinds(tree, kind, report);
   return kind;
 };
 
-const limitInstead = (key: string, kind: Kind): string => {
+const suggestThresholdKey = (key: string, kind: MetricKind): string => {
   if (kind === 'measured')
     return ['ceiling', 'slo', 'bound'].includes(key) ? '. Use `min` and `max` for its thresholds' : '';
   if (!['min', 'max', 'max-increase', 'max-decrease'].includes(key)) return '';
-  const times = kind === 'counted' ? '' : ', or `bound` for a latency threshold';
-  return `, so it is compared with stable and needs no threshold. Use \`ceiling: 1%\` for a maximum error rate${times}`;
+  const latencyHint = kind === 'counted' ? '' : ', or `bound` for a latency threshold';
+  return `, so it is compared with stable and needs no threshold. Use \`ceiling: 1%\` for a maximum error rate${latencyHint}`;
 };
 
-const reportForeign = (tree: MapTree, kind: Kind, report: Report): void => {
+const reportKeysOfOtherKinds = (tree: MapTree, kind: MetricKind, report: Report): void => {
   for (const { key, place } of tree.entries) {
-    const owners = KINDS.filter((one) => LIMITS[one].includes(key));
-    if (owners.length === 0 || owners.includes(kind)) continue;
+    const acceptingKinds = METRIC_KINDS.filter((candidate) => OPTION_KEYS_BY_KIND[candidate].includes(key));
+    if (acceptingKinds.length === 0 || acceptingKinds.includes(kind)) continue;
     report(
       place,
-      `\`${key}\` is only valid with ${joined(owners, 'or')}. This metric has ${slashed(kind)}${limitInstead(key, kind)}`,
+      `\`${key}\` is only valid with ${formatMetricKindList(acceptingKinds, 'or')}. This metric has ${formatDefiningKeys(kind)}${suggestThresholdKey(key, kind)}`,
     );
   }
 };

@@ -2,8 +2,8 @@ import type { WorkflowFile } from '../../rollout/model/checks.ts';
 import { entryOf, type MapTree, parseYaml, type Tree } from '../text/tree.ts';
 
 /**
- * What a workflow of GitHub says of starting it; null: it cannot be read as one. `on` is a name, a list of names or a map:
- * github/docs@0322d9c, workflow-syntax.md
+ * Reads the `workflow_dispatch` inputs and the `run-name` of a GitHub workflow. Returns null if the text is not a YAML
+ * map. `on` may be a name, a list of names or a map. Source: github/docs@0322d9c, workflow-syntax.md.
  */
 export const readWorkflowFile = (text: string): WorkflowFile | null => {
   const { tree } = parseYaml('', text, '');
@@ -11,28 +11,28 @@ export const readWorkflowFile = (text: string): WorkflowFile | null => {
   const on = entryOf(tree, 'on')?.value ?? null;
   const name = entryOf(tree, 'run-name')?.value;
   return {
-    inputs: on !== null && has(on, 'workflow_dispatch') ? inputsOf(on) : null,
+    inputs: on !== null && hasTrigger(on, 'workflow_dispatch') ? listDispatchInputs(on) : null,
     runName: name?.kind === 'scalar' ? name.text : '',
   };
 };
 
-const has = (on: Tree, event: string): boolean => {
+const hasTrigger = (on: Tree, event: string): boolean => {
   if (on.kind === 'scalar') return on.text === event;
-  return on.kind === 'map' ? entryOf(on, event) !== null : on.items.some((one) => has(one, event));
+  return on.kind === 'map' ? entryOf(on, event) !== null : on.items.some((item) => hasTrigger(item, event));
 };
 
-const mapAt = (tree: Tree | undefined, key: string): MapTree | null => {
+const findChildMap = (tree: Tree | undefined, key: string): MapTree | null => {
   const value = tree?.kind === 'map' ? entryOf(tree, key)?.value : undefined;
   return value?.kind === 'map' ? value : null;
 };
 
-const inputsOf = (on: Tree): NonNullable<WorkflowFile['inputs']> => {
-  const inputs = mapAt(mapAt(on, 'workflow_dispatch') ?? undefined, 'inputs');
+const listDispatchInputs = (on: Tree): NonNullable<WorkflowFile['inputs']> => {
+  const inputs = findChildMap(findChildMap(on, 'workflow_dispatch') ?? undefined, 'inputs');
   return (inputs?.entries ?? []).map(({ key, value }) => {
-    const textAt = (name: string): string | null => {
-      const found = value.kind === 'map' ? entryOf(value, name)?.value : undefined;
-      return found?.kind === 'scalar' ? found.text : null;
+    const readScalarField = (name: string): string | null => {
+      const node = value.kind === 'map' ? entryOf(value, name)?.value : undefined;
+      return node?.kind === 'scalar' ? node.text : null;
     };
-    return { name: key, isNeeded: textAt('required') === 'true' && (textAt('default') ?? '') === '' };
+    return { name: key, isNeeded: readScalarField('required') === 'true' && (readScalarField('default') ?? '') === '' };
   });
 };

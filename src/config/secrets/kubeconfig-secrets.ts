@@ -2,65 +2,80 @@ import { parseAllDocuments } from 'yaml';
 import { credentialsIn } from '../../kube/kubeconfig/credentials.ts';
 import { kubeconfigText } from '../../kube/kubeconfig/text.ts';
 
-/** Long enough to be a credential, or a piece of one, in a text that cannot be understood. */
-const SHORTEST_PIECE = 12;
-/** No path that anybody would print, and perhaps a token in the place of one. */
-const OPAQUE = /^[\w~+=-]{20,}$|^.{400,}$/;
-/** Where a path begins, or a list of several. */
-const PATHS = /^(?:[~.$/\\]|[a-z]:[\\/])/i;
-/** NAME_MAX of Linux. */
-const LONGEST_NAME = 255;
-/** Of a file's name: `kubeconfig-checkout-2`. */
-const WORD = /^(?:[a-z]{0,15}\d{0,4}|\d{0,14})$/i;
+/** In a kubeconfig that cannot be parsed, any fragment of this length or more may be part of a credential. */
+const MIN_FRAGMENT_LENGTH = 12;
+/** Matches text that is unlikely to be a path, and may be a token that was passed as `kubeconfig` by mistake. */
+const TOKEN_LIKE_TEXT = /^[\w~+=-]{20,}$|^.{400,}$/;
+/** Matches the start of a file path, or of a list of paths. */
+const PATH_START = /^(?:[~.$/\\]|[a-z]:[\\/])/i;
+/** The longest file name that Linux allows (NAME_MAX). */
+const MAX_FILE_NAME_LENGTH = 255;
+/** Matches one word of an ordinary file name, such as each part of `kubeconfig-checkout-2`. */
+const FILE_NAME_WORD = /^(?:[a-z]{0,15}\d{0,4}|\d{0,14})$/i;
 
 /**
- * The values to mask in an inline kubeconfig. For plain text, even in quotes, these are its credentials, plus the
- * whole value if it is one line; its names and URLs appear in every report. An encoded or damaged kubeconfig is also
- * masked whole.
+ * Lists the values to mask in an inline kubeconfig. For plain text, even in quotes, these are its credentials, plus the
+ * whole value if it is one line. Its names and URLs are not masked, because they appear in every report. An encoded or
+ * damaged kubeconfig is also masked as a whole.
  */
-export const kubeconfigSecrets = (given: string): readonly string[] => {
-  const found = kubeconfigText(given);
-  if (found.kind === 'path') return isOpaque(found.path) ? [found.path] : [];
-  const documents = found.kind === 'damaged' ? null : parsed(found.text);
-  if (found.kind === 'damaged' || documents === null) return piecesOf(given);
-  const outside = isWithin(found.text, given) ? [given].filter((text) => !text.includes('\n')) : piecesOf(given);
+export const kubeconfigSecrets = (input: string): readonly string[] => {
+  const kubeconfig = kubeconfigText(input);
+  if (kubeconfig.kind === 'path') return isTokenLikePath(kubeconfig.path) ? [kubeconfig.path] : [];
+  const documents = kubeconfig.kind === 'damaged' ? null : parseYamlObjects(kubeconfig.text);
+  if (kubeconfig.kind === 'damaged' || documents === null) return listLinesAndFragments(input);
+  const rawSecrets = containsIgnoringQuoting(kubeconfig.text, input)
+    ? [input].filter((text) => !text.includes('\n'))
+    : listLinesAndFragments(input);
   const credentials = documents.flatMap((document) => credentialsIn(document));
-  return [...outside, ...credentials, ...credentials.flatMap(longPieces), ...continued(found.text)];
+  return [
+    ...rawSecrets,
+    ...credentials,
+    ...credentials.flatMap(listLongFragments),
+    ...listWrappedValueLines(kubeconfig.text),
+  ];
 };
 
-/** Whether the text is an unencoded kubeconfig, which consists mostly of names and URLs. */
-export const isPlainKubeconfig = (given: string): boolean => {
-  const found = kubeconfigText(given);
-  return found.kind === 'content' && isWithin(found.text, given);
+/** Returns true if the text is an unencoded kubeconfig, which consists mostly of non-secret names and URLs. */
+export const isPlainKubeconfig = (input: string): boolean => {
+  const kubeconfig = kubeconfigText(input);
+  return kubeconfig.kind === 'content' && containsIgnoringQuoting(kubeconfig.text, input);
 };
 
-/** Whatever quotes, backslashes and line breaks were put around and into it. */
-const isWithin = (text: string, given: string): boolean => withoutMarks(given).includes(withoutMarks(text));
+/** Returns true if the raw input contains the text, ignoring quotes, backslashes and whitespace. */
+const containsIgnoringQuoting = (text: string, input: string): boolean =>
+  stripQuotesAndWhitespace(input).includes(stripQuotesAndWhitespace(text));
 
-const withoutMarks = (text: string): string => text.replaceAll(/\\+[nrt]|[\\"'`\s]/g, '');
+const stripQuotesAndWhitespace = (text: string): string => text.replaceAll(/\\+[nrt]|[\\"'`\s]/g, '');
 
-const isOpaque = (path: string): boolean => {
-  const isList = PATHS.test(path) && path.split(/[\\/:;]/).every((name) => name.length <= LONGEST_NAME);
-  return OPAQUE.test(path) && !isList && !path.split(/[-_]/).every((word) => WORD.test(word));
+const isTokenLikePath = (path: string): boolean => {
+  const isPathList =
+    PATH_START.test(path) && path.split(/[\\/:;]/).every((name) => name.length <= MAX_FILE_NAME_LENGTH);
+  return TOKEN_LIKE_TEXT.test(path) && !isPathList && !path.split(/[-_]/).every((word) => FILE_NAME_WORD.test(word));
 };
 
-/** The runner masks line by line, and whoever prints a damaged text may break it elsewhere. */
-const piecesOf = (text: string): readonly string[] => [...text.split('\n'), ...longPieces(text)];
+/**
+ * Lists both lines and long fragments to mask. The GitHub runner masks line by line, and a damaged kubeconfig may be
+ * printed with different line breaks.
+ */
+const listLinesAndFragments = (text: string): readonly string[] => [...text.split('\n'), ...listLongFragments(text)];
 
-const longPieces = (text: string): readonly string[] =>
-  text.split(/\\[nr]|[\s"',{}[\]\\]+/).filter((piece) => piece.length >= SHORTEST_PIECE);
+const listLongFragments = (text: string): readonly string[] =>
+  text.split(/\\[nr]|[\s"',{}[\]\\]+/).filter((piece) => piece.length >= MIN_FRAGMENT_LENGTH);
 
-/** Lines of a long value that YAML puts together: alone on a line, or before a backslash at its end. */
-const continued = (text: string): readonly string[] =>
+/**
+ * Lists the lines of a long YAML value that is wrapped over several lines. Such a part is either alone on its line or
+ * followed by a backslash.
+ */
+const listWrappedValueLines = (text: string): readonly string[] =>
   text.split('\n').flatMap((line) => {
-    const found = /^\s*["']?([\w+/=.-]{32,})["'\\]*\s*$|(?<![\w+/=.-])([\w+/=.-]{32,})\\\s*$/.exec(line);
-    return found?.[1] ?? found?.[2] ?? [];
+    const match = /^\s*["']?([\w+/=.-]{32,})["'\\]*\s*$|(?<![\w+/=.-])([\w+/=.-]{32,})\\\s*$/.exec(line);
+    return match?.[1] ?? match?.[2] ?? [];
   });
 
-/** null: not YAML, or no mapping. */
-const parsed = (text: string): readonly object[] | null => {
+/** Parses all YAML documents in the text. Returns null if any of them is invalid or is a scalar. */
+const parseYamlObjects = (text: string): readonly object[] | null => {
   try {
-    // A warning would quote the text in the log.
+    // Parser warnings are turned off, because they would print parts of the kubeconfig to the log.
     const options = { merge: true, uniqueKeys: false, prettyErrors: false, logLevel: 'error' } as const;
     const values = [...parseAllDocuments(text, options)].map((document): unknown =>
       document.errors.length > 0 ? null : document.toJS(),

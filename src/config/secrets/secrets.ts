@@ -11,103 +11,132 @@ import {
 import { unquoted } from '../text/quotes.ts';
 import { isPlainKubeconfig, kubeconfigSecrets } from './kubeconfig-secrets.ts';
 
-const SHORTEST = 3;
+const MIN_SECRET_LENGTH = 3;
 
 type Inputs = Readonly<Record<string, string>>;
 
-/** A tenant ID often equals a team, namespace or Deployment name, and those appear in every report. */
-const TENANT = /^\s*(?:X-Scope-OrgID|THANOS-TENANT)\s*:\s*[\w.|-]+\s*$/i;
+/**
+ * Tenant headers are not masked. A tenant ID often equals a team, namespace or Deployment name, and those appear in
+ * every report.
+ */
+const TENANT_HEADER = /^\s*(?:X-Scope-OrgID|THANOS-TENANT)\s*:\s*[\w.|-]+\s*$/i;
 
-/** The header value, or the likely value in a line such as `-H 'Name: value'`, `Name=value` or JSON. */
-const headerSecrets = (line: string): readonly string[] => {
-  if (TENANT.test(line) && randomIn(line).length === 0) return [];
-  const colon = line.indexOf(':');
-  const value = line.slice(colon + 1).trim();
+/**
+ * Lists the parts of a header line to mask: its value, or the likely value in a line such as `-H 'Name: value'`,
+ * `Name=value` or JSON.
+ */
+const listHeaderSecrets = (line: string): readonly string[] => {
+  if (TENANT_HEADER.test(line) && randomIn(line).length === 0) return [];
+  const colonIndex = line.indexOf(':');
+  const value = line.slice(colonIndex + 1).trim();
   const [scheme = '', ...credentials] = value.split(/\s+/);
   const secret = credentials.join(' ');
   const pair = scheme.toLowerCase() === 'basic' ? Buffer.from(secret, 'base64').toString('utf8') : '';
-  return [value, secret, pair, pair.slice(pair.indexOf(':') + 1), ...bare(line)];
+  return [value, secret, pair, pair.slice(pair.indexOf(':') + 1), ...listTokenLikeWords(line)];
 };
 
-const MARKS = /[\s"'`,;{}[\]\\]+/;
-const LEAST_BARE = 8;
+const WORD_SEPARATORS = /[\s"'`,;{}[\]\\]+/;
+const MIN_UNLABELLED_SECRET_LENGTH = 8;
 
-/** The words of a line without what people and shells put around them. Names of headers have no digit. */
-const bare = (line: string): readonly string[] =>
+/**
+ * Lists the words of a line that may be tokens, without surrounding quotes and brackets. A word must contain a digit,
+ * which excludes header names.
+ */
+const listTokenLikeWords = (line: string): readonly string[] =>
   line
-    .split(MARKS)
+    .split(WORD_SEPARATORS)
     .flatMap((word) => [word, word.slice(word.search(/[:=]/) + 1)])
-    .filter((word) => word.length >= LEAST_BARE && /\d/.test(word) && !word.endsWith(':'));
+    .filter((word) => word.length >= MIN_UNLABELLED_SECRET_LENGTH && /\d/.test(word) && !word.endsWith(':'));
 
-/** Up to the last `@`: a password may hold one, and more that ends a host. */
-const addressSecrets = (text: string): readonly string[] => {
-  const at = text.lastIndexOf('@');
-  const pair = text.slice(0, Math.max(0, at)).replace(/^\s*(?:[a-z][a-z0-9+.-]*:\/+|https?:|\/+)/i, '');
+/**
+ * Lists the credentials in a URL. The user info extends to the last `@`, because a password may contain `@` and other
+ * characters that would end a host name.
+ */
+const listUrlSecrets = (text: string): readonly string[] => {
+  const atSignIndex = text.lastIndexOf('@');
+  const pair = text.slice(0, Math.max(0, atSignIndex)).replace(/^\s*(?:[a-z][a-z0-9+.-]*:\/+|https?:|\/+)/i, '');
   const query = new URLSearchParams(/\?([^#]*)/.exec(text)?.[1] ?? '');
   const tokens = [...query].filter(([name]) => isCredentialName(name)).map(([, value]) => value);
   return [...(pair === '' ? [] : pairSecrets(pair)), ...tokens, ...tokens.map(encodeURIComponent)];
 };
 
-/** Certificates are public. Anything else that was put there may be a key. */
-const certificateSecrets = (text: string): readonly string[] =>
+/** Certificates are public and are not masked. Any other text in a CA input may be a private key. */
+const listSecretsInCaBundle = (text: string): readonly string[] =>
   text
     .replace(CERTIFICATE, '')
     .split(/[\r\n]+|(?:\\[rn])+/)
-    .filter((line) => !line.includes('-----') && !line.trimStart().startsWith('#') && line.length >= LEAST_BARE);
+    .filter(
+      (line) =>
+        !line.includes('-----') && !line.trimStart().startsWith('#') && line.length >= MIN_UNLABELLED_SECRET_LENGTH,
+    );
 
-/** The key of a webhook is what looks random in it: its other words, such as `checkout`, are in every report. */
-const receiverSecrets = ({ form }: ReceiverInput, text: string): readonly string[] => {
-  if (form === 'headers') return headerLines(text).flatMap((one) => headerSecrets(one.text));
-  const whole = unquoted(text.trim()).replace(/^bearer\s+/i, '');
-  const keys = whole.split(/[/?&=]/).flatMap(randomIn);
-  return [...(whole.length < LEAST_BARE ? [] : [whole]), ...keys, ...addressSecrets(whole), ...credentialsIn(text)];
+/**
+ * Lists the secrets in a notification input. Besides the whole webhook URL, only its random-looking segments are
+ * masked, because words such as `checkout` appear in every report.
+ */
+const listNotifierSecrets = ({ form }: ReceiverInput, text: string): readonly string[] => {
+  if (form === 'headers') return headerLines(text).flatMap((line) => listHeaderSecrets(line.text));
+  const value = unquoted(text.trim()).replace(/^bearer\s+/i, '');
+  const keys = value.split(/[/?&=]/).flatMap(randomIn);
+  return [
+    ...(value.length < MIN_UNLABELLED_SECRET_LENGTH ? [] : [value]),
+    ...keys,
+    ...listUrlSecrets(value),
+    ...credentialsIn(text),
+  ];
 };
 
-/** The inputs that hold credentials, with the secret parts of each. */
-const SECRETS_OF: Readonly<Record<string, (text: string) => readonly string[]>> = {
+/** Maps each input that holds credentials to a function that lists its secret parts. */
+const SECRET_EXTRACTORS: Readonly<Record<string, (text: string) => readonly string[]>> = {
   ...Object.fromEntries(
-    RECEIVER_INPUTS.filter(({ secret }) => secret).map((one) => [
-      one.name,
-      (text: string) => receiverSecrets(one, text),
+    RECEIVER_INPUTS.filter(({ secret }) => secret).map((input) => [
+      input.name,
+      (text: string) => listNotifierSecrets(input, text),
     ]),
   ),
   'github-token': (text) => [text, ...text.split(/\s+/)],
   kubeconfig: kubeconfigSecrets,
-  'prometheus-headers': (text) => headerLines(text).flatMap((one) => headerSecrets(one.text)),
-  prometheus: (text) => [...addressSecrets(text), ...credentialsIn(text), ...assignedIn(text)],
-  'prometheus-ca': certificateSecrets,
-  'store-headers': (text) => headerLines(text).flatMap((one) => headerSecrets(one.text)),
-  'store-url': (text) => [...addressSecrets(text), ...credentialsIn(text), ...assignedIn(text)],
-  'store-ca': certificateSecrets,
-  'web-headers': (text) => headerLines(text).flatMap((one) => headerSecrets(one.text)),
-  'load-headers': (text) => headerLines(text).flatMap((one) => headerSecrets(one.text)),
-  'load-url': (text) => [...addressSecrets(text), ...credentialsIn(text)],
-  'web-ca': certificateSecrets,
+  'prometheus-headers': (text) => headerLines(text).flatMap((line) => listHeaderSecrets(line.text)),
+  prometheus: (text) => [...listUrlSecrets(text), ...credentialsIn(text), ...assignedIn(text)],
+  'prometheus-ca': listSecretsInCaBundle,
+  'store-headers': (text) => headerLines(text).flatMap((line) => listHeaderSecrets(line.text)),
+  'store-url': (text) => [...listUrlSecrets(text), ...credentialsIn(text), ...assignedIn(text)],
+  'store-ca': listSecretsInCaBundle,
+  'web-headers': (text) => headerLines(text).flatMap((line) => listHeaderSecrets(line.text)),
+  'load-headers': (text) => headerLines(text).flatMap((line) => listHeaderSecrets(line.text)),
+  'load-url': (text) => [...listUrlSecrets(text), ...credentialsIn(text)],
+  'web-ca': listSecretsInCaBundle,
 };
-/** Here `secret="abc"` is PromQL, and `token=abc` an image. */
-const WITH_ASSIGNMENTS = ['image', 'metrics'];
+/**
+ * In these inputs, `name=value` is not a credential: `secret="abc"` is a PromQL matcher, and `token=abc` sets a
+ * container's image.
+ */
+const INPUTS_WITH_ASSIGNMENTS = ['image', 'metrics'];
 
 /**
- * Every value that must be masked before anything is printed, also where it was put into the wrong input. A text of several
- * lines is given line by line, as the runner masks. Of a kubeconfig only the credentials: masking `kind: Config` would tear
- * holes into every report. Values under three characters are left out for the same reason.
+ * Lists every value that must be masked before anything is printed, including secrets that were put in the wrong input.
+ * Multi-line values are split into lines, because the GitHub runner masks line by line. Only the credentials of a
+ * kubeconfig are listed, because masking `kind: Config` would garble every report. Values under three characters are
+ * omitted for the same reason.
  */
 export const secretsOf = (inputs: Inputs): readonly string[] => {
-  const all = Object.entries(inputs).flatMap(([name, text]) => (SECRETS_OF[name] ?? otherwise(name))(text));
-  const lines = all.flatMap((secret) => secret.split(/\r?\n/)).map((line) => line.trim());
-  return [...new Set(lines.filter((line) => line.length >= SHORTEST))];
+  const secrets = Object.entries(inputs).flatMap(([name, text]) =>
+    (SECRET_EXTRACTORS[name] ?? createDefaultSecretExtractor(name))(text),
+  );
+  const lines = secrets.flatMap((secret) => secret.split(/\r?\n/)).map((line) => line.trim());
+  return [...new Set(lines.filter((line) => line.length >= MIN_SECRET_LENGTH))];
 };
 
 /**
- * Secrets whose substrings are masked too. A one-line kubeconfig and a webhook URL are only masked whole, because they
- * contain public names; their credentials are listed separately.
+ * Selects the secrets whose substrings are masked too. A one-line kubeconfig and a webhook URL are only masked as a
+ * whole, because they contain public names. Their credentials are listed separately.
  */
 export const inPieces = (secrets: readonly string[]): readonly string[] =>
   secrets.filter((secret) => !/^(?:\{|https?:\/\/)/.test(secret) && !isPlainKubeconfig(secret));
 
-const otherwise =
+const createDefaultSecretExtractor =
   (name: string) =>
   (text: string): readonly string[] => [
     ...credentialsIn(text),
-    ...(WITH_ASSIGNMENTS.includes(name) ? [] : assignedIn(text)),
+    ...(INPUTS_WITH_ASSIGNMENTS.includes(name) ? [] : assignedIn(text)),
   ];

@@ -4,41 +4,41 @@ import { pieceRedactor } from '../../util/redact.ts';
 import { credentialsIn, randomIn } from '../text/credentials.ts';
 import { inPieces, secretsOf } from './secrets.ts';
 
-interface Written {
+interface RawConfig {
   readonly inputs: Readonly<Record<string, string>>;
   readonly unknownInputs: readonly string[];
   readonly file: { readonly text: string } | null;
 }
 
-interface Findings {
+interface ResultWithFindings {
   readonly issues?: readonly ConfigFinding[];
   readonly warnings: readonly Finding[];
 }
 
 /**
- * Messages quote what was written, so that it can be found. A credential in the wrong place would be quoted with it, to
- * everybody who may read the pull request: it is taken out again, and so is all that looks like one.
+ * Removes credentials, and text that looks like them, from configuration findings. Messages quote the user's values, so
+ * a misplaced credential would otherwise be visible to everyone who can read the pull request.
  */
-export const withoutCredentials = <Read extends Findings>(read: Read, written: Written): Read => {
-  if (read.warnings.length === 0 && read.issues === undefined) return read;
-  const hide = hiderOf(written);
-  const issues = read.issues?.map((issue) => hidden(issue, hide));
+export const withoutCredentials = <Read extends ResultWithFindings>(result: Read, rawConfig: RawConfig): Read => {
+  if (result.warnings.length === 0 && result.issues === undefined) return result;
+  const redact = hiderOf(rawConfig);
+  const issues = result.issues?.map((issue) => redactFinding(issue, redact));
   return {
-    ...read,
-    warnings: read.warnings.map((one) => hidden(one, hide)),
+    ...result,
+    warnings: result.warnings.map((warning) => redactFinding(warning, redact)),
     ...(issues === undefined ? {} : { issues }),
   };
 };
 
-const hidden = (found: Finding, hide: (text: string) => string): Finding => ({
-  ...found,
-  where: hide(found.where),
-  message: hide(found.message),
-  ...(found.at && { at: { ...found.at, file: hide(found.at.file), path: hide(found.at.path) } }),
+const redactFinding = (finding: Finding, redact: (text: string) => string): Finding => ({
+  ...finding,
+  where: redact(finding.where),
+  message: redact(finding.message),
+  ...(finding.at && { at: { ...finding.at, file: redact(finding.at.file), path: redact(finding.at.path) } }),
 });
 
-/** Takes out of a text what was written and is, or may be, a credential. */
-export const hiderOf = ({ inputs, unknownInputs, file }: Written): ((text: string) => string) => {
+/** Returns a function that redacts anything from the inputs or config file that is, or may be, a credential. */
+export const hiderOf = ({ inputs, unknownInputs, file }: RawConfig): ((text: string) => string) => {
   const texts = [...Object.values(inputs), ...unknownInputs, file?.text ?? ''];
   return pieceRedactor([
     ...inPieces(secretsOf(inputs)),

@@ -3,80 +3,100 @@ import { percentDecoded } from '../../util/percent.ts';
 const CREDENTIAL_NAME =
   /authorization|cookie|token|key|secret|passw|passphrase|pwd|credential|signature|^(?:auth|pass|sig)$/i;
 
-/** Whether a header or parameter of this name holds a credential. */
+/** Returns true if an HTTP header or URL parameter with this name is likely to hold a credential. */
 export const isCredentialName = (name: string): boolean => CREDENTIAL_NAME.test(name);
 
-/** An ordinary word in such a place is none. */
-const VALUE = '([^\\s"\'`,;\\\\]{8,})';
-const NAME = '(?:authorization|password|passwd|secret|token|api[-_]?key|client-key-data)["\'\\\\]*';
-/** `Bearer abc`, `token: abc`, `"token":"abc"`; not the tag of an image with such a name. */
-const BEHIND_A_NAME = [
-  new RegExp(`\\b(?:bearer|basic)\\s+${VALUE}`, 'gi'),
-  new RegExp(`${NAME}\\s*:(?:\\s+|(?=["'\\\\]))["'\\\\]*(?:[a-z]+\\s+)?${VALUE}`, 'gi'),
+/**
+ * A secret value must have at least 8 characters, so that a short ordinary word after `token:` is not mistaken for one.
+ */
+const SECRET_VALUE_PATTERN = '([^\\s"\'`,;\\\\]{8,})';
+const SECRET_KEY_PATTERN = '(?:authorization|password|passwd|secret|token|api[-_]?key|client-key-data)["\'\\\\]*';
+/**
+ * Matches a secret after a label, as in `Bearer abc`, `token: abc` or `"token":"abc"`. An image reference such as
+ * `token:v1` does not match.
+ */
+const LABELLED_SECRET_PATTERNS = [
+  new RegExp(`\\b(?:bearer|basic)\\s+${SECRET_VALUE_PATTERN}`, 'gi'),
+  new RegExp(`${SECRET_KEY_PATTERN}\\s*:(?:\\s+|(?=["'\\\\]))["'\\\\]*(?:[a-z]+\\s+)?${SECRET_VALUE_PATTERN}`, 'gi'),
 ];
-const ASSIGNED = new RegExp(`${NAME}\\s*=\\s*["'\\\\]*(?:[a-z]+\\s+)?${VALUE}`, 'gi');
-/** By their own form: GitHub's, GitLab's and Slack's tokens; JSON in base64, which begins every JWT. */
-const BY_FORM = [
+const ASSIGNED_SECRET = new RegExp(
+  `${SECRET_KEY_PATTERN}\\s*=\\s*["'\\\\]*(?:[a-z]+\\s+)?${SECRET_VALUE_PATTERN}`,
+  'gi',
+);
+/**
+ * Matches secrets by their format: GitHub, GitLab and Slack tokens, and base64-encoded JSON, with which every JWT
+ * starts.
+ */
+const TOKEN_FORMAT_PATTERNS = [
   /\b(gh[oprsu]_\w{16,}|github_pat_\w{16,}|glpat-[\w-]{16,}|xox[a-z]-[\w-]{10,})/g,
   /\b(eyJ[\w-]{10,}(?:\.[\w-]+)*)/g,
   /-----BEGIN [A-Z ]*PRIVATE KEY-----(.*?)(?:-----END|$)/gs,
-  // A text in base64, such as a whole kubeconfig: nothing else that inputs hold is as long without a break.
+  // Matches long base64 text, such as an encoded kubeconfig. No other input value is this long without a separator.
   /((?=[A-Za-z+/]{0,99}\d)[A-Za-z0-9+/]{100,}={0,2})/g,
 ];
-const USER_IN_URL = /:\/\/([^\s/"'`]+)@/g;
+const URL_USERINFO = /:\/\/([^\s/"'`]+)@/g;
 
 /**
- * Finds credentials in an unrelated input or in the config file. Matches only certain cases, because the result is
- * masked everywhere.
+ * Finds credentials that were put in a non-secret input or in the config file. It only matches unambiguous patterns,
+ * because every match is masked in all output.
  */
 export const credentialsIn = (text: string): readonly string[] => {
-  const named = BEHIND_A_NAME.flatMap((pattern) => found(pattern, text)).filter(hasDigit);
-  const formed = BY_FORM.flatMap((pattern) => found(pattern, text));
-  const users = found(USER_IN_URL, text).flatMap(pairSecrets);
-  return [...named, ...formed.flatMap((value) => value.split(/\s+|(?:\\[rn])+/)), ...users];
+  const labelledSecrets = LABELLED_SECRET_PATTERNS.flatMap((pattern) => listCapturedGroups(pattern, text)).filter(
+    hasDigit,
+  );
+  const tokens = TOKEN_FORMAT_PATTERNS.flatMap((pattern) => listCapturedGroups(pattern, text));
+  const urlSecrets = listCapturedGroups(URL_USERINFO, text).flatMap(pairSecrets);
+  return [...labelledSecrets, ...tokens.flatMap((value) => value.split(/\s+|(?:\\[rn])+/)), ...urlSecrets];
 };
 
-/** `token=abc`: only where neither PromQL nor `container=image` is expected. */
-export const assignedIn = (text: string): readonly string[] => found(ASSIGNED, text).filter(hasDigit);
+/** Finds credentials written as `token=abc`. Do not use it on text that may contain PromQL or `container=image`. */
+export const assignedIn = (text: string): readonly string[] =>
+  listCapturedGroups(ASSIGNED_SECRET, text).filter(hasDigit);
 
 const hasDigit = (text: string): boolean => /\d/.test(text);
 
-const found = (pattern: RegExp, text: string): readonly string[] =>
+const listCapturedGroups = (pattern: RegExp, text: string): readonly string[] =>
   [...text.matchAll(pattern)].map(([, value = '']) => value);
 
-/** `user:password` as written, decoded, and as the header that it becomes. */
+/**
+ * Lists every form of `user:password` to mask: as written, URL-decoded, the password alone, and base64-encoded as in a
+ * Basic auth header.
+ */
 export const pairSecrets = (pair: string): readonly string[] => {
-  const plain = percentDecoded(pair);
-  const passwords = [pair, plain].map((text) => text.slice(text.indexOf(':') + 1));
-  return [pair, plain, ...passwords, Buffer.from(plain, 'utf8').toString('base64')];
+  const decodedPair = percentDecoded(pair);
+  const passwords = [pair, decodedPair].map((text) => text.slice(text.indexOf(':') + 1));
+  return [pair, decodedPair, ...passwords, Buffer.from(decodedPair, 'utf8').toString('base64')];
 };
 
-const RUN = /[!?#$&]?[A-Za-z0-9+/=_%.-]{12,}[!?#$&]?/g;
-const SHORTEST_RANDOM = 12;
-const FEWEST_TURNS = 3;
-/** What a name has few of, and a random text many, with the longest stretch from one to the next. */
-const TURNS: readonly (readonly [turn: RegExp, stretch: number])[] = [
-  // To a capital that begins no word, and between letters and digits.
+const TOKEN_CANDIDATE = /[!?#$&]?[A-Za-z0-9+/=_%.-]{12,}[!?#$&]?/g;
+const MIN_RANDOM_LENGTH = 12;
+const MIN_TRANSITIONS = 3;
+/**
+ * Changes of character class that are rare in names and frequent in random strings. Each has the largest average gap,
+ * in characters, at which a string still counts as random.
+ */
+const CHARACTER_TRANSITIONS: readonly (readonly [turn: RegExp, stretch: number])[] = [
+  // Matches a capital that does not start a word, or a change between letters and digits.
   [/(?<=[a-z])[A-Z](?![a-z]{2})|(?<=[A-Za-z])\d|(?<=\d)[A-Za-z]/g, 8],
-  // Words are longer than that.
+  // Matches any change from lowercase to uppercase. Words in a camelCase name are usually longer than 5 characters.
   [/(?<=[a-z])[A-Z]/g, 5],
 ];
 
-const isRandom = (text: string): boolean =>
-  text.length >= SHORTEST_RANDOM &&
-  TURNS.some(([turn, stretch]) => {
-    const turns = text.match(turn)?.length ?? 0;
-    return turns >= FEWEST_TURNS && turns * stretch >= text.length;
+const isRandomLooking = (text: string): boolean =>
+  text.length >= MIN_RANDOM_LENGTH &&
+  CHARACTER_TRANSITIONS.some(([transition, maxAverageGap]) => {
+    const transitionCount = text.match(transition)?.length ?? 0;
+    return transitionCount >= MIN_TRANSITIONS && transitionCount * maxAverageGap >= text.length;
   });
 
 /**
- * What looks random, with what hangs on it: no name that a message would help to find. Hashes of images are among them.
- * Short words in small letters are a name, such as `do-fra1-k8s-shop`.
+ * Finds strings that look random and so may be secrets, including any attached prefix or suffix. Image digests match
+ * too. Names made of short lowercase words, such as `do-fra1-k8s-shop`, do not.
  */
 export const randomIn = (text: string): readonly string[] =>
-  (text.match(RUN) ?? []).filter((run) => {
-    const marked = run.split('.').filter((part) => /[A-Z]/.test(part));
-    return [...marked, ...run.split(/[^A-Za-z0-9]+/)].some(isRandom);
+  (text.match(TOKEN_CANDIDATE) ?? []).filter((candidate) => {
+    const partsWithCapitals = candidate.split('.').filter((part) => /[A-Z]/.test(part));
+    return [...partsWithCapitals, ...candidate.split(/[^A-Za-z0-9]+/)].some(isRandomLooking);
   });
 
 export const CERTIFICATE = /-----BEGIN CERTIFICATE-----\s[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;

@@ -16,50 +16,53 @@ export interface Given {
 }
 
 export interface Reading extends Reports {
-  /** null when it was not given anywhere. */
+  /** Returns null if the input is set neither in the workflow nor in the config file. */
   readonly given: (name: string) => Given | null;
-  /** It may have been given in a text that could not be read: do not call it missing. */
+  /**
+   * Returns true if the input may have been set in text that could not be read, such as an invalid config file. The
+   * input must then not be reported as missing.
+   */
   readonly unread: (name: string) => boolean;
   readonly workspaceFile: (path: string) => WorkspaceText;
   readonly isOfJob: (path: string) => boolean;
   readonly findConversions: FindConversions;
-  /** The release is run by an external controller. */
+  /** True if an external controller, Flagger or Argo Rollouts, runs the release. */
   readonly follows?: boolean;
 }
 
-/** The scalar of an input whose shape is right; null when it is not given or already reported. */
-export const scalarOf = (reading: Reading, name: string): ScalarTree | null => {
-  const tree = reading.given(name)?.tree;
-  return tree?.kind === 'scalar' && !reading.broken(tree.place.path) ? tree : null;
+/** Returns an input's scalar node. Returns null if the input is unset, is not a scalar, or already has a type error. */
+export const scalarOf = (reader: Reading, name: string): ScalarTree | null => {
+  const tree = reader.given(name)?.tree;
+  return tree?.kind === 'scalar' && !reader.broken(tree.place.path) ? tree : null;
 };
 
-export const textOf = (reading: Reading, name: string): string | null => {
-  const text = scalarOf(reading, name)?.text.trim() ?? '';
+export const textOf = (reader: Reading, name: string): string | null => {
+  const text = scalarOf(reader, name)?.text.trim() ?? '';
   return text === '' ? null : text;
 };
 
-/** The tree of an input when it is given and its shape is right; null when it is not given or already reported. */
-export const soundOf = (reading: Reading, name: string): Tree | null => {
-  const tree = reading.given(name)?.tree ?? null;
-  return tree === null || reading.broken(tree.place.path) ? null : tree;
+/** Returns an input's parsed value. Returns null if the input is unset or already has a type error. */
+export const soundOf = (reader: Reading, name: string): Tree | null => {
+  const tree = reader.given(name)?.tree ?? null;
+  return tree === null || reader.broken(tree.place.path) ? null : tree;
 };
 
 export const durationOf = (
-  reading: Reading,
+  reader: Reading,
   name: string,
   fallback: Ms,
-  shortest: Ms,
-  longest: Ms = LONGEST_DURATION,
+  minMs: Ms,
+  maxMs: Ms = LONGEST_DURATION,
 ): Ms => {
-  const tree = scalarOf(reading, name);
+  const tree = scalarOf(reader, name);
   if (tree === null) return fallback;
-  const duration = parseDuration(tree.text.trim(), shortest, longest);
-  if (!duration.ok) reading.report(tree.place, duration.problem, 'invalid-duration');
+  const duration = parseDuration(tree.text.trim(), minMs, maxMs);
+  if (!duration.ok) reader.report(tree.place, duration.problem, 'invalid-duration');
   return duration.ok ? duration.value : fallback;
 };
 
-/** Other tools' names for these values. */
-const OTHER_WORDS: Readonly<Record<string, string>> = {
+/** Maps words that other tools use to the equivalent value here, for "Did you mean" suggestions. */
+const CHOICE_SYNONYMS: Readonly<Record<string, string>> = {
   'dry-run': 'plan',
   validate: 'plan',
   check: 'plan',
@@ -75,32 +78,35 @@ const OTHER_WORDS: Readonly<Record<string, string>> = {
   undo: 'rollback',
 };
 
-const intended = (text: string, choices: readonly string[]): string => {
-  const word = OTHER_WORDS[text.toLowerCase()] ?? '';
-  return choices.includes(word) ? `. Did you mean \`${word}\`?` : suggestion(text, choices);
+const suggestChoice = (text: string, choices: readonly string[]): string => {
+  const synonym = CHOICE_SYNONYMS[text.toLowerCase()] ?? '';
+  return choices.includes(synonym) ? `. Did you mean \`${synonym}\`?` : suggestion(text, choices);
 };
 
-/** A value of a closed list, as text. */
+/** Reads an input that must be one of a fixed list of values. Reports any other value, and returns the fallback. */
 export const choiceOf = <const Choice extends string, const Fallback extends string | null>(
-  reading: Reading,
+  reader: Reading,
   name: string,
   choices: readonly Choice[],
   fallback: Fallback,
 ): Choice | Fallback => {
-  const tree = scalarOf(reading, name);
+  const tree = scalarOf(reader, name);
   if (tree === null) return fallback;
   const text = tree.text.trim();
-  const found = choices.find((choice) => choice === text);
-  if (found === undefined)
-    reading.report(tree.place, `Unknown value ${quote(text)}${intended(text, choices)}`, 'unknown-value');
-  return found ?? fallback;
+  const matchingChoice = choices.find((choice) => choice === text);
+  if (matchingChoice === undefined)
+    reader.report(tree.place, `Unknown value ${quote(text)}${suggestChoice(text, choices)}`, 'unknown-value');
+  return matchingChoice ?? fallback;
 };
 
-export const flagOf = (reading: Reading, name: string): boolean =>
-  choiceOf(reading, name, ['true', 'false'], 'true') === 'true';
+export const flagOf = (reader: Reading, name: string): boolean =>
+  choiceOf(reader, name, ['true', 'false'], 'true') === 'true';
 
-/** `deployment.apps/checkout`, as kubectl prints and takes it. */
-const KINDS: Readonly<Record<string, RegExp>> = {
+/**
+ * The kind prefixes that each input accepts, as kubectl prints and accepts them, for example
+ * `deployment.apps/checkout`.
+ */
+const KIND_PREFIX_BY_INPUT: Readonly<Record<string, RegExp>> = {
   deployment: /^(?:deployments?|deploy)(?:\.apps)?(?:\/|\s+)/i,
   'canary-deployment': /^(?:deployments?|deploy)(?:\.apps)?(?:\/|\s+)/i,
   service: /^(?:services?|svc)(?:\/|\s+)/i,
@@ -108,88 +114,105 @@ const KINDS: Readonly<Record<string, RegExp>> = {
   'watchdog-service-account': /^(?:serviceaccounts?|sa)\//i,
 };
 
-/** The kind prefix of `deployment`, if it names another supported workload. null: a Deployment. */
-export const releasedKind = (reading: Reading): OtherWorkload | null => {
-  const [kind = '', ...rest] = (textOf(reading, 'deployment') ?? '').split('/');
-  const other = rest.length === 1 ? otherWorkload(kind) : null;
-  return other?.workload === undefined ? null : other;
+/**
+ * Returns the workload kind if the `deployment` input has the prefix of another supported kind, such as `ksvc/`.
+ * Returns null for a Deployment.
+ */
+export const releasedKind = (reader: Reading): OtherWorkload | null => {
+  const [kind = '', ...rest] = (textOf(reader, 'deployment') ?? '').split('/');
+  const workloadKind = rest.length === 1 ? otherWorkload(kind) : null;
+  return workloadKind?.workload === undefined ? null : workloadKind;
 };
 
-/** Accepts `rollout/checkout` where a Rollout is allowed. */
-export const isRolloutNamed = (reading: Reading): boolean =>
-  reading.follows === true && /^(?:ro|rollouts?(?:\.argoproj\.io)?)\//i.test(textOf(reading, 'deployment') ?? '');
+/** Returns true if `deployment` has the form `rollout/checkout` and an external controller runs the release. */
+export const isRolloutNamed = (reader: Reading): boolean =>
+  reader.follows === true && /^(?:ro|rollouts?(?:\.argoproj\.io)?)\//i.test(textOf(reader, 'deployment') ?? '');
 
-/** Of a name that has another kind before it: why that one is not released. null: it has none that is known. */
-const otherKind = (name: string, text: string): string | null => {
+/**
+ * Explains why a name with the prefix of another workload kind cannot be released. Returns null if the name has no
+ * known kind prefix.
+ */
+const findUnsupportedKindProblem = (name: string, text: string): string | null => {
   const [kind = '', ...rest] = text.split('/');
-  const other = name.endsWith('deployment') && rest.length === 1 ? otherWorkload(kind) : null;
-  return other === null ? null : `${onlyDeployments(quote(text), other)}. ${other.advice}`;
+  const workloadKind = name.endsWith('deployment') && rest.length === 1 ? otherWorkload(kind) : null;
+  return workloadKind === null ? null : `${onlyDeployments(quote(text), workloadKind)}. ${workloadKind.advice}`;
 };
 
-/** `web:80`, `web.shop.svc.cluster.local`, `http://web`: its name for those who call it. */
-const ADDRESS = /^(?:https?:\/\/)?([a-z0-9-]+)(?:\.([a-z0-9-]+)(?:\.svc(?:\.[a-z0-9.-]+)?)?)?(?::\w+)?\/?$/;
+/**
+ * Matches the address that clients use for a Service, such as `web:80`, `web.shop.svc.cluster.local` or `http://web`.
+ */
+const SERVICE_DNS_ADDRESS = /^(?:https?:\/\/)?([a-z0-9-]+)(?:\.([a-z0-9-]+)(?:\.svc(?:\.[a-z0-9.-]+)?)?)?(?::\w+)?\/?$/;
 
-/** Reduces a DNS name to the Service name, unless it may be in another namespace. */
-const serviceIn = (text: string, reading: Reading): string => {
-  const namespace = textOf(reading, 'namespace');
-  const [, name = text, its = namespace] = ADDRESS.exec(text) ?? [];
-  if (namespace === null && its !== null)
-    reading.warn(
+/**
+ * Reduces a Service's DNS name to the Service name. Returns the text unchanged if it names a namespace other than the
+ * `namespace` input.
+ */
+const extractServiceName = (text: string, reader: Reading): string => {
+  const namespace = textOf(reader, 'namespace');
+  const [, name = text, addressNamespace = namespace] = SERVICE_DNS_ADDRESS.exec(text) ?? [];
+  if (namespace === null && addressNamespace !== null)
+    reader.warn(
       'service-read-from-address',
-      `\`service\` is read as ${quote(name)} in the Deployment's namespace. If that should be ${quote(its)}, set \`namespace\``,
+      `\`service\` is read as ${quote(name)} in the Deployment's namespace. If that should be ${quote(addressNamespace)}, set \`namespace\``,
     );
-  return its === namespace || namespace === null ? name : text;
+  return addressNamespace === namespace || namespace === null ? name : text;
 };
 
-/** A file is not what runs. */
-const FILE = /(?:^|[\w-])\.(?:ya?ml|json)$/i;
+/** Matches a manifest's file name, which users sometimes pass instead of the Deployment's name. */
+const MANIFEST_FILE_NAME = /(?:^|[\w-])\.(?:ya?ml|json)$/i;
 
-/** The name of an object, also with its own kind before it. */
-export const nameOf = (reading: Reading, name: string, form: NameForm): string | null => {
-  const tree = soundOf(reading, name);
+/**
+ * Reads the name of a Kubernetes object from an input. A matching kind prefix, such as `service/`, is accepted and
+ * removed.
+ */
+export const nameOf = (reader: Reading, name: string, form: NameForm): string | null => {
+  const tree = soundOf(reader, name);
   if (tree?.kind !== 'scalar') return null;
-  const isOther = name === 'deployment' && (releasedKind(reading) !== null || isRolloutNamed(reading));
-  const bare = tree.text.trim().replace(isOther ? /^[^/]*\// : (KINDS[name] ?? ''), '');
-  const text = name === 'service' ? serviceIn(bare, reading) : bare;
-  if (name === 'deployment' && FILE.test(text)) {
+  const hasOtherKindPrefix = name === 'deployment' && (releasedKind(reader) !== null || isRolloutNamed(reader));
+  const unprefixedName = tree.text
+    .trim()
+    .replace(hasOtherKindPrefix ? /^[^/]*\// : (KIND_PREFIX_BY_INPUT[name] ?? ''), '');
+  const text = name === 'service' ? extractServiceName(unprefixedName, reader) : unprefixedName;
+  if (name === 'deployment' && MANIFEST_FILE_NAME.test(text)) {
     const hint = `${quote(text)} looks like a file name. Pass the file as \`manifest\`, and the Deployment's name as \`deployment\``;
-    if (nameProblem(text, form) === null) reading.warn('deployment-looks-like-file', hint);
+    if (nameProblem(text, form) === null) reader.warn('deployment-looks-like-file', hint);
     else {
-      reading.report(tree.place, hint, 'invalid-name');
+      reader.report(tree.place, hint, 'invalid-name');
       return null;
     }
   }
-  const other = otherKind(name, text);
-  if (other !== null) {
-    reading.report(tree.place, other, 'unsupported-workload-kind');
+  const kindProblem = findUnsupportedKindProblem(name, text);
+  if (kindProblem !== null) {
+    reader.report(tree.place, kindProblem, 'unsupported-workload-kind');
     return null;
   }
-  const names = text.split(/[\s,]+/).filter((one) => one !== '');
-  if (name === 'deployment' && names.length > 1 && names.every((one) => nameProblem(one, form) === null)) {
-    reading.report(
+  const names = text.split(/[\s,]+/).filter((part) => part !== '');
+  if (name === 'deployment' && names.length > 1 && names.every((part) => nameProblem(part, form) === null)) {
+    reader.report(
       tree.place,
       `${quote(text)} lists several Deployments, but a step releases only one. Use one job per Deployment, for example with a matrix`,
       'invalid-name',
     );
     return null;
   }
-  return readName({ ...tree, text: withLowerCase(text, form) }, form, under('invalid-name', reading).report);
+  return readName({ ...tree, text: lowerCaseIfNeeded(text, form) }, form, under('invalid-name', reader).report);
 };
 
 /**
- * `github.event.repository.name` may have capitals, which no object of Kubernetes has. What looks random may be a secret in
- * the wrong input, whose mask would not cover its small letters.
+ * Lowercases a name if that makes it valid, because `github.event.repository.name` may have capitals and Kubernetes
+ * names cannot. Random-looking text is left unchanged: it may be a secret in the wrong input, and its lowercase form
+ * would not be masked.
  */
-const withLowerCase = (text: string, form: NameForm): string => {
-  const lower = text.toLowerCase();
-  const isLikely = nameProblem(text, form) !== null && nameProblem(lower, form) === null;
-  return isLikely && randomIn(text).length === 0 ? lower : text;
+const lowerCaseIfNeeded = (text: string, form: NameForm): string => {
+  const lowerCaseName = text.toLowerCase();
+  const isOnlyCaseWrong = nameProblem(text, form) !== null && nameProblem(lowerCaseName, form) === null;
+  return isOnlyCaseWrong && randomIn(text).length === 0 ? lowerCaseName : text;
 };
 
 /** Reports a missing input, unless it may be in a file that could not be read. */
-export const requireInput = (reading: Reading, name: string, hint = ''): void => {
-  if (reading.given(name) === null && !reading.unread(name))
-    reading.report(
+export const requireInput = (reader: Reading, name: string, hint = ''): void => {
+  if (reader.given(name) === null && !reader.unread(name))
+    reader.report(
       atInput(name),
       `\`${name}\` is missing. Set it in the workflow or the config file${hint}`,
       'missing-input',

@@ -1,11 +1,11 @@
-/** Pairs of quotes as shells, YAML, Markdown and word processors have them. */
-const QUOTED = /^(?:"([^"]*)"|'([^']*)'|`([^`]*)`|“([^“”]*)”|‘([^‘’]*)’)$/;
+/** Matches text enclosed in the quotes that shells, YAML, Markdown or word processors use. */
+const QUOTED_TEXT = /^(?:"([^"]*)"|'([^']*)'|`([^`]*)`|“([^“”]*)”|‘([^‘’]*)’)$/;
 
 /**
- * A value without the quotes round the whole of it. In a YAML block, or behind an expression, they are part of the value,
- * and no value of this action has any.
+ * Removes quotes that enclose a whole value. Inside a YAML block scalar or an expression's result, quotes stay part of
+ * the value, but no valid input value has them.
  */
 export const unquoted = (text: string): string => {
-  const found = QUOTED.exec(text.trim());
-  return found === null ? text : (found.slice(1).find((inner) => inner !== undefined) ?? '').trim();
+  const match = QUOTED_TEXT.exec(text.trim());
+  return match === null ? text : (match.slice(1).find((inner) => inner !== undefined) ?? '').trim();
 };

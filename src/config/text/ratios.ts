@@ -1,55 +1,57 @@
 import { quote } from './words.ts';
 
 const PERCENTAGE = /^(\d{1,6}(?:\.\d{1,9})?)\s*%$/;
-const DIGITS = 12;
+const SIGNIFICANT_DIGITS = 12;
 
-const rounded = (value: number): number => Number(value.toPrecision(DIGITS));
+const roundFloatError = (value: number): number => Number(value.toPrecision(SIGNIFICANT_DIGITS));
 
-/** `2.5%` is 0.025; null: not a percentage. */
+/** Parses a percentage as a ratio, so `2.5%` becomes 0.025. Returns null if the text is not a percentage. */
 export const parsePercentage = (text: string): number | null => {
-  const found = PERCENTAGE.exec(text);
-  return found === null ? null : rounded(Number(found[1]) / 100);
+  const match = PERCENTAGE.exec(text);
+  return match === null ? null : roundFloatError(Number(match[1]) / 100);
 };
 
-/** 0.0144 is `1.44%`. */
+/** Formats a ratio as a percentage, so 0.0144 becomes `1.44%`. */
 export const formatPercentage = (ratio: number): string => `${Number((ratio * 100).toPrecision(4))}%`;
 
-/** A number that was probably meant as a percentage: `0.2` and `20` as `20%`. */
-const asPercentage = (given: string): string => {
-  const bare = Number(given);
-  return `${bare > 0 && bare < 1 ? Number((bare * 100).toPrecision(6)) : bare}%`;
+/** Guesses the percentage that a bare number was meant to be. Both `0.2` and `20` become `20%`. */
+const guessIntendedPercentage = (text: string): string => {
+  const number = Number(text);
+  return `${number > 0 && number < 1 ? Number((number * 100).toPrecision(6)) : number}%`;
 };
 
-/** Without the sign it could be a share or a factor. */
-export const increaseProblem = (given: string): string => {
-  const intended = given !== '' && Number(given) >= 0 ? `. Did you mean \`${asPercentage(given)}\`?` : '';
-  return `Invalid increase ${quote(given)}. Use a percentage such as \`20%\`${intended}`;
+/** An increase needs a `%` sign, because a bare number could be either a fraction or a factor. */
+export const increaseProblem = (text: string): string => {
+  const suggestion = text !== '' && Number(text) >= 0 ? `. Did you mean \`${guessIntendedPercentage(text)}\`?` : '';
+  return `Invalid increase ${quote(text)}. Use a percentage such as \`20%\`${suggestion}`;
 };
 
-export const decreaseProblem = (given: string): string => {
-  const intended = Number(given) > 0 && Number(given) < 100 ? `. Did you mean \`${asPercentage(given)}\`?` : '';
-  return `Invalid decrease ${quote(given)}. Use a percentage below 100%, such as \`10%\`${intended}`;
+export const decreaseProblem = (text: string): string => {
+  const suggestion =
+    Number(text) > 0 && Number(text) < 100 ? `. Did you mean \`${guessIntendedPercentage(text)}\`?` : '';
+  return `Invalid decrease ${quote(text)}. Use a percentage below 100%, such as \`10%\`${suggestion}`;
 };
 
-/** A share of requests, strictly between 0 and 1. */
+/** Returns true if the value is a valid fraction of requests, strictly between 0 and 1. */
 export const isRatio = (value: number): boolean => value > 0 && value < 1;
 
-export const ratioProblem = (given: string): string => {
-  const bare = Number(given);
-  const intended = given !== '' && bare >= 1 && bare < 100 ? `. Did you mean \`${given}%\`?` : '';
-  return `Invalid ratio ${quote(given)}. Use a value above 0 and below 1, such as \`0.02\` or \`2%\`${intended}`;
+export const ratioProblem = (text: string): string => {
+  const number = Number(text);
+  const suggestion = text !== '' && number >= 1 && number < 100 ? `. Did you mean \`${text}%\`?` : '';
+  return `Invalid ratio ${quote(text)}. Use a value above 0 and below 1, such as \`0.02\` or \`2%\`${suggestion}`;
 };
 
-/** The share of requests that must succeed. */
-export const objectiveProblem = (given: string): string => {
-  if (PERCENTAGE.test(given)) return `SLO ${quote(given)} must be above \`0%\` and below \`100%\``;
-  const bare = Number(given);
-  const intended = given !== '' && bare > 0 && bare < 100 ? `. Did you mean \`${asPercentage(given)}\`?` : '';
-  return `Invalid SLO ${quote(given)}. Use a percentage such as \`99.9%\`${intended}`;
+/** Builds the error for an invalid SLO, which is the percentage of requests that must succeed. */
+export const objectiveProblem = (text: string): string => {
+  if (PERCENTAGE.test(text)) return `SLO ${quote(text)} must be above \`0%\` and below \`100%\``;
+  const number = Number(text);
+  const suggestion =
+    text !== '' && number > 0 && number < 100 ? `. Did you mean \`${guessIntendedPercentage(text)}\`?` : '';
+  return `Invalid SLO ${quote(text)}. Use a percentage such as \`99.9%\`${suggestion}`;
 };
 
-/** The failure ratio at which an error budget is used up `burnRate` times as fast as the objective allows. */
-export const ceilingOf = (objective: number, burnRate: number): number => rounded(burnRate * (1 - objective));
+/** Returns the error rate at which the error budget is used up `burnRate` times as fast as the SLO allows. */
+export const ceilingOf = (objective: number, burnRate: number): number => roundFloatError(burnRate * (1 - objective));
 
-/** The burn rate that would make every failure a ceiling of 1. */
+/** Returns the burn rate at which the error rate ceiling for this SLO would reach 100%. */
 export const burnRateLimit = (objective: number): number => Number((1 / (1 - objective)).toPrecision(3));
