@@ -1,6 +1,7 @@
 import { start } from './action/start.ts';
 
-const run = start();
-// Loading all the rest takes several times as long as everything before the first line: it is a bundle of its own.
+const actionProcess = start();
+// The rest of the action is a separate bundle, because it takes several times as long to load as everything that runs
+// before the first log line.
 const { program } = await import(/* webpackIgnore: true */ './action/program.ts');
-await program(run);
+await program(actionProcess);

@@ -11,19 +11,21 @@ import { writeOutputs } from './runner/outputs.ts';
 import type { Step } from './step-inputs.ts';
 
 /** Runs `command: migrate` and returns the exit code. It posts no comment and no commit status. */
-export const migrate = async (run: Step): Promise<number> => {
-  const { log, context } = run;
-  const made = await translated(run);
+export const migrate = async (step: Step): Promise<number> => {
+  const { log, context } = step;
+  const translation = await translated(step);
   const now = systemClock.now();
-  const outcome = migrationOutcome(made);
-  const summary = createSummaryFile({ context, warn: log.warning });
-  await summary.write(
-    made.ok ? summaryOf(made.value) : renderSummary(outcome, { now, journal: [], pods: [], podLines: false }),
+  const outcome = migrationOutcome(translation);
+  const summaryFile = createSummaryFile({ context, warn: log.warning });
+  await summaryFile.write(
+    translation.ok
+      ? summaryOf(translation.value)
+      : renderSummary(outcome, { now, journal: [], pods: [], podLines: false }),
   );
-  if (made.ok) log.block('Migration report', plainText(logOf(made.value)));
+  if (translation.ok) log.block('Migration report', plainText(logOf(translation.value)));
   else annotate(outcome, { now, fails: true }, printLine);
-  const outputs = outputsOf(outcome, { commentUrl: null, reportPath: summary.path() });
+  const outputs = outputsOf(outcome, { commentUrl: null, reportPath: summaryFile.path() });
   attempt(log, 'outputs', () => writeOutputs(outputs));
   log.headline(outputs.reason);
-  return made.ok ? 0 : 1;
+  return translation.ok ? 0 : 1;
 };

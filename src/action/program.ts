@@ -23,52 +23,51 @@ import { mask } from './runner/toolkit.ts';
 import type { Process } from './start.ts';
 import { configureAgain, isMigration, type Step, withInputs } from './step-inputs.ts';
 
-// --- main ---------------------------------------------------------------------
-
-const runMain = async (run: Step): Promise<number> => {
-  // Loaded only here: a release does not wait for it.
+const runMainStep = async (run: Step): Promise<number> => {
+  // The migration code is loaded on demand, so that it does not delay a release.
   if (isMigration(run)) return (await import('./migrate.ts')).migrate(run);
   const { reporting, ended, asked } = await execute(run);
-  return conclude(run, reporting, ended, asked);
+  return reportOutcome(run, reporting, ended, asked);
 };
 
-// --- the end ------------------------------------------------------------------
+const MIN_REPORTED_WAIT_MS = 1_000;
 
-const WORTH_TELLING_MS = 1_000;
-
-/** Reports, outputs and exit code. Nothing here can change what happened. */
-const conclude = async (
+/**
+ * Publishes the reports and outputs, and returns the exit code. A failure to report does not change the rollout's
+ * outcome.
+ */
+const reportOutcome = async (
   run: Step,
   reporting: Reporting,
   { outcome, pods }: Released,
-  asked: Pick<Spec | ControlSpec, 'failOnRollback'> | null,
+  spec: Pick<Spec | ControlSpec, 'failOnRollback'> | null,
 ): Promise<number> => {
-  const code = exitCode(outcome, asked?.failOnRollback ?? true);
-  annotate(outcome, { ...reporting.named, now: systemClock.now(), fails: code !== 0 }, printLine);
-  showText(run, outcome, reporting);
+  const stepExitCode = exitCode(outcome, spec?.failOnRollback ?? true);
+  annotate(outcome, { ...reporting.named, now: systemClock.now(), fails: stepExitCode !== 0 }, printLine);
+  printPlanOrRejection(run, outcome, reporting);
   await reporting.waits.during(() => reporting.reports.conclude(outcome, reporting.journal.entries(), pods));
   const waitedMs = reporting.waits.silentMs();
-  if (waitedMs >= WORTH_TELLING_MS)
+  if (waitedMs >= MIN_REPORTED_WAIT_MS)
     run.log.headline(`Waited ${(waitedMs / 1000).toFixed(1)}s for GitHub without a response`);
   const { commentUrl, reportPath } = reporting.reporters;
-  const places = {
+  const outputOptions = {
     ...reporting.named,
     commentUrl: commentUrl(),
     reportPath: reportPath(),
     logged: reporting.early.logged,
   };
-  attempt(run.log, 'outputs', () => writeOutputs(outputsOf(outcome, places)));
+  attempt(run.log, 'outputs', () => writeOutputs(outputsOf(outcome, outputOptions)));
   run.log.headline(statusDescription(outcome, systemClock.now(), reporting.named.cluster));
-  const left = loadRunOfThis(outcome);
-  if (left !== null) attempt(run.log, 'state for the post step', () => saveRun(left));
+  const finishedRun = toFinishedRun(outcome);
+  if (finishedRun !== null) attempt(run.log, 'state for the post step', () => saveRun(finishedRun));
   const { unsent } = reporting.outbox;
-  if (run.isPost) await retryReports(run, unsent);
+  if (run.isPost) await resendFinalReports(run, unsent);
   else attempt(run.log, 'state for the post step', () => saveUnsent(unsent(), run.context.temporary));
-  return code;
+  return stepExitCode;
 };
 
-/** What has no story to tell line by line is on the console as a whole: the plan, and why a rollout was refused. */
-const showText = ({ log }: Step, outcome: Outcome, { named }: Reporting): void => {
+/** Prints the full report for plans and rejections, which have no progress log. */
+const printPlanOrRejection = ({ log }: Step, outcome: Outcome, { named }: Reporting): void => {
   if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.every(hasPosition))) return;
   log.block(
     outcome.kind === 'planned' ? 'Plan' : 'Pre-flight findings',
@@ -76,8 +75,11 @@ const showText = ({ log }: Step, outcome: Outcome, { named }: Reporting): void =
   );
 };
 
-/** A rollout that ended leaves nothing for the post step. */
-const loadRunOfThis = (outcome: Outcome): SavedRun | null => {
+/**
+ * Builds the saved state that marks the run as finished, so that the post step skips it. Returns null if no rollout
+ * ran.
+ */
+const toFinishedRun = (outcome: Outcome): SavedRun | null => {
   if (outcome.kind === 'first-release' && outcome.times !== null) {
     const { deployment } = outcome.subject;
     const target = { namespace: outcome.subject.namespace ?? '', deployment };
@@ -88,14 +90,12 @@ const loadRunOfThis = (outcome: Outcome): SavedRun | null => {
   return { target: { namespace, deployment }, rolloutId, holder: '', finished: true };
 };
 
-// --- post ---------------------------------------------------------------------
+const POST_STEP_TIMEOUT_MS = 4 * 60_000;
 
-const POST_MS = 4 * 60_000;
-
-/** Never fails the job. */
-const retryReports = async (run: Step, unsent: () => Unsent | null): Promise<void> => {
+/** Resends the final reports that did not reach GitHub. A failure is only a warning, and never fails the job. */
+const resendFinalReports = async (run: Step, getUnsent: () => Unsent | null): Promise<void> => {
   try {
-    const reports = unsent();
+    const reports = getUnsent();
     const token = reports === null ? null : configureAgain(run).settings.githubToken;
     if (reports !== null && token !== null) await resend(reports, { ...run, token });
   } catch (error) {
@@ -103,58 +103,62 @@ const retryReports = async (run: Step, unsent: () => Unsent | null): Promise<voi
   }
 };
 
-const runPost = async (run: Step): Promise<number> => {
-  const code = await finishRollout(run);
-  await retryReports(run, loadUnsent);
-  return code;
+const runPostStep = async (run: Step): Promise<number> => {
+  const stepExitCode = await finishInterruptedRollout(run);
+  await resendFinalReports(run, loadUnsent);
+  return stepExitCode;
 };
 
-/** Finishes what main was not given the time for: same holder, the state from the cluster, driven to its end. */
-const finishRollout = async (run: Step): Promise<number> => {
-  const saved = loadRun();
-  if (saved === null || saved.finished) return 0;
+/**
+ * Finishes a rollout that the main step had no time to finish. Uses the same Lease holder, and reads the state from the
+ * cluster.
+ */
+const finishInterruptedRollout = async (run: Step): Promise<number> => {
+  const savedRun = loadRun();
+  if (savedRun === null || savedRun.finished) return 0;
   run.log.headline('canary-rollout: The main step did not finish this rollout. Finishing it now');
-  const read = configureAgain(run);
-  const asked = askedIn(read);
-  if (asked === null) return 1;
-  const reporting = reportingOf(run, read.settings, asked, read.allow);
-  const cluster = connectTo(run, reporting, saved.holder);
+  const config = configureAgain(run);
+  const spec = askedIn(config);
+  if (spec === null) return 1;
+  const reporting = reportingOf(run, config.settings, spec, config.allow);
+  const cluster = connectTo(run, reporting, savedRun.holder);
   if (!cluster.ok) {
     run.log.error(cluster.problem.message);
     return 1;
   }
-  const host = hostOf(run, reporting, asked, cluster.value, saved);
-  const giveUpAt = systemClock.now() + POST_MS;
-  // A signal must not end it early: what is left to do here is what a cancel asks for.
-  const ended = await Promise.race([
-    finishRun(host, adaptersOf(run, reporting, asked, cluster.value), saved, giveUpAt),
+  const host = hostOf(run, reporting, spec, cluster.value, savedRun);
+  const giveUpAt = systemClock.now() + POST_STEP_TIMEOUT_MS;
+  // The timeout ignores cancel signals, because finishing the rollout is the cleanup that a cancelled job needs.
+  const finishResult = await Promise.race([
+    finishRun(host, adaptersOf(run, reporting, spec, cluster.value), savedRun, giveUpAt),
     systemClock.sleepUntil(giveUpAt, new AbortController().signal).then(() => 'late' as const),
   ]);
-  if (ended === 'late') {
+  if (finishResult === 'late') {
     run.log.error(
       'Could not finish the rollout within 4 minutes. Its state is saved in the cluster, and the next run for this Deployment finishes it',
     );
     return 1;
   }
-  if ('outcome' in ended) return conclude(run, reporting, ended, asked);
-  if (ended.kind === 'failed') run.log.error(`${ended.why}. The next run for this Deployment tries again`);
-  return ended.kind === 'failed' ? 1 : 0;
+  if ('outcome' in finishResult) return reportOutcome(run, reporting, finishResult, spec);
+  if (finishResult.kind === 'failed')
+    run.log.error(`${finishResult.why}. The next run for this Deployment tries again`);
+  return finishResult.kind === 'failed' ? 1 : 0;
 };
 
-const crashed = (run: Process, error: unknown): number => {
+const reportInternalError = (run: Process, error: unknown): number => {
   run.log.error(`Internal error: ${errorText(error)}. Please report this bug`);
   run.log.debug(error instanceof Error ? (error.stack ?? '') : '');
   return 1;
 };
 
-const step = async (run: Process): Promise<number> => {
-  const post = { saveRun, saveUnsent: (unsent: Unsent | null) => saveUnsent(unsent, run.context.temporary) };
-  return (run.isPost ? runPost : runMain)(withInputs({ ...run, mask, post }));
+const runCurrentStep = async (run: Process): Promise<number> => {
+  const postStepState = { saveRun, saveUnsent: (unsent: Unsent | null) => saveUnsent(unsent, run.context.temporary) };
+  return (run.isPost ? runPostStep : runMainStep)(withInputs({ ...run, mask, post: postStepState }));
 };
 
-/** All that a process does, to its exit. */
+/** Runs the action's main or post step, then exits the process with the step's exit code. */
 export const program = async (run: Process): Promise<void> => {
-  const code = await step(run).catch((error: unknown) => crashed(run, error));
-  // Open keep-alive connections must not hold the step.
-  process.stdout.write('', () => process.exit(code));
+  const stepExitCode = await runCurrentStep(run).catch((error: unknown) => reportInternalError(run, error));
+  // The process exits explicitly, because open keep-alive connections would keep the step running.
+  process.stdout.write('', () => process.exit(stepExitCode));
 };

@@ -9,29 +9,31 @@ import { maskSecrets, scanInputs } from './runner/inputs.ts';
 import { type ActionLog, createLog, outliveReaders, printLine } from './runner/log.ts';
 import { onCancel } from './runner/signals.ts';
 
-/** Everything the process itself is: its environment, its console, and whether somebody asked it to end. */
+/** The running action: its environment, inputs, log and cancel signal. */
 export interface Process {
   readonly environment: Environment;
   readonly context: RunContext;
   readonly inputs: Inputs;
   readonly log: ActionLog;
   readonly cancelled: AbortSignal;
-  /** The runner's second call, after all steps. */
+  /** True if this process is the post step, which the runner starts at the end of the job. */
   readonly isPost: boolean;
 }
 
 /**
- * Main and post are one program. The runner starts post by a name of its own: a word that main leaves for it would be
- * missing where main was cancelled before it could leave one, and post would release.
+ * The main and post steps are one program, and only the script name distinguishes them. A flag saved by the main step
+ * would be missing after an early cancel, and the post step would then start a release.
  */
-const isPost = (script: string): boolean => basename(script) === 'post.js';
+const isPostStepScript = (script: string): boolean => basename(script) === 'post.js';
 
-const onCancelText = ({ values }: Inputs): string =>
+const describeCancelEffect = ({ values }: Inputs): string =>
   /keep/i.test(values['on-cancel'] ?? '')
     ? 'The rollout stays at its current weight, if that is still possible'
     : 'Shifting all traffic back to stable, if that is still possible';
 
-/** Hides the secrets, hears signals, and says that it begins: all that has to be before the rest is loaded. */
+/**
+ * Masks secrets, listens for signals and logs the first line. This must happen before the rest of the action is loaded.
+ */
 export const start = (): Process => {
   outliveReaders([process.stdout, process.stderr]);
   const environment = process.env;
@@ -39,16 +41,24 @@ export const start = (): Process => {
     environment,
     INPUTS.map(({ name }) => name),
   );
-  // People put the secret into the environment too.
+  // Users also put the kubeconfig's contents into the KUBECONFIG variable.
   const secrets = [...secretsOf(inputs.values), ...secretsOf({ kubeconfig: environment['KUBECONFIG'] ?? '' })];
   maskSecrets(secrets, printLine);
-  const cancel = new AbortController();
+  const cancelController = new AbortController();
   const log = createLog(printLine, pieceRedactor(inPieces(secrets)));
   onCancel((signal) => {
-    if (!cancel.signal.aborted) log.warning(`The run is being cancelled (${signal}). ${onCancelText(inputs)}`);
-    cancel.abort();
+    if (!cancelController.signal.aborted)
+      log.warning(`The run is being cancelled (${signal}). ${describeCancelEffect(inputs)}`);
+    cancelController.abort();
   });
-  const isAgain = isPost(process.argv[1] ?? '');
-  if (!isAgain) log.headline('canary-rollout: Reading the configuration');
-  return { environment, context: readContext(environment), inputs, log, cancelled: cancel.signal, isPost: isAgain };
+  const isPostStep = isPostStepScript(process.argv[1] ?? '');
+  if (!isPostStep) log.headline('canary-rollout: Reading the configuration');
+  return {
+    environment,
+    context: readContext(environment),
+    inputs,
+    log,
+    cancelled: cancelController.signal,
+    isPost: isPostStep,
+  };
 };

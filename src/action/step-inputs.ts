@@ -1,4 +1,4 @@
-// What only a workflow step needs to read its inputs.
+// Reads the inputs of a GitHub workflow step. The CLI does not use this file.
 import { INPUTS } from '../config/inputs/inputs.ts';
 import { ignoredWarning, isSurelyOfWith, keysOfWith } from '../config/inputs/undeclared.ts';
 import type { ConfigRead } from '../config/read.ts';
@@ -16,38 +16,45 @@ import type { Process } from './start.ts';
 
 export type Step = Process & Invocation;
 
-/** `GITHUB_WORKFLOW_REF` is `owner/name/.github/workflows/FILE@REF`. */
-const keysInWorkflow = ({ environment, context }: Invocation): readonly string[] => {
+/**
+ * Reads the keys under this step's `with:` from the workflow file. `GITHUB_WORKFLOW_REF` is
+ * `owner/name/.github/workflows/FILE@REF`.
+ */
+const readWithKeysFromWorkflow = ({ environment, context }: Invocation): readonly string[] => {
   const path = /\/(\.github\/workflows\/[^/@]+)@/.exec(environment['GITHUB_WORKFLOW_REF'] ?? '')?.[1];
-  const read = path === undefined ? null : readWorkspaceFile(context.workspace ?? process.cwd(), path);
+  const workflowFile = path === undefined ? null : readWorkspaceFile(context.workspace ?? process.cwd(), path);
   return keysOfWith({
-    workflow: read?.kind === 'read' ? read.text : '',
+    workflow: workflowFile?.kind === 'read' ? workflowFile.text : '',
     job: environment['GITHUB_JOB'] ?? '',
     action: environment['GITHUB_ACTION_REPOSITORY'] ?? '',
   });
 };
 
-/** An undeclared name is an error only where it is known to be under `with:`. Any other is ignored with a warning. */
+/**
+ * An undeclared input is an error only if it is known to be under the step's `with:`. Any other undeclared input is
+ * ignored with a warning.
+ */
 export const withInputs = (run: Step): Step => {
   const values = readInputs(INPUTS.map(({ name }) => name));
   const { unknown } = run.inputs;
-  const written = unknown.length === 0 ? [] : [...unknown.filter(isSurelyOfWith), ...keysInWorkflow(run)];
-  const ignored = run.inputs.unknown.filter((name) => !written.includes(name));
-  const next = { ...run, inputs: { values, unknown: run.inputs.unknown.filter((name) => written.includes(name)) } };
-  if (ignored.length > 0 && !run.isPost && !isAllowed('input-ignored', configureAs(next, 'own').allow)) {
-    const message = hiderOf({ inputs: values, unknownInputs: ignored, file: null })(ignoredWarning(ignored));
+  const withKeys = unknown.length === 0 ? [] : [...unknown.filter(isSurelyOfWith), ...readWithKeysFromWorkflow(run)];
+  const ignoredNames = run.inputs.unknown.filter((name) => !withKeys.includes(name));
+  const step = { ...run, inputs: { values, unknown: run.inputs.unknown.filter((name) => withKeys.includes(name)) } };
+  if (ignoredNames.length > 0 && !run.isPost && !isAllowed('input-ignored', configureAs(step, 'own').allow)) {
+    const message = hiderOf({ inputs: values, unknownInputs: ignoredNames, file: null })(ignoredWarning(ignoredNames));
     run.log.warning(renderFinding(finding('input-ignored', '', message)));
   }
-  return next;
+  return step;
 };
 
 /**
- * For the post step: steps in between may have removed the manifest or changed the config file, and what main began has to
- * be finished all the same. What is needed for that is what `command: abort` needs.
+ * Later steps of the job may have removed the manifest or changed the config file, but the post step must still finish
+ * the rollout. If the configuration has become invalid, it is read as for `command: abort`, which needs the same
+ * inputs.
  */
 export const configureAgain = (run: Invocation): ConfigRead => {
-  const read = configure(run);
-  if (askedIn(read) !== null) return read;
+  const config = configure(run);
+  if (askedIn(config) !== null) return config;
   const values = { ...run.inputs.values, command: 'abort' };
   return configure({ ...run, inputs: { ...run.inputs, values } });
 };

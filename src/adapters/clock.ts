@@ -2,20 +2,21 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../ports/clock.ts';
 import type { Ms } from '../util/units.ts';
 
-/** Timers of Node overflow beyond this. */
-const LONGEST_MS = 2_147_483_647;
+/** Node's timers overflow with a longer delay. */
+const MAX_TIMER_DELAY_MS = 2_147_483_647;
 
 /**
- * A monotonic clock: when the machine's is corrected by minutes, polls, samples and the Lease must not wait that
- * long. `wall` is epoch ms; `steady` is epoch ms too, taken once and counted on.
+ * Creates a clock that keeps advancing if the system time is set back, so that polls, samples and Lease renewals are
+ * not delayed. Both sources return epoch milliseconds. The monotonic source counts on from a single reading of the wall
+ * time.
  */
-export const clockOf = (wall: () => Ms, steady: () => Ms): Clock => {
-  const now = (): Ms => Math.max(wall(), Math.floor(steady()));
+export const clockOf = (readWallTime: () => Ms, readMonotonicTime: () => Ms): Clock => {
+  const now = (): Ms => Math.max(readWallTime(), Math.floor(readMonotonicTime()));
   return {
     now,
     sleepUntil: async (at, signal) => {
-      for (let left = at - now(); left > 0; left = at - now()) {
-        await sleep(Math.min(left, LONGEST_MS), undefined, { signal });
+      for (let remainingMs = at - now(); remainingMs > 0; remainingMs = at - now()) {
+        await sleep(Math.min(remainingMs, MAX_TIMER_DELAY_MS), undefined, { signal });
       }
       signal.throwIfAborted();
     },

@@ -5,29 +5,32 @@ import { encodingOf } from '../kube/kubeconfig/text.ts';
 import { MAX_MANIFEST_BYTES, MAX_MANIFEST_MIB, measureExpandedSize } from '../kube/manifests/read.ts';
 import type { ManifestFiles } from '../ports/application.ts';
 
-/** The folders in which manifests may be. */
+/** The folders from which manifests may be read. */
 export interface ManifestRoots {
   readonly workspace: string;
   /** The job's temporary folder. */
   readonly temporary: string | null;
-  /** Absolute paths that the user typed on the command line. They may be anywhere. */
+  /** Absolute paths that the user typed on the command line. These paths may be outside the workspace. */
   readonly namedPaths?: readonly string[];
 }
 
 export { MAX_MANIFEST_MIB };
 
-const KUSTOMIZATIONS = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
+const KUSTOMIZATION_FILE_NAMES = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
 
-const isInside = (root: string | null, path: string): boolean => {
+const isPathInsideFolder = (root: string | null, path: string): boolean => {
   if (root === null || !existsSync(root)) return false;
-  const inside = relative(realpathSync(root), realpathSync(path));
-  return !/^\.\.(?:[\\/]|$)/.test(inside) && !isAbsolute(inside);
+  const relativePath = relative(realpathSync(root), realpathSync(path));
+  return !/^\.\.(?:[\\/]|$)/.test(relativePath) && !isAbsolute(relativePath);
 };
 
-const refuse = (why: string): ManifestFiles => ({ kind: 'refused', why });
+const rejectManifestPath = (why: string): ManifestFiles => ({ kind: 'refused', why });
 
-/** As `kubectl apply -f`: the YAML and JSON files of a folder, without its subfolders. Broken links are included. */
-const listFiles = (path: string): readonly string[] => {
+/**
+ * Lists a folder's YAML and JSON files without its subfolders, as `kubectl apply -f` does. Broken symbolic links are
+ * included.
+ */
+const listManifestFiles = (path: string): readonly string[] => {
   if (!existsSync(path) || !statSync(path).isDirectory()) return [path];
   return readdirSync(path, { withFileTypes: true })
     .filter((entry) => !entry.isDirectory() && /\.(?:ya?ml|json)$/.test(entry.name))
@@ -35,30 +38,30 @@ const listFiles = (path: string): readonly string[] => {
     .sort();
 };
 
-const findKustomization = (path: string): string | null => {
-  if (KUSTOMIZATIONS.some((name) => existsSync(join(path, name)))) return path;
-  return KUSTOMIZATIONS.includes(basename(path)) ? dirname(path) : null;
+const findKustomizationFolder = (path: string): string | null => {
+  if (KUSTOMIZATION_FILE_NAMES.some((name) => existsSync(join(path, name)))) return path;
+  return KUSTOMIZATION_FILE_NAMES.includes(basename(path)) ? dirname(path) : null;
 };
 
-/** As for kubectl, a byte that is not UTF-8 becomes U+FFFD. Returns null for a binary file. */
+/** Decodes a manifest as kubectl does, with U+FFFD for each invalid byte. Returns null for a binary file. */
 const decodeManifest = (bytes: Uint8Array): string | null => {
   const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
   return text.includes('\0') ? null : text;
 };
 
-const readFiles = (workspace: string, paths: readonly string[]): ManifestFiles => {
+const readManifestFiles = (workspace: string, paths: readonly string[]): ManifestFiles => {
   if (paths.reduce((sum, path) => sum + statSync(path).size, 0) > MAX_MANIFEST_BYTES)
-    return refuse(`is larger than ${MAX_MANIFEST_MIB} MiB`);
+    return rejectManifestPath(`is larger than ${MAX_MANIFEST_MIB} MiB`);
   const files: { readonly path: string; readonly text: string }[] = [];
   let remainingBytes = MAX_MANIFEST_BYTES;
   for (const fullPath of paths) {
     const path = relative(workspace, fullPath);
     const text = decodeManifest(readFileSync(fullPath));
-    if (text === null) return refuse(`has a file that is not UTF-8: ${path}`);
-    // The reader limits each file. Many small files could still add up.
+    if (text === null) return rejectManifestPath(`has a file that is not UTF-8: ${path}`);
+    // The manifest parser limits the size of each file, but many small files could still exceed the total limit.
     remainingBytes -= measureExpandedSize(text, remainingBytes);
     if (remainingBytes < 0)
-      return refuse(`is larger than ${MAX_MANIFEST_MIB} MiB when the YAML aliases in ${path} are expanded`);
+      return rejectManifestPath(`is larger than ${MAX_MANIFEST_MIB} MiB when the YAML aliases in ${path} are expanded`);
     files.push({ path, text });
   }
   return { kind: 'files', files };
@@ -68,23 +71,25 @@ export const findManifestFiles = (
   { workspace, temporary, namedPaths = [] }: ManifestRoots,
   path: string,
 ): ManifestFiles => {
-  const full = resolve(workspace, path);
-  const matches = existsSync(full)
-    ? [full]
+  const fullPath = resolve(workspace, path);
+  const matches = existsSync(fullPath)
+    ? [fullPath]
     : globSync(path, { cwd: workspace }).map((match) => resolve(workspace, match));
-  if (matches.length === 0) return refuse('does not exist. Check the path, and add a checkout step before this one');
-  const files = [...new Set(matches.sort().flatMap(listFiles))];
+  if (matches.length === 0)
+    return rejectManifestPath('does not exist. Check the path, and add a checkout step before this one');
+  const files = [...new Set(matches.sort().flatMap(listManifestFiles))];
   const roots = [workspace, temporary, ...namedPaths];
-  if ([...matches, ...files].some((file) => existsSync(file) && !roots.some((root) => isInside(root, file))))
-    return refuse('is outside the workspace and `runner.temp`');
-  const kustomization = existsSync(full) ? findKustomization(full) : null;
+  if ([...matches, ...files].some((file) => existsSync(file) && !roots.some((root) => isPathInsideFolder(root, file))))
+    return rejectManifestPath('is outside the workspace and `runner.temp`');
+  const kustomization = existsSync(fullPath) ? findKustomizationFolder(fullPath) : null;
   if (kustomization !== null) return { kind: 'kustomization', folder: kustomization };
-  // kubectl fails too. Skipping the file would let `prune` delete its objects.
-  const unreadable = files.find((file) => !existsSync(file) || !statSync(file).isFile());
-  if (unreadable !== undefined) {
-    const state = existsSync(unreadable) ? 'is not a regular file' : 'is a broken symbolic link';
-    return refuse(`cannot be read: ${relative(workspace, unreadable)} ${state}. Fix or remove it`);
+  // An unreadable manifest is an error, as in kubectl. Skipping the file would let `prune` delete its objects.
+  const unreadableFile = files.find((file) => !existsSync(file) || !statSync(file).isFile());
+  if (unreadableFile !== undefined) {
+    const state = existsSync(unreadableFile) ? 'is not a regular file' : 'is a broken symbolic link';
+    return rejectManifestPath(`cannot be read: ${relative(workspace, unreadableFile)} ${state}. Fix or remove it`);
   }
-  if (files.length === 0) return refuse('has no .yaml, .yml or .json file. For subfolders, write `FOLDER/**/*.yaml`');
-  return readFiles(workspace, files);
+  if (files.length === 0)
+    return rejectManifestPath('has no .yaml, .yml or .json file. For subfolders, write `FOLDER/**/*.yaml`');
+  return readManifestFiles(workspace, files);
 };

@@ -15,15 +15,21 @@ import { dirname, join } from 'node:path';
 import type { PrivateFolder } from '../ports/application.ts';
 
 export interface FolderFiles extends Omit<PrivateFolder, 'run'> {
-  /** The open secret files. A program must inherit them, in this order, after its standard streams. */
+  /**
+   * The file descriptors of the open secret files. A child process must inherit them in this order, after its standard
+   * streams.
+   */
   readonly descriptors: readonly number[];
   remove(): void;
 }
 
-const STANDARD_STREAMS = 3;
-const OWNER_ONLY = 0o600;
+const STANDARD_STREAM_COUNT = 3;
+const OWNER_ONLY_FILE_MODE = 0o600;
 
-/** Only Linux opens `/dev/fd/N` anew each time. Elsewhere a second read would start at the end of the file. */
+/**
+ * Only Linux reopens the file for each read of `/dev/fd/N`. On other systems a second read would start at the end of
+ * the file.
+ */
 const CAN_READ_UNLINKED_FILES = process.platform === 'linux';
 
 export const openPrivateFolder = (parent: string | null): FolderFiles => {
@@ -33,18 +39,18 @@ export const openPrivateFolder = (parent: string | null): FolderFiles => {
   const writeFile: FolderFiles['writeFile'] = (name, content) => {
     const file = join(path, name);
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, content, { mode: OWNER_ONLY });
+    writeFileSync(file, content, { mode: OWNER_ONLY_FILE_MODE });
     return file;
   };
   const writeSecret: FolderFiles['writeSecret'] = (content) => {
     secretCount += 1;
     const name = `secret-${secretCount}`;
     if (!CAN_READ_UNLINKED_FILES) return writeFile(name, content);
-    const descriptor = openSync(join(path, name), 'w+', OWNER_ONLY);
+    const descriptor = openSync(join(path, name), 'w+', OWNER_ONLY_FILE_MODE);
     descriptors.push(descriptor);
     unlinkSync(join(path, name));
     writeFileSync(descriptor, content);
-    return `/dev/fd/${STANDARD_STREAMS + descriptors.length - 1}`;
+    return `/dev/fd/${STANDARD_STREAM_COUNT + descriptors.length - 1}`;
   };
   return {
     path,

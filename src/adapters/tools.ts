@@ -9,15 +9,18 @@ import { type FolderFiles, openPrivateFolder } from './private-folder.ts';
 
 export interface ToolsOptions extends ManifestRoots {
   readonly environment: Environment;
-  /** A kubeconfig with only the context in use. It is asked for on each call, because credentials may be renewed. */
+  /**
+   * Returns a kubeconfig with only the context in use. It is called for each Helm command, because credentials may be
+   * renewed.
+   */
   readonly kubeconfig: () => string;
 }
 
-/** Helm prints the chart's files beside the manifests. */
+/** The output limit exceeds the manifest limit, because Helm prints the chart's files in addition to the manifests. */
 const MAX_OUTPUT_BYTES = 4 * MAX_MANIFEST_MIB * 1024 * 1024;
 const MAX_ERROR_LENGTH = 64 * 1024;
 
-interface Launch {
+interface LaunchOptions {
   readonly cwd: string;
   readonly env: Environment;
   readonly stdin: string | undefined;
@@ -25,21 +28,22 @@ interface Launch {
   readonly descriptors: readonly number[];
 }
 
-const execute = (program: Program, args: readonly string[], launch: Launch): Promise<ProgramResult> =>
+const spawnProgram = (program: Program, args: readonly string[], launch: LaunchOptions): Promise<ProgramResult> =>
   new Promise((finish) => {
     const { cwd, env, stdin, descriptors } = launch;
     const child = spawn(program, [...args], {
       cwd,
       env,
       stdio: [stdin === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe', ...descriptors],
-      // A terminal sends Ctrl-C to its whole process group, and an interrupted Helm fails or undoes its upgrade.
+      // Helm gets its own process group. A terminal sends Ctrl-C to the whole group, and an interrupted Helm fails or
+      // undoes its upgrade.
       detached: program === 'helm',
       windowsHide: true,
     });
     const chunks: Buffer[] = [];
     let size = 0;
     let stderr = '';
-    // A program that exits without reading its input is reported by its exit code.
+    // Errors on stdin are ignored. If the program exits without reading its input, its exit code reports the failure.
     child.stdin?.on('error', () => undefined).end(stdin);
     child.stdout?.on('data', (chunk: Buffer) => {
       size += chunk.length;
@@ -59,7 +63,7 @@ const execute = (program: Program, args: readonly string[], launch: Launch): Pro
     });
   });
 
-const readPath: Tools['readPath'] = (path) => {
+const readFileOrFolder: Tools['readPath'] = (path) => {
   try {
     const stats = statSync(path);
     if (stats.isDirectory()) return { kind: 'folder' };
@@ -77,13 +81,18 @@ const runProgram = (
   { stdin, environment }: RunOptions = {},
 ): Promise<ProgramResult> => {
   const launch = { cwd: options.workspace, stdin, descriptors: folder.descriptors };
-  if (program !== 'helm') return execute(program, args, { ...launch, env: { ...options.environment, ...environment } });
-  // `readHelmCommand` has refused every `HELM_KUBE*` variable that differs from this kubeconfig.
-  const kept = Object.entries(options.environment).filter(([name]) => !/^(?:HELM_KUBE|INPUT_)/.test(name));
+  if (program !== 'helm')
+    return spawnProgram(program, args, { ...launch, env: { ...options.environment, ...environment } });
+  // The `HELM_KUBE*` variables can be dropped, because `readHelmCommand` has rejected any that differ from this
+  // kubeconfig.
+  const inheritedVariables = Object.entries(options.environment).filter(
+    ([name]) => !/^(?:HELM_KUBE|INPUT_)/.test(name),
+  );
   const kubeconfig = environment?.['KUBECONFIG'] ?? folder.writeSecret(options.kubeconfig());
-  const env = { ...Object.fromEntries(kept), ...environment, KUBECONFIG: kubeconfig };
-  // If it cannot read the file that the variable names, Helm uses the cluster that it runs in. With the flag it fails.
-  return execute(program, args.toSpliced(1, 0, `--kubeconfig=${kubeconfig}`), { ...launch, env });
+  const env = { ...Object.fromEntries(inheritedVariables), ...environment, KUBECONFIG: kubeconfig };
+  // If Helm cannot read the file in KUBECONFIG, it falls back to the cluster that it runs in. With `--kubeconfig` it
+  // fails instead.
+  return spawnProgram(program, args.toSpliced(1, 0, `--kubeconfig=${kubeconfig}`), { ...launch, env });
 };
 
 export const createTools = (options: ToolsOptions): Tools => {
@@ -101,7 +110,7 @@ export const createTools = (options: ToolsOptions): Tools => {
     run: (program, args, runOptions) => withFolder((folder) => folder.run(program, args, runOptions)),
     withFolder,
     node: process.execPath,
-    readPath: (path) => readPath(resolve(options.workspace, path)),
+    readPath: (path) => readFileOrFolder(resolve(options.workspace, path)),
     manifests: (path) => findManifestFiles(options, path),
   };
 };

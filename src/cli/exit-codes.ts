@@ -1,10 +1,10 @@
 import { exitCode, reasonOf, statusOf } from '../report/result.ts';
 import type { Outcome } from '../rollout/model/outcome.ts';
 
-/** Documented in docs/reference/cli.md. */
+/** The CLI's exit codes, which are documented in docs/reference/cli.md. */
 export const EXIT = { ok: 0, rolledBack: 1, rejected: 2, needsAttention: 3, interrupted: 130 } as const;
 
-/** Non-zero exactly where the action fails its step. */
+/** The CLI exits with a non-zero code in exactly the cases in which the action fails its step. */
 export const exitCodeOf = (outcome: Outcome, failOnRollback: boolean): number => {
   if (exitCode(outcome, failOnRollback) === 0) return EXIT.ok;
   const status = statusOf(outcome);

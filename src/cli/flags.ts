@@ -1,4 +1,4 @@
-// Turns the input table into flags, and parsed flags back into inputs.
+// Builds the CLI's flags from the table of inputs, and converts parsed flags back to inputs.
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { Option } from 'commander';
@@ -10,13 +10,16 @@ import { ok, problem, type Result } from '../util/units.ts';
 
 export type Parsed = Readonly<Record<string, unknown>>;
 
-/** They are global, and described in kubectl's terms. */
+/** These inputs are global flags, whose help text uses kubectl's terms. */
 const KUBECTL_INPUTS = ['namespace', 'context', 'kubeconfig'];
 const FLAG_INPUTS = INPUTS.filter(({ name }) => name !== 'command');
 
-const collect = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
+const collectRepeatedFlag = (value: string, previousValues: readonly string[] = []): readonly string[] => [
+  ...previousValues,
+  value,
+];
 
-/** kubectl also accepts `-n=shop`. */
+/** Accepts `-n=shop` as well as `-n shop`, as kubectl does. */
 export const withoutEquals = (value: string): string => value.replace(/^=/, '');
 
 export const globalOptions = (): readonly Option[] => [
@@ -24,7 +27,7 @@ export const globalOptions = (): readonly Option[] => [
   new Option('--context <name>', 'The kubeconfig context. Default: the current one.'),
   new Option('--kubeconfig <path>', 'The kubeconfig file. Default: $KUBECONFIG, then ~/.kube/config.'),
   new Option('--as <user>', 'The user to impersonate, such as system:serviceaccount:shop:deployer.'),
-  new Option('--as-group <group>', 'A group to impersonate. Repeatable.').argParser(collect),
+  new Option('--as-group <group>', 'A group to impersonate. Repeatable.').argParser(collectRepeatedFlag),
   new Option('--as-uid <uid>', 'The UID to impersonate.'),
   new Option('-v, --verbose', 'Also print debug lines and the full report.'),
 ];
@@ -34,54 +37,58 @@ export const variableOf = (name: string): string => `CANARY_ROLLOUT_${name.toUpp
 const hasFileFlag = ({ name, secret, type }: InputDefinition): boolean =>
   name !== 'kubeconfig' && (secret || type === 'pem' || type === 'yaml');
 
-const helpOf = ({ description, default: fallback, actionDefault, allowed, type }: InputDefinition): string =>
+const formatInputHelp = ({ description, default: fallback, actionDefault, allowed, type }: InputDefinition): string =>
   [
     description,
     type === 'choice' && allowed !== null ? `One of: ${allowed.join(', ')}.` : null,
-    // Only the runner fills in an `actionDefault`.
+    // The help omits an `actionDefault`, because only the GitHub runner applies it.
     fallback === null || actionDefault !== null ? null : `Default: ${fallback}.`,
   ]
     .filter((part) => part !== null)
     .join(' ')
     .replaceAll('`', '');
 
-const valueOption = (input: InputDefinition): Option => {
+const buildValueOption = (input: InputDefinition): Option => {
   const { name, type } = input;
-  const option = new Option(`--${name} ${type === 'boolean' ? '[true|false]' : `<${type}>`}`, helpOf(input));
-  // Commander takes `--no-data-timeout` for the negation of `--data-timeout`.
+  const option = new Option(`--${name} ${type === 'boolean' ? '[true|false]' : `<${type}>`}`, formatInputHelp(input));
+  // Commander would otherwise treat `--no-data-timeout` as the negation of `--data-timeout`.
   option.negate = false;
-  return ['list', 'headers', 'yaml'].includes(type) ? option.argParser(collect) : option;
+  return ['list', 'headers', 'yaml'].includes(type) ? option.argParser(collectRepeatedFlag) : option;
 };
 
-/** A secret's help shows only the ways that keep it out of the process list. */
-const optionsOf = (input: InputDefinition): readonly Option[] => {
-  if (!hasFileFlag(input)) return [valueOption(input)];
+/**
+ * For a secret input, the help shows only the file flag and the environment variable, which keep the secret out of the
+ * process list.
+ */
+const buildOptionsForInput = (input: InputDefinition): readonly Option[] => {
+  if (!hasFileFlag(input)) return [buildValueOption(input)];
   const help = input.secret
-    ? `${helpOf(input)} Or set $${variableOf(input.name)}.`
+    ? `${formatInputHelp(input)} Or set $${variableOf(input.name)}.`
     : `Reads --${input.name} from a file.`;
-  return [valueOption(input).hideHelp(input.secret), new Option(`--${input.name}-file <path>`, help)];
+  return [buildValueOption(input).hideHelp(input.secret), new Option(`--${input.name}-file <path>`, help)];
 };
 
-/** A flag for every input. Help lists only those that are `shown`. */
-export const inputOptions = (shown: readonly string[] | 'all'): readonly Option[] =>
+/** Builds a flag for every input. The help lists only those in `helpInputs`. */
+export const inputOptions = (helpInputs: readonly string[] | 'all'): readonly Option[] =>
   INPUT_GROUPS.flatMap(({ title, inputs }) =>
     inputs
       .filter((input) => FLAG_INPUTS.includes(input) && !KUBECTL_INPUTS.includes(input.name))
       .flatMap((input) =>
-        optionsOf(input).map((option) =>
-          shown === 'all'
+        buildOptionsForInput(input).map((option) =>
+          helpInputs === 'all'
             ? option.helpGroup(`${title}:`)
-            : option.hideHelp(option.hidden || !shown.includes(input.name)),
+            : option.hideHelp(option.hidden || !helpInputs.includes(input.name)),
         ),
       ),
   );
 
-const keyOf = (flag: string): string => flag.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
+const toCamelCaseOptionKey = (flag: string): string =>
+  flag.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
 
-const textOf = (value: unknown): string | undefined =>
+const stringifyFlagValue = (value: unknown): string | undefined =>
   value === undefined ? undefined : Array.isArray(value) ? value.join('\n') : String(value);
 
-/** The path is not quoted: it may be the secret itself. */
+/** Error messages do not include the path, because the user may have passed the secret itself by mistake. */
 const readFlagFile = (flag: string, path: string): Result<string, string> => {
   try {
     const text = fileText(readFileSync(path === '-' ? 0 : path));
@@ -92,9 +99,16 @@ const readFlagFile = (flag: string, path: string): Result<string, string> => {
   }
 };
 
-/** A flag overrides the environment. */
-const givenValue = ({ name }: InputDefinition, parsed: Parsed, environment: Environment): Result<string, string> => {
-  const [value, path] = [textOf(parsed[keyOf(name)]), textOf(parsed[keyOf(`${name}-file`)])];
+/** A flag overrides the input's environment variable. */
+const readFlagOrVariable = (
+  { name }: InputDefinition,
+  options: Parsed,
+  environment: Environment,
+): Result<string, string> => {
+  const [value, path] = [
+    stringifyFlagValue(options[toCamelCaseOptionKey(name)]),
+    stringifyFlagValue(options[toCamelCaseOptionKey(`${name}-file`)]),
+  ];
   if (path === undefined) return ok(value ?? environment[variableOf(name)] ?? '');
   if (value !== undefined) return problem(`--${name} cannot be combined with --${name}-file. Remove one of them`);
   return readFlagFile(`${name}-file`, path);
@@ -102,54 +116,66 @@ const givenValue = ({ name }: InputDefinition, parsed: Parsed, environment: Envi
 
 export interface Flags {
   readonly values: Readonly<Record<string, string>>;
-  /** Paths outside the workspace. */
+  /** The absolute paths of existing files and folders outside the workspace that the flags name. */
   readonly namedPaths: readonly string[];
   readonly errors: readonly string[];
   readonly warnings: readonly string[];
 }
 
-/** A shell's paths start at the current directory, and inputs' paths at the workspace. */
-const inWorkspace = (given: string, workspace: string): string => {
-  const path = relative(workspace, resolve(given));
-  return path.split(sep)[0] === '..' || isAbsolute(path) ? resolve(given) : path.replaceAll(sep, '/') || '.';
+/**
+ * Paths on the command line are relative to the current directory, but paths in inputs are relative to the workspace.
+ */
+const toWorkspaceRelativePath = (shellPath: string, workspace: string): string => {
+  const path = relative(workspace, resolve(shellPath));
+  return path.split(sep)[0] === '..' || isAbsolute(path) ? resolve(shellPath) : path.replaceAll(sep, '/') || '.';
 };
 
-const PATH_LISTS = ['apply', 'from'];
+const PATH_LIST_INPUTS = ['apply', 'from'];
 
-/** null: the input has no paths. A value that names no file, such as a glob, is left as it is. */
-const pathsOf = ({ name, type }: InputDefinition, text: string, workspace: string): readonly string[] | null => {
-  // `--from cluster` is a keyword, and `--from ./cluster` a folder.
-  if ((type !== 'path' && !PATH_LISTS.includes(name)) || (name === 'from' && /^(\.\/)?cluster\/?$/i.test(text)))
+/**
+ * Returns null if the input does not take paths. A value that is not an existing file, such as a glob, stays unchanged.
+ */
+const resolveInputPaths = (
+  { name, type }: InputDefinition,
+  text: string,
+  workspace: string,
+): readonly string[] | null => {
+  // `--from cluster` is a keyword and `--from ./cluster` is a folder. Neither is rewritten, so that they stay distinct.
+  if ((type !== 'path' && !PATH_LIST_INPUTS.includes(name)) || (name === 'from' && /^(\.\/)?cluster\/?$/i.test(text)))
     return null;
-  return text.split('\n').map((one) => (name === 'page' || existsSync(one) ? inWorkspace(one, workspace) : one));
+  return text
+    .split('\n')
+    .map((path) => (name === 'page' || existsSync(path) ? toWorkspaceRelativePath(path, workspace) : path));
 };
 
-const warningsOf = (parsed: Parsed, environment: Environment): readonly string[] => {
-  const known = FLAG_INPUTS.map(({ name }) => variableOf(name));
-  const exposed = FLAG_INPUTS.filter((one) => one.secret && hasFileFlag(one) && keyOf(one.name) in parsed);
+const listFlagWarnings = (options: Parsed, environment: Environment): readonly string[] => {
+  const knownVariables = FLAG_INPUTS.map(({ name }) => variableOf(name));
+  const exposedSecrets = FLAG_INPUTS.filter(
+    (input) => input.secret && hasFileFlag(input) && toCamelCaseOptionKey(input.name) in options,
+  );
   return [
-    ...exposed.map(
+    ...exposedSecrets.map(
       ({ name }) => `--${name} is visible in the process list. Use --${name}-file or $${variableOf(name)}`,
     ),
     ...Object.keys(environment)
-      .filter((name) => /^CANARY_ROLLOUT_\w+$/.test(name) && !known.includes(name))
+      .filter((name) => /^CANARY_ROLLOUT_\w+$/.test(name) && !knownVariables.includes(name))
       .map((name) => `$${name} does not match an input, and is ignored`),
   ];
 };
 
-export const readFlags = (parsed: Parsed, environment: Environment, workspace: string): Flags => {
+export const readFlags = (options: Parsed, environment: Environment, workspace: string): Flags => {
   const values: Record<string, string> = {};
   const [errors, namedPaths]: [string[], string[]] = [[], []];
   for (const input of FLAG_INPUTS) {
-    const given = givenValue(input, parsed, environment);
-    if (!given.ok) errors.push(given.problem);
-    const text = given.ok ? given.value.trim() : '';
+    const inputValue = readFlagOrVariable(input, options, environment);
+    if (!inputValue.ok) errors.push(inputValue.problem);
+    const text = inputValue.ok ? inputValue.value.trim() : '';
     if (text === '') continue;
-    const paths = pathsOf(input, text, workspace);
+    const paths = resolveInputPaths(input, text, workspace);
     namedPaths.push(...(paths ?? []).filter((path) => isAbsolute(path) && existsSync(path)));
     values[input.name] = paths?.join('\n') ?? text;
   }
-  if (parsed['as'] === undefined && (parsed['asGroup'] ?? parsed['asUid']) !== undefined)
+  if (options['as'] === undefined && (options['asGroup'] ?? options['asUid']) !== undefined)
     errors.push('--as-group and --as-uid require --as');
-  return { values, namedPaths, errors, warnings: warningsOf(parsed, environment) };
+  return { values, namedPaths, errors, warnings: listFlagWarnings(options, environment) };
 };

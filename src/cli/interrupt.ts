@@ -2,21 +2,24 @@ import { EXIT } from './exit-codes.ts';
 import type { Terminal } from './terminal.ts';
 
 /** A terminal and a wrapper such as npm can both deliver the same Ctrl-C. */
-const SAME_KEY_MS = 1_000;
+const DUPLICATE_SIGINT_WINDOW_MS = 1_000;
 
 export interface Interrupts {
   readonly cancelled: AbortSignal;
   readonly interrupt: () => void;
 }
 
-/** Every signal cancels the command, which then cleans up. Only a second Ctrl-C at a terminal exits at once. */
+/**
+ * SIGINT, SIGTERM and SIGHUP cancel the command, which then cleans up. Only a second Ctrl-C in an interactive terminal
+ * exits immediately.
+ */
 export const listenForInterrupts = (terminal: Terminal, name: string): Interrupts => {
-  const cancel = new AbortController();
-  let firstAt: number | null = null;
+  const cancelController = new AbortController();
+  let firstInterruptAt: number | null = null;
   const interrupt = (): void => {
-    firstAt ??= Date.now();
-    cancel.abort();
-    if (!terminal.isInteractive || Date.now() - firstAt < SAME_KEY_MS) return;
+    firstInterruptAt ??= Date.now();
+    cancelController.abort();
+    if (!terminal.isInteractive || Date.now() - firstInterruptAt < DUPLICATE_SIGINT_WINDOW_MS) return;
     terminal.draw(null);
     terminal.err(
       `Exited without cleaning up. To finish the cleanup, run \`${name} sweep\` with the same target`,
@@ -25,6 +28,6 @@ export const listenForInterrupts = (terminal: Terminal, name: string): Interrupt
     process.exit(EXIT.interrupted);
   };
   process.on('SIGINT', interrupt);
-  for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => cancel.abort());
-  return { cancelled: cancel.signal, interrupt };
+  for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => cancelController.abort());
+  return { cancelled: cancelController.signal, interrupt };
 };

@@ -1,4 +1,4 @@
-// Builds the `Invocation` of a command line.
+// Builds the `Invocation` (inputs, context, log and cluster connection) for a CLI command.
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DEFAULT_CONFIG_PATHS } from '../config/text/path.ts';
@@ -13,75 +13,83 @@ import type { Flags, Parsed } from './flags.ts';
 import type { Style, Terminal } from './terminal.ts';
 import { forTerminal } from './wording.ts';
 
-/** The nearest directory with a config file or a repository. Without one it is `start`. */
+/** Returns the nearest directory at or above `start` that has a config file or `.git`. Falls back to `start`. */
 export const workspaceOf = (start: string, folder = start): string => {
   if ([...DEFAULT_CONFIG_PATHS, '.git'].some((path) => existsSync(join(folder, path)))) return folder;
   return dirname(folder) === folder ? start : workspaceOf(start, dirname(folder));
 };
 
-const STYLES: Partial<Record<Entry['level'], Style>> = { debug: 'dim', warning: 'yellow', error: 'red' };
+const STYLES_BY_LOG_LEVEL: Partial<Record<Entry['level'], Style>> = { debug: 'dim', warning: 'yellow', error: 'red' };
 
-/** `run` reads the configuration for its plan too, and `status --watch` for each poll: their notices are printed once. */
-const logTo = ({ err }: Terminal, name: string, isVerbose: boolean): FrontEndLog => {
-  const printed = new Set<string>();
-  const once = (text: string, style: Style): void => {
-    if (!printed.has(text)) err(forTerminal(text, name), style);
-    printed.add(text);
+/**
+ * Each warning and headline is printed only once, because `run` also reads the configuration for its plan, and `status
+ * --watch` reads it on every poll.
+ */
+const createTerminalLog = ({ err }: Terminal, name: string, isVerbose: boolean): FrontEndLog => {
+  const printedTexts = new Set<string>();
+  const printOnce = (text: string, style: Style): void => {
+    if (!printedTexts.has(text)) err(forTerminal(text, name), style);
+    printedTexts.add(text);
   };
   return {
     entry: (entry) => {
       if (entry.level !== 'debug' || isVerbose)
-        err(forTerminal(consoleLines(entry).join('\n'), name), STYLES[entry.level]);
+        err(forTerminal(consoleLines(entry).join('\n'), name), STYLES_BY_LOG_LEVEL[entry.level]);
     },
-    warning: (text) => once(`Warning: ${text}`, 'yellow'),
-    headline: (text) => once(text, 'dim'),
+    warning: (text) => printOnce(`Warning: ${text}`, 'yellow'),
+    headline: (text) => printOnce(text, 'dim'),
   };
 };
 
-/** One connection for the whole process: a release goes to the cluster of its plan, even if the current context changes. */
-const connectOnce = (parsed: Parsed, isInteractive: boolean): typeof connect => {
-  const { as, asGroup, asUid } = parsed;
+/**
+ * The process connects only once, so that a release goes to the cluster that it was planned for, even if the
+ * kubeconfig's current context changes.
+ */
+const createCachedClusterConnector = (parsedOptions: Parsed, isInteractive: boolean): typeof connect => {
+  const { as, asGroup, asUid } = parsedOptions;
   const impersonate = {
     ...(typeof as === 'string' && { as }),
     ...(Array.isArray(asGroup) && { 'as-groups': asGroup.map(String) }),
     ...(typeof asUid === 'string' && { 'as-uid': asUid }),
   };
-  let connected: ReturnType<typeof connect> | null = null;
+  let connection: ReturnType<typeof connect> | null = null;
   return (options) => {
-    connected ??= connect({ ...options, impersonate, isInteractive });
-    return connected;
+    connection ??= connect({ ...options, impersonate, isInteractive });
+    return connection;
   };
 };
 
-/** The variables with a job's URL and number in GitLab CI, Jenkins, CircleCI and Buildkite. */
-const CI_JOBS = [
+/** The environment variables that hold a job's URL and number in GitLab CI, Jenkins, CircleCI and Buildkite. */
+const CI_JOB_VARIABLES = [
   ['CI_JOB_URL', 'CI_JOB_ID'],
   ['BUILD_URL', 'BUILD_NUMBER'],
   ['CIRCLE_BUILD_URL', 'CIRCLE_BUILD_NUM'],
   ['BUILDKITE_BUILD_URL', 'BUILDKITE_BUILD_NUMBER'],
 ] as const;
 
-const jobOf = (environment: Environment): Partial<RunContext> => {
-  const found = CI_JOBS.find(([url]) => safeUrl(environment[url] ?? '') !== null);
-  return found === undefined ? {} : { runUrl: environment[found[0]] ?? null, runId: environment[found[1]] ?? '' };
+const readCiJobDetails = (environment: Environment): Partial<RunContext> => {
+  const variables = CI_JOB_VARIABLES.find(([url]) => safeUrl(environment[url] ?? '') !== null);
+  return variables === undefined
+    ? {}
+    : { runUrl: environment[variables[0]] ?? null, runId: environment[variables[1]] ?? '' };
 };
 
 /**
- * In a GitHub workflow the CLI has the action's context. Elsewhere the actor is the local user, under a name that no
- * GitHub login can have, so that it never matches `approvers`.
+ * In a GitHub workflow, the CLI has the same context as the action. Elsewhere the actor is the local user, under a name
+ * that is not a valid GitHub login, so that it never matches `approvers`.
  */
-const contextOf = (environment: Environment, workspace: string): RunContext => {
+const buildCliRunContext = (environment: Environment, workspace: string): RunContext => {
   const context = readContext(environment);
   const user = environment['USER'] || environment['USERNAME'];
   return {
     ...context,
-    ...(context.runUrl === null && jobOf(environment)),
+    ...(context.runUrl === null && readCiJobDetails(environment)),
     workspace,
     actor: context.actor ?? (user ? `${user} (CLI)` : 'the CLI'),
   };
 };
 
-interface Parts {
+interface InvocationOptions {
   readonly name: string;
   readonly command: string;
   readonly parsed: Parsed;
@@ -92,23 +100,23 @@ interface Parts {
   readonly cancelled: AbortSignal;
 }
 
-export const invocationOf = (parts: Parts): Invocation => {
-  const { command, parsed, flags, workspace, environment, terminal, cancelled } = parts;
+export const invocationOf = (options: InvocationOptions): Invocation => {
+  const { command, parsed, flags, workspace, environment, terminal, cancelled } = options;
   const { values, namedPaths } = flags;
   return {
     environment,
-    context: contextOf(environment, workspace),
+    context: buildCliRunContext(environment, workspace),
     inputs: { values: { ...values, command }, unknown: [] },
-    log: logTo(terminal, parts.name, parsed['verbose'] === true),
+    log: createTerminalLog(terminal, options.name, parsed['verbose'] === true),
     cancelled,
     mask: terminal.mask,
     namedPaths,
-    connect: connectOnce(parsed, terminal.isInteractive),
+    connect: createCachedClusterConnector(parsed, terminal.isInteractive),
     skipsGitHub: !('github-token' in values) && values['comment'] !== 'true' && values['commit-status'] !== 'true',
   };
 };
 
-/** The same invocation with other inputs, such as another `command`. */
+/** Returns a copy of the invocation with some inputs overridden, such as `command`. */
 export const withValues = (run: Invocation, values: Readonly<Record<string, string>>): Invocation => ({
   ...run,
   inputs: { ...run.inputs, values: { ...run.inputs.values, ...values } },

@@ -5,12 +5,12 @@ import type { Cli } from './subcommand.ts';
 import { rolloutView } from './view.ts';
 import { forTerminal } from './wording.ts';
 
-const FRAME_MS = 250;
+const REDRAW_INTERVAL_MS = 250;
 const CTRL_C = '\x03';
 
 /**
- * Reads keys raw until the returned function is called. Typing then cannot tear the view, Ctrl-S and Ctrl-Z cannot stall
- * the rollout, and Ctrl-C does not reach child processes such as Helm.
+ * Puts stdin into raw mode until the returned function is called. Typing then cannot corrupt the live view, Ctrl-S and
+ * Ctrl-Z cannot stall the rollout, and Ctrl-C does not reach child processes such as Helm.
  */
 export const captureKeys = ({ terminal, interrupt }: Cli): (() => void) => {
   if (!terminal.isInteractive) return () => undefined;
@@ -23,7 +23,7 @@ export const captureKeys = ({ terminal, interrupt }: Cli): (() => void) => {
   return () => void stdin.off('data', onKeys).setRawMode(false).pause();
 };
 
-const hintOf = (cli: Cli, { committedAt, plan }: Rollout): string => {
+const formatCtrlCHint = (cli: Cli, { committedAt, plan }: Rollout): string => {
   if (cli.run.cancelled.aborted) return 'Stopping safely. Ctrl-C again exits without cleaning up';
   if (committedAt !== null) return 'Stable is being updated. Automatic rollback is no longer available';
   return plan.conduct.onCancel === 'keep'
@@ -33,42 +33,45 @@ const hintOf = (cli: Cli, { committedAt, plan }: Rollout): string => {
 
 export interface LiveView {
   readonly watch: (rollout: Rollout) => void;
-  /** Removes the view. */
+  /** Stops redrawing, and removes the live view from the terminal. */
   readonly stop: () => void;
 }
 
-/** Starts with the first rollout, after any login prompt. Where the terminal cannot redraw, the event log is all. */
+/**
+ * The live view starts with the first rollout update, after any login prompt. A terminal that cannot redraw shows only
+ * the event log.
+ */
 export const liveView = (cli: Cli): LiveView => {
   const { draw, paint, isLive } = cli.terminal;
   const rollouts = new Map<string, Rollout>();
   let stop: (() => void) | null = null;
   const redraw = (): void => {
-    const all = [...rollouts.values()];
-    const views = all.map((rollout) => rolloutView(rollout, systemClock.now(), paint));
-    const hints = all.slice(-1).map((rollout) => paint('dim', hintOf(cli, rollout)));
+    const activeRollouts = [...rollouts.values()];
+    const views = activeRollouts.map((rollout) => rolloutView(rollout, systemClock.now(), paint));
+    const hints = activeRollouts.slice(-1).map((rollout) => paint('dim', formatCtrlCHint(cli, rollout)));
     draw(forTerminal(`\n${[...views, ...hints].join('\n\n')}`, cli.name));
   };
-  const start = (): (() => void) => {
-    const release = captureKeys(cli);
+  const startRedrawing = (): (() => void) => {
+    const releaseKeyboard = captureKeys(cli);
     const timer = setInterval(() => {
       try {
         redraw();
       } catch {
-        // The view must never end a rollout. The event log goes on.
+        // An error in the live view must never end a rollout. Redrawing stops, and the event log continues.
         clearInterval(timer);
       }
-    }, FRAME_MS);
+    }, REDRAW_INTERVAL_MS);
     return () => {
       clearInterval(timer);
       draw(null);
-      release();
+      releaseKeyboard();
     };
   };
   return {
     watch: (rollout) => {
       if (!isLive) return;
       rollouts.set(`${rollout.plan.target.namespace}/${rollout.plan.target.deployment}`, rollout);
-      stop ??= start();
+      stop ??= startRedrawing();
     },
     stop: () => stop?.(),
   };

@@ -6,9 +6,9 @@ import { isJson, printOutcome } from './print.ts';
 import type { Cli } from './subcommand.ts';
 
 export const migrate = async (cli: Cli): Promise<number> => {
-  const made = await translated(cli.run);
-  const outcome = migrationOutcome(made);
-  if (made.ok) cli.terminal[isJson(cli) ? 'err' : 'out'](plainText(logOf(made.value)));
-  if (!made.ok || isJson(cli)) printOutcome(cli, { outcome, pods: [] });
+  const translation = await translated(cli.run);
+  const outcome = migrationOutcome(translation);
+  if (translation.ok) cli.terminal[isJson(cli) ? 'err' : 'out'](plainText(logOf(translation.value)));
+  if (!translation.ok || isJson(cli)) printOutcome(cli, { outcome, pods: [] });
   return exitCodeOf(outcome, true);
 };

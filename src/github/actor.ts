@@ -7,17 +7,18 @@ import type { Cause } from './event-trust.ts';
 import { lackOf, permissionOf } from './permission.ts';
 
 export interface Actor {
-  /** `Command.by`: a login. */
+  /** The GitHub login of the user who gave the command. It is saved as `Command.by`. */
   readonly by: string | null;
-  /** null: a job asks, started by somebody who may write to the repository. */
+  /** The verified `/canary` comment that gave the command. Null if the command comes from any other workflow event. */
   readonly comment: Proof | null;
 }
 
 /**
- * Events that can give commands: those that take permissions in the repository, or whose sender can be proven to have them.
- * Comments, reviews, issues, stars, forks and wiki pages anybody can cause, and they run with secrets.
+ * These GitHub events may run control commands, because they require repository permissions or their sender's
+ * permissions can be verified. Anyone can trigger comment, review, issue, star, fork and wiki events, and their
+ * workflows run with secrets.
  */
-const OWN_EVENTS: ReadonlySet<string> = new Set([
+const COMMAND_EVENTS: ReadonlySet<string> = new Set([
   'create',
   'delete',
   'deployment',
@@ -34,15 +35,22 @@ const OWN_EVENTS: ReadonlySet<string> = new Set([
   'workflow_run',
 ]);
 
-/** They do what is due anyway, or nothing: a net must not depend on who happened to start it. */
-const MOVES_NOTHING: ReadonlySet<string> = new Set(['status', 'sweep']);
+/**
+ * `status` changes nothing, and `sweep` only does work that is due anyway. A safety net must not depend on who
+ * triggered it.
+ */
+const UNRESTRICTED_COMMANDS: ReadonlySet<string> = new Set(['status', 'sweep']);
 
-/** The login of whoever started this attempt: on a re-run that is not the actor, whose permissions the run still has. */
+/**
+ * Returns the login of the user who started this attempt. On a re-run, that may differ from the original actor, whose
+ * permissions the run keeps.
+ */
 export const actorOf = (context: RunContext): string | null => context.triggeringActor ?? context.actor;
 
 /**
- * Who gives the command that this run passes on, and whether it may come from there: a comment is proven, any other
- * event must be caused by somebody who may write. An event without a name is a machine that is no GitHub runner.
+ * Identifies the user behind a control command, or refuses the command. A `/canary` comment is verified through the
+ * GitHub API. Any other event must be triggered by a user with write access. An empty event name means that the process
+ * is not on a GitHub runner.
  */
 export const findActor = async (
   context: RunContext,
@@ -50,45 +58,47 @@ export const findActor = async (
   command: string,
 ): Promise<{ readonly ok: Actor } | { readonly refused: Reason }> => {
   if (context.event === 'issue_comment') {
-    const proven = await provenCommand(context, github, command);
-    if (!('ok' in proven)) return proven;
+    const verification = await provenCommand(context, github, command);
+    if (!('ok' in verification)) return verification;
     return command === 'rollback'
-      ? { refused: rollbackByHand(context) }
-      : { ok: { by: proven.ok.by, comment: proven.ok } };
+      ? { refused: buildManualRollbackReason(context) }
+      : { ok: { by: verification.ok.by, comment: verification.ok } };
   }
-  if (context.event !== '' && !OWN_EVENTS.has(context.event)) {
+  if (context.event !== '' && !COMMAND_EVENTS.has(context.event)) {
     return {
-      refused: untrusted(
+      refused: buildUntrustedEventReason(
         `anyone can trigger the event \`${plain(context.event, 60)}\`, and only pull request comments can be verified`,
       ),
     };
   }
-  if (context.origin !== 'same') return { refused: untrusted('the event comes from a fork') };
+  if (context.origin !== 'same') return { refused: buildUntrustedEventReason('the event comes from a fork') };
   const { cause } = context;
-  const isFree = cause.kind === 'writer' || MOVES_NOTHING.has(command) || isEndedByApp(context, command);
-  const lack = isFree ? null : await strangerIn(context, github, cause);
-  return lack === null
+  const needsNoPermissionCheck =
+    cause.kind === 'writer' || UNRESTRICTED_COMMANDS.has(command) || isAbortByGitHubApp(context, command);
+  const denialReason = needsNoPermissionCheck ? null : await checkSenderWriteAccess(context, github, cause);
+  return denialReason === null
     ? { ok: { by: actorOf(context), comment: null } }
-    : { refused: untrusted(`${lack}. ${otherWays(command)}`) };
+    : { refused: buildUntrustedEventReason(`${denialReason}. ${suggestOtherTriggers(command)}`) };
 };
 
 /**
- * Apps close pull requests that are out of date, and merge others whose release then fails its tests: nobody is there to
- * give the command again. It returns the traffic, so that whoever made the app do it gains nothing.
+ * GitHub Apps close outdated pull requests, and merge others whose release then fails its tests. No person is present
+ * to repeat the `abort`, so it is allowed. An abort only returns traffic to stable, so an attacker who triggers the app
+ * gains nothing.
  */
-const isEndedByApp = ({ event, cause }: RunContext, command: string): boolean =>
+const isAbortByGitHubApp = ({ event, cause }: RunContext, command: string): boolean =>
   command === 'abort' &&
   cause.kind === 'anybody' &&
   cause.person.type === 'Bot' &&
   (event.startsWith('pull_request') || cause.isLongChain);
 
-const otherWays = (command: string): string =>
+const suggestOtherTriggers = (command: string): string =>
   `Run the workflow manually${command === 'rollback' ? '' : `, or comment \`/canary ${command}\` on the pull request`}`;
 
-const FORK_TEXT = 'the event comes from a fork, and pull requests from forks cannot control a release';
+const FORK_REJECTION_TEXT = 'the event comes from a fork, and pull requests from forks cannot control a release';
 
-/** What anybody may write where anybody may read, and its workflow runs with secrets. */
-const WRITTEN: ReadonlySet<string> = new Set([
+/** Anyone with read access to the repository can trigger these events, and their workflows run with secrets. */
+const PUBLIC_DISCUSSION_EVENTS: ReadonlySet<string> = new Set([
   'discussion',
   'discussion_comment',
   'issue_comment',
@@ -98,55 +108,66 @@ const WRITTEN: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Why this run must not begin a release; null: it may. What runs on another run does not always say whether a fork's pull
- * request is behind it: then it takes somebody who may write. An app at the beginning of a long chain is let through,
- * because apps that merge push to the repository in their own name.
+ * Returns the reason why this run must not start a release, or null if it may.
+ *
+ * A `workflow_run` event does not always show whether a fork's pull request caused it, so its sender then needs write
+ * access. A GitHub App at the start of a chain of runs is allowed, because apps that merge pull requests push under
+ * their own name.
  */
 export const mayNotRelease = async (context: RunContext, github: GitHubClient | null): Promise<Reason | null> => {
   const { origin, cause } = context;
-  if (origin !== 'same') return untrusted(FORK_TEXT);
+  if (origin !== 'same') return buildUntrustedEventReason(FORK_REJECTION_TEXT);
   if (cause.kind === 'writer') return null;
-  if (WRITTEN.has(context.event)) return strangersRelease(context, github, cause);
+  if (PUBLIC_DISCUSSION_EVENTS.has(context.event)) return checkDiscussionEventSender(context, github, cause);
   if (!cause.hidesFork || context.event !== 'workflow_run') return null;
   if (cause.isLongChain && cause.person.type === 'Bot') return null;
-  const lack = await strangerIn(context, github, cause);
-  return lack === null
+  const denialReason = await checkSenderWriteAccess(context, github, cause);
+  return denialReason === null
     ? null
-    : untrusted(
-        `a pull request from a fork may have triggered this run: ${lack}. Start the release manually or with a push`,
+    : buildUntrustedEventReason(
+        `a pull request from a fork may have triggered this run: ${denialReason}. Start the release manually or with a push`,
       );
 };
 
-/** Among those who may read a private repository its workflow chooses; an app is there because somebody installed it. */
-const strangersRelease = async (
+/**
+ * In a private repository, the workflow decides which readers may start a release. A GitHub App is trusted, because it
+ * had to be installed. Any other sender needs write access.
+ */
+const checkDiscussionEventSender = async (
   context: RunContext,
   github: GitHubClient | null,
   cause: Extract<Cause, { kind: 'anybody' }>,
 ): Promise<Reason | null> => {
   if (context.isPrivate === true || cause.person.type === 'Bot') return null;
-  const lack = await strangerIn(context, github, cause);
-  return lack === null ? null : untrusted(`${lack}. Start the release manually or with a push`);
+  const denialReason = await checkSenderWriteAccess(context, github, cause);
+  return denialReason === null
+    ? null
+    : buildUntrustedEventReason(`${denialReason}. Start the release manually or with a push`);
 };
 
-/** Why whoever caused the event does not count as one who may write, as a sentence without its end; null: they may. */
-const strangerIn = async (
+/**
+ * Returns the reason why the event's sender is not accepted as a user with write access, without a final period.
+ * Returns null if the sender has write access.
+ */
+const checkSenderWriteAccess = async (
   { repository }: RunContext,
   github: GitHubClient | null,
   { what, person }: Extract<Cause, { kind: 'anybody' }>,
 ): Promise<string | null> => {
   const { login, id, type } = person;
-  const can = `users without write access to this repository can trigger ${plain(what, 120)}`;
-  if (repository === null || login === null || id === null) return `${can}, and the event does not name its sender`;
-  if (type !== 'User') return `${can}, and ${plain(login, 60)} is an app, which can act for anyone`;
-  if (github === null) return `${can}, and the sender cannot be verified without \`github-token\``;
-  const lack = lackOf(await permissionOf(github, repository, { login, id }), login);
-  return lack === null ? null : `${can}, and ${lack}`;
+  const explanation = `users without write access to this repository can trigger ${plain(what, 120)}`;
+  if (repository === null || login === null || id === null)
+    return `${explanation}, and the event does not name its sender`;
+  if (type !== 'User') return `${explanation}, and ${plain(login, 60)} is an app, which can act for anyone`;
+  if (github === null) return `${explanation}, and the sender cannot be verified without \`github-token\``;
+  const denialReason = lackOf(await permissionOf(github, repository, { login, id }), login);
+  return denialReason === null ? null : `${explanation}, and ${denialReason}`;
 };
 
-const rollbackByHand = ({ workflowUrl }: RunContext): Reason => ({
+const buildManualRollbackReason = ({ workflowUrl }: RunContext): Reason => ({
   code: 'command-refused',
   text: `a comment cannot roll back a finished rollout. Run the rollback workflow manually${workflowUrl === null ? '' : `: ${workflowUrl}`}`,
   metric: null,
 });
 
-const untrusted = (text: string): Reason => ({ code: 'untrusted-event', text, metric: null });
+const buildUntrustedEventReason = (text: string): Reason => ({ code: 'untrusted-event', text, metric: null });

@@ -9,39 +9,48 @@ import { type CommentEvent, type CommentRead, commentOf } from './comment-event.
 import type { RunContext } from './context.ts';
 import { lackOf, permissionOf } from './permission.ts';
 
-/** A comment that may steer: re-read from GitHub, by somebody who may write to the repository. */
+/**
+ * A `/canary` comment that may control a rollout. It was fetched again from GitHub, and its author has write access to
+ * the repository.
+ */
 export interface Proof {
-  /** The login, and nothing else: approvers are compared with it. */
+  /** The author's bare GitHub login, which is compared with the list of approvers. */
   readonly by: string;
-  /** `Command.id`: each comment acts once. */
+  /** The comment's `Command.id`, which ensures that each comment is processed only once. */
   readonly id: string;
   readonly commentId: number;
   readonly createdAt: Ms;
-  /** `owner/name`: numbers of pull requests mean nothing without it. */
+  /** The repository as `owner/name`. A pull request number is only unique within a repository. */
   readonly repository: string;
   readonly pullRequest: number;
-  /** `/canary abort ROLLOUT-ID`; null: whichever is open. */
+  /** The id in `/canary abort ROLLOUT-ID`. Null if the comment applies to whichever rollout is open. */
   readonly rolloutId: string | null;
 }
 
-export type Proven = { readonly ok: Proof } | Refused;
+export type Proven = { readonly ok: Proof } | CommandRefusal;
 
-interface Refused {
+interface CommandRefusal {
   readonly refused: Reason;
 }
 
-/** What a comment can ask for. `rollback` is answered, never done: no state is left that a comment could be bound to. */
+/**
+ * The commands that a `/canary` comment may contain. `rollback` only gets a reply, because a finished rollout has no
+ * state that a comment could be matched to.
+ */
 export const COMMENT_COMMANDS: readonly string[] = ['status', ...ROLLOUT_COMMANDS, 'rollback'];
 
-const refusal = (code: ReasonCode, text: string): Refused => ({
+const buildCommandRefusal = (code: ReasonCode, text: string): CommandRefusal => ({
   refused: { code, text, metric: null },
 });
-const untrusted = (text: string): Refused => refusal('untrusted-event', text);
-const refused = (text: string): Refused => refusal('command-refused', text);
+const refuseUntrustedEvent = (text: string): CommandRefusal => buildCommandRefusal('untrusted-event', text);
+const refuseCommand = (text: string): CommandRefusal => buildCommandRefusal('command-refused', text);
 
-/** Unverified, even `abort` would let anybody who can comment end a release. Both other ways need no API request. */
-const rateLimited = (why: string): Refused =>
-  refused(
+/**
+ * Even `abort` is refused during a rate limit, because any commenter could otherwise end a release. The two suggested
+ * alternatives need no GitHub API request.
+ */
+const refuseDueToRateLimit = (why: string): CommandRefusal =>
+  refuseCommand(
     `the comment and its author could not be verified: ${why}. To abort now, cancel the release's workflow run, or run \`command: abort\` from a \`workflow_dispatch\``,
   );
 
@@ -50,17 +59,20 @@ export interface CommandLine {
   readonly rolloutId: string | null;
 }
 
-/** The first line of a comment, from its first character on: `/canary promote`, `/canary promote ROLLOUT-ID`; else null. */
+/**
+ * Parses a comment whose first line is exactly `/canary COMMAND` or `/canary COMMAND ROLLOUT-ID`. Returns null for any
+ * other comment.
+ */
 export const parseCommandLine = (body: string): CommandLine | null => {
   const [line = ''] = body.split(/\r?\n/, 1);
-  const found = /^\/canary ([a-z]{1,20})(?: ([A-Za-z0-9._-]{1,63}))?[ \t]*$/.exec(line);
-  return found?.[1] === undefined ? null : { name: found[1], rolloutId: found[2] ?? null };
+  const match = /^\/canary ([a-z]{1,20})(?: ([A-Za-z0-9._-]{1,63}))?[ \t]*$/.exec(line);
+  return match?.[1] === undefined ? null : { name: match[1], rolloutId: match[2] ?? null };
 };
 
 /**
- * Whether the comment that started this run asks for `command`, and its author may. Whatever the workflow's `if:` let
- * through is proven here: the event is the workflow author's word, GitHub's answers decide. Everything that cannot be
- * found out refuses. Whether it fits the rollout is `fitsRollout`.
+ * Verifies that the comment that triggered this run contains `command`, and that its author has write access. The
+ * workflow's `if:` and the event payload are not trusted, so both facts are checked through the GitHub API. If a check
+ * cannot be made, the command is refused. `findCommentRolloutMismatch` then matches the comment to the rollout.
  */
 export const provenCommand = async (
   context: RunContext,
@@ -68,23 +80,23 @@ export const provenCommand = async (
   command: string,
 ): Promise<Proven> => {
   const { repository, comment: event } = context;
-  if (context.event !== 'issue_comment' || event === null) return untrusted('the event is not a comment');
-  const wrong = eventProblem(event) ?? lineProblem(event.comment.body, command);
-  if (wrong !== null) return wrong;
+  if (context.event !== 'issue_comment' || event === null) return refuseUntrustedEvent('the event is not a comment');
+  const refusal = checkCommentEvent(event) ?? checkCommentCommand(event.comment.body, command);
+  if (refusal !== null) return refusal;
   const { id, issue, author } = event.comment;
   if (repository === null || id === null || issue === null || author.login === null || author.id === null) {
-    return untrusted('the event does not say which comment it is about');
+    return refuseUntrustedEvent('the event does not say which comment it is about');
   }
-  if (github === null) return refused('the author cannot be verified without `github-token`');
+  if (github === null) return refuseCommand('the author cannot be verified without `github-token`');
   const person = { login: author.login, id: author.id };
   const [createdAt, permission] = await Promise.all([
-    readAgain(github, repository, id, event.comment),
+    refetchCommentCreationTime(github, repository, id, event.comment),
     permissionOf(github, repository, person),
   ]);
   if (typeof createdAt !== 'number') return createdAt;
-  if (permission.kind === 'unknown' && permission.isRateLimited) return rateLimited(permission.why);
-  const lack = lackOf(permission, person.login);
-  if (lack !== null) return refused(lack);
+  if (permission.kind === 'unknown' && permission.isRateLimited) return refuseDueToRateLimit(permission.why);
+  const denialReason = lackOf(permission, person.login);
+  if (denialReason !== null) return refuseCommand(denialReason);
   return {
     ok: {
       by: person.login,
@@ -98,76 +110,85 @@ export const provenCommand = async (
   };
 };
 
-/** When GitHub says that it was written, if it is still the comment of the event. */
-const readAgain = async (
+/**
+ * Fetches the comment again and returns its creation time. Refuses the command if the comment differs from the event's
+ * copy.
+ */
+const refetchCommentCreationTime = async (
   github: GitHubClient,
   repository: NonNullable<RunContext['repository']>,
   id: number,
-  then: CommentRead,
-): Promise<Ms | Refused> => {
-  const answer = await github.call('GET /repos/{owner}/{repo}/issues/comments/{comment_id}', {
+  eventComment: CommentRead,
+): Promise<Ms | CommandRefusal> => {
+  const response = await github.call('GET /repos/{owner}/{repo}/issues/comments/{comment_id}', {
     owner: repository.owner,
     repo: repository.name,
     comment_id: id,
   });
-  if (!answer.ok && answer.problem.kind === 'not-found') return refused('the comment was deleted');
-  if (!answer.ok && answer.problem.kind === 'rate-limited') return rateLimited(problemText(answer.problem, ''));
-  if (!answer.ok) return refused(`the comment could not be fetched (${answer.problem.message})`);
-  const now = commentOf(answer.value);
-  if (!isSame(now, then)) return refused('the comment was changed. Write a new one');
-  const createdAt = Date.parse(now.createdAt ?? '');
-  return Number.isFinite(createdAt) ? createdAt : refused('GitHub does not say when the comment was written');
+  if (!response.ok && response.problem.kind === 'not-found') return refuseCommand('the comment was deleted');
+  if (!response.ok && response.problem.kind === 'rate-limited')
+    return refuseDueToRateLimit(problemText(response.problem, ''));
+  if (!response.ok) return refuseCommand(`the comment could not be fetched (${response.problem.message})`);
+  const currentComment = commentOf(response.value);
+  if (!isCommentUnchanged(currentComment, eventComment))
+    return refuseCommand('the comment was changed. Write a new one');
+  const createdAt = Date.parse(currentComment.createdAt ?? '');
+  return Number.isFinite(createdAt) ? createdAt : refuseCommand('GitHub does not say when the comment was written');
 };
 
-const eventProblem = ({ action, sender, isOnPullRequest, comment }: CommentEvent): Refused | null => {
-  if (action !== 'created') return untrusted('only new comments are accepted, not edited or deleted ones');
-  if (!isOnPullRequest) return untrusted('the comment is not on a pull request');
+const checkCommentEvent = ({ action, sender, isOnPullRequest, comment }: CommentEvent): CommandRefusal | null => {
+  if (action !== 'created') return refuseUntrustedEvent('only new comments are accepted, not edited or deleted ones');
+  if (!isOnPullRequest) return refuseUntrustedEvent('the comment is not on a pull request');
   if (sender.type !== 'User' || comment.author.type !== 'User' || comment.isByApp) {
-    return untrusted('comments from bots and apps are not accepted');
+    return refuseUntrustedEvent('comments from bots and apps are not accepted');
   }
   if (sender.id === null || sender.id !== comment.author.id)
-    return untrusted('the sender of the event is not the author of the comment');
-  return isEdited(comment) ? refused('the comment was edited. Write a new one') : null;
+    return refuseUntrustedEvent('the sender of the event is not the author of the comment');
+  return isCommentEdited(comment) ? refuseCommand('the comment was edited. Write a new one') : null;
 };
 
-const lineProblem = (body: string, command: string): Refused | null => {
+const checkCommentCommand = (body: string, command: string): CommandRefusal | null => {
   const line = parseCommandLine(body);
   if (line === null) {
-    return refused('the first line must be `/canary COMMAND`, or `/canary COMMAND ROLLOUT-ID`, and nothing else');
+    return refuseCommand('the first line must be `/canary COMMAND`, or `/canary COMMAND ROLLOUT-ID`, and nothing else');
   }
   if (!COMMENT_COMMANDS.includes(line.name)) {
-    return refused(`unknown command \`${line.name}\`. Valid commands: ${COMMENT_COMMANDS.join(', ')}`);
+    return refuseCommand(`unknown command \`${line.name}\`. Valid commands: ${COMMENT_COMMANDS.join(', ')}`);
   }
   if (line.name !== command) {
-    return refused(`the comment asks for \`${line.name}\`, but the workflow passed \`command: ${plain(command, 20)}\``);
+    return refuseCommand(
+      `the comment asks for \`${line.name}\`, but the workflow passed \`command: ${plain(command, 20)}\``,
+    );
   }
   return null;
 };
 
-const isEdited = ({ createdAt, updatedAt }: CommentRead): boolean => createdAt === null || createdAt !== updatedAt;
+const isCommentEdited = ({ createdAt, updatedAt }: CommentRead): boolean =>
+  createdAt === null || createdAt !== updatedAt;
 
-/** GitHub's times have whole seconds: an edit in the first one shows in the text alone. */
-const isSame = (now: CommentRead, then: CommentRead): boolean =>
-  !isEdited(now) &&
-  !now.isByApp &&
-  now.author.type === 'User' &&
-  now.createdAt === then.createdAt &&
-  now.id === then.id &&
-  now.issue === then.issue &&
-  now.author.id === then.author.id &&
-  now.body === then.body;
+/** GitHub's timestamps have whole seconds, so an edit within the first second is only visible in the comment's body. */
+const isCommentUnchanged = (currentComment: CommentRead, eventComment: CommentRead): boolean =>
+  !isCommentEdited(currentComment) &&
+  !currentComment.isByApp &&
+  currentComment.author.type === 'User' &&
+  currentComment.createdAt === eventComment.createdAt &&
+  currentComment.id === eventComment.id &&
+  currentComment.issue === eventComment.issue &&
+  currentComment.author.id === eventComment.author.id &&
+  currentComment.body === eventComment.body;
 
-/** Why a proven comment cannot steer this rollout, as a sentence; null: it can. */
-export const fitsRollout = (proof: Proof, { plan, startedAt, asked }: Rollout): string | null => {
+/** Returns the reason why a verified comment cannot control this rollout, or null if it can. */
+export const fitsRollout = (comment: Proof, { plan, startedAt, asked }: Rollout): string | null => {
   const { pullRequest, repository } = plan.run;
   if (pullRequest === null) return 'the rollout has no pull request. Run the workflow manually to control it';
-  const isOurs = repository?.toLowerCase() === proof.repository.toLowerCase() && pullRequest === proof.pullRequest;
-  if (!isOurs) {
+  const isSamePullRequest =
+    repository?.toLowerCase() === comment.repository.toLowerCase() && pullRequest === comment.pullRequest;
+  if (!isSamePullRequest) {
     return `the rollout belongs to pull request ${plain(repository ?? '', 140)}#${pullRequest}, and only comments there can control it`;
   }
-  if (proof.rolloutId !== null && proof.rolloutId !== plan.target.rolloutId) {
-    return `the open rollout is \`${plan.target.rolloutId}\`, not \`${proof.rolloutId}\``;
+  if (comment.rolloutId !== null && comment.rolloutId !== plan.target.rolloutId) {
+    return `the open rollout is \`${plan.target.rolloutId}\`, not \`${comment.rolloutId}\``;
   }
-  if (proof.createdAt <= startedAt) return 'the comment is older than the rollout. Write a new one';
-  return asked.some(({ id }) => id === proof.id) ? 'this comment was already processed. Write a new one' : null;
+  if (comment.createdAt <= startedAt) return 'the comment is older than the rollout. Write a new one';
+  return asked.some(({ id }) => id === comment.id) ? 'this comment was already processed. Write a new one' : null;
 };

@@ -8,123 +8,147 @@ import { field, numberAt, textAt } from './json.ts';
 import { createWaits, type Waits } from './time-budget.ts';
 
 /**
- * What GitHub's response headers say about the token's rate limit. The rules for waiting are those of github/docs@058fa63,
- * best-practices-for-using-the-rest-api.md: an integration that keeps sending while it is limited may be banned.
+ * Tracks the token's rate limit from GitHub's response headers. GitHub may ban an integration that keeps sending while
+ * it is limited. The waiting rules follow github/docs@058fa63, best-practices-for-using-the-rest-api.md.
  */
 interface RateLimit {
-  /** Takes note of a response. `isLimited`: GitHub refused the request because of a rate limit. */
+  /**
+   * Records the rate limit headers of a response. `isLimited` is true if GitHub rejected the request because of a rate
+   * limit.
+   */
   observe(headers: unknown, isLimited: boolean): void;
-  /** When the next request may be sent; null: now. */
+  /** Returns the earliest time for the next request, or null if it may be sent immediately. */
   retryAt(): Ms | null;
-  /** Whether the rest of this hour's requests should be kept for checks, commands and final reports. */
+  /** True if the rest of this hour's requests should be reserved for checks, commands and final reports. */
   isLow(): boolean;
 }
 
 const MINUTE_MS: Ms = 60_000;
-const WINDOW_MS: Ms = 60 * MINUTE_MS;
-const LONGEST_BACKOFF_MS: Ms = 8 * MINUTE_MS;
-/** The headers have whole seconds. */
-const MARGIN_MS: Ms = 1_000;
-const RESERVED_SHARE = 0.1;
+const RATE_LIMIT_WINDOW_MS: Ms = 60 * MINUTE_MS;
+const MAX_BACKOFF_MS: Ms = 8 * MINUTE_MS;
+/** GitHub's rate limit headers have whole seconds, so waits are one second longer. */
+const RESET_MARGIN_MS: Ms = 1_000;
+const RESERVED_REQUEST_SHARE = 0.1;
 
-const numberIn = (headers: unknown, name: string): number | null => {
+const readIntegerHeader = (headers: unknown, name: string): number | null => {
   const text = textAt(headers, name) ?? '';
   return /^\d+$/.test(text) ? Number(text) : null;
 };
 
-/** Measured on GitHub's clock: that of a self-hosted runner may be minutes off. */
-const untilReset = (headers: unknown, now: Ms): Ms | null => {
-  const reset = numberIn(headers, 'x-ratelimit-reset');
+/**
+ * The time until the rate limit resets is measured on GitHub's clock, because a self-hosted runner's clock may be
+ * minutes off.
+ */
+const computeMsUntilRateLimitReset = (headers: unknown, now: Ms): Ms | null => {
+  const reset = readIntegerHeader(headers, 'x-ratelimit-reset');
   const serverNow = Date.parse(textAt(headers, 'date') ?? '');
-  return reset === null ? null : Math.max(0, reset * 1_000 - (Number.isNaN(serverNow) ? now : serverNow)) + MARGIN_MS;
+  return reset === null
+    ? null
+    : Math.max(0, reset * 1_000 - (Number.isNaN(serverNow) ? now : serverNow)) + RESET_MARGIN_MS;
 };
 
-/** GitHub answers 403 for a rate limit and for a missing permission. */
+/** GitHub returns 403 both for a rate limit and for a missing permission, so the headers and the message decide. */
 const isRateLimited = (status: number, headers: unknown, message: string): boolean =>
   status === 429 ||
   (status === 403 &&
     (textAt(headers, 'retry-after') !== null ||
-      numberIn(headers, 'x-ratelimit-remaining') === 0 ||
+      readIntegerHeader(headers, 'x-ratelimit-remaining') === 0 ||
       /rate limit/i.test(message)));
 
 export const createRateLimit = (now: () => Ms = Date.now): RateLimit => {
   let blockedUntil = 0;
   let lowUntil = 0;
   let backoffMs = MINUTE_MS;
-  const retryAt = (): Ms | null => (blockedUntil > now() ? blockedUntil : null);
-  const backOff = (): Ms => {
-    // Requests that were sent together are refused together, and count as one refusal.
-    if (retryAt() !== null) return 0;
+  const getRetryTime = (): Ms | null => (blockedUntil > now() ? blockedUntil : null);
+  const takeNextBackoff = (): Ms => {
+    // Concurrent requests are all rejected together, and increase the backoff only once.
+    if (getRetryTime() !== null) return 0;
     const waitMs = backoffMs;
-    backoffMs = Math.min(LONGEST_BACKOFF_MS, 2 * backoffMs);
+    backoffMs = Math.min(MAX_BACKOFF_MS, 2 * backoffMs);
     return waitMs;
   };
   return {
-    retryAt,
+    retryAt: getRetryTime,
     isLow: () => lowUntil > now(),
     observe: (headers, isLimited) => {
-      const [remaining, limit] = [numberIn(headers, 'x-ratelimit-remaining'), numberIn(headers, 'x-ratelimit-limit')];
-      const resetMs = untilReset(headers, now());
+      const [remaining, limit] = [
+        readIntegerHeader(headers, 'x-ratelimit-remaining'),
+        readIntegerHeader(headers, 'x-ratelimit-limit'),
+      ];
+      const resetMs = computeMsUntilRateLimitReset(headers, now());
       if (remaining !== null && limit !== null && resetMs !== null)
-        lowUntil = remaining < limit * RESERVED_SHARE ? now() + resetMs : 0;
-      const seconds = isLimited ? numberIn(headers, 'retry-after') : null;
-      const stated = [seconds === null ? null : seconds * 1_000, remaining === 0 ? resetMs : null].filter(
+        lowUntil = remaining < limit * RESERVED_REQUEST_SHARE ? now() + resetMs : 0;
+      const seconds = isLimited ? readIntegerHeader(headers, 'retry-after') : null;
+      const statedWaitsMs = [seconds === null ? null : seconds * 1_000, remaining === 0 ? resetMs : null].filter(
         (ms) => ms !== null,
       );
       if (!isLimited) backoffMs = MINUTE_MS;
-      const waitMs = stated.length === 0 && isLimited ? backOff() : Math.max(0, ...stated);
-      if (waitMs > 0) blockedUntil = Math.max(blockedUntil, now() + Math.min(waitMs, WINDOW_MS + MARGIN_MS));
+      const waitMs = statedWaitsMs.length === 0 && isLimited ? takeNextBackoff() : Math.max(0, ...statedWaitsMs);
+      if (waitMs > 0)
+        blockedUntil = Math.max(blockedUntil, now() + Math.min(waitMs, RATE_LIMIT_WINDOW_MS + RESET_MARGIN_MS));
     },
   };
 };
 
 export interface GitHubProblem {
   readonly kind: 'unauthorised' | 'forbidden' | 'not-found' | 'invalid' | 'rate-limited' | 'server' | 'unreachable';
-  /** null when nothing answered. */
+  /** The HTTP status. Null if GitHub sent no response. */
   readonly status: number | null;
-  /** One line, without secrets. */
+  /** The error message, on one line and with secrets redacted. */
   readonly message: string;
-  /** Of a rate limit: no request is sent before this time. */
+  /** The time before which no request is sent. Set only for a rate limit. */
   readonly retryAt?: Ms;
 }
 
-/** Sending the same request later may help. */
+/** True if retrying the same request later may succeed. */
 export const isTransient = ({ kind }: GitHubProblem): boolean =>
   ['rate-limited', 'server', 'unreachable'].includes(kind);
 
 type Params = Readonly<Record<string, unknown>>;
 
-/** Never throws; how long it waits is what `waits` says, or twice that while nobody waits for it. */
+/**
+ * A GitHub API client that never throws. `GitHubTimeouts` limits each request, and a background call may take twice as
+ * long because of its retry.
+ */
 export interface GitHubClient extends Pick<RateLimit, 'isLow'> {
-  /** `route` as in GitHub's reference: `PATCH /repos/{owner}/{repo}/issues/comments/{comment_id}`. The answer's body. */
+  /**
+   * Sends a request and returns the response body. `route` is written as in GitHub's API reference, such as `PATCH
+   * /repos/{owner}/{repo}/issues/comments/{comment_id}`.
+   */
   call(route: string, parameters: Params): Promise<Result<unknown, GitHubProblem>>;
 }
 
 export interface ClientOptions {
   readonly token: string;
-  /** `GITHUB_API_URL`: GitHub Enterprise Server has its own. Proxies are what `@actions/http-client` finds in the environment. */
+  /**
+   * The value of `GITHUB_API_URL`, which differs on GitHub Enterprise Server. `@actions/http-client` reads the proxy
+   * settings from the environment.
+   */
   readonly apiUrl: string;
   readonly waits?: Waits;
-  /** The longest rate limit that a call waits out. */
+  /** A rate-limited call is retried only if the limit ends within this time. */
   readonly patienceMs?: number;
-  /** How long to wait before a request that failed for no stated reason is sent again. */
+  /** The delay before a request is retried after a network error or a 5xx response. */
   readonly retryMs?: number;
 }
 
-/** Not github.com, nor Enterprise Cloud with data residency. */
+/** True for any API URL other than those of github.com and of GitHub Enterprise Cloud with data residency. */
 export const isEnterpriseServer = (apiUrl: string): boolean =>
   !/^https:\/\/api\.(github\.com|[\w-]+\.ghe\.com)$/.test(apiUrl);
 
-const PATIENCE_MS = 5_000;
-const RETRY_MS = 500;
+const MAX_RATE_LIMIT_WAIT_MS = 5_000;
+const RETRY_DELAY_MS = 500;
 
-type Send = (route: string, parameters: Params) => Promise<{ readonly data: unknown; readonly headers: unknown }>;
+type SendRequest = (
+  route: string,
+  parameters: Params,
+) => Promise<{ readonly data: unknown; readonly headers: unknown }>;
 
 /**
  * Repeats a GET with the ETag of its last response. A 304 does not count against the rate limit: github/docs@058fa63,
  * best-practices-for-using-the-rest-api.md.
  */
-const conditional = (send: Send): Send => {
+const withEtagCache = (send: SendRequest): SendRequest => {
   const cache = new Map<string, { readonly etag: string; readonly data: unknown }>();
   return async (route, parameters) => {
     if (!route.startsWith('GET ')) return send(route, parameters);
@@ -139,7 +163,7 @@ const conditional = (send: Send): Send => {
       if (etag !== null) cache.set(key, { etag, data: response.data });
       return response;
     } catch (error) {
-      // Octokit throws for a 304.
+      // Octokit throws an error for a 304 Not Modified response.
       if (cached === undefined || numberAt(error, 'status') !== 304) throw error;
       return { data: cached.data, headers: field(error, 'response', 'headers') };
     }
@@ -147,96 +171,118 @@ const conditional = (send: Send): Send => {
 };
 
 export const createClient = (options: ClientOptions): GitHubClient => {
-  const { token, apiUrl, waits = createWaits(), patienceMs = PATIENCE_MS, retryMs = RETRY_MS } = options;
-  // Node quotes a header that it refuses, such as a token with a line break in it.
+  const {
+    token,
+    apiUrl,
+    waits = createWaits(),
+    patienceMs = MAX_RATE_LIMIT_WAIT_MS,
+    retryMs = RETRY_DELAY_MS,
+  } = options;
+  // Node's error for an invalid header quotes its value, which would leak a token that contains a line break.
   const redact = redactor([token]);
-  const { request } = getOctokit(token, { baseUrl: apiUrl, userAgent: 'canary-rollout', log: SILENT });
+  const { request } = getOctokit(token, { baseUrl: apiUrl, userAgent: 'canary-rollout', log: SILENT_LOGGER });
   const limit = createRateLimit();
-  const send = conditional((route, parameters) =>
+  const send = withEtagCache((route, parameters) =>
     waits.request((signal) => request(route, { ...parameters, request: { signal } })),
   );
-  let refusal: Refusal = { status: null, message: 'no requests remain' };
-  const once = async (route: string, parameters: Params): Promise<Attempt> => {
-    if (limit.retryAt() !== null) return rateLimited(limit, refusal);
+  let lastRateLimitResponse: RateLimitResponse = { status: null, message: 'no requests remain' };
+  const sendOnce = async (route: string, parameters: Params): Promise<Attempt> => {
+    if (limit.retryAt() !== null) return buildRateLimitedAttempt(limit, lastRateLimitResponse);
     try {
       const { data, headers } = await send(route, parameters);
       limit.observe(headers, false);
       waits.answered();
       return { result: ok(data), retryMs: null };
     } catch (error) {
-      const failed = failure(error, { retryMs, redact, limit });
-      const met = failed.result.ok ? null : failed.result.problem;
-      if (met?.kind === 'rate-limited') refusal = met;
-      if (met !== null && met.status !== null) waits.answered();
-      return failed;
+      const failedAttempt = classifyRequestError(error, { retryMs, redact, limit });
+      const requestProblem = failedAttempt.result.ok ? null : failedAttempt.result.problem;
+      if (requestProblem?.kind === 'rate-limited') lastRateLimitResponse = requestProblem;
+      if (requestProblem !== null && requestProblem.status !== null) waits.answered();
+      return failedAttempt;
     }
   };
   return {
     isLow: limit.isLow,
     call: async (route, parameters) => {
       const wasAwaited = waits.isAwaited();
-      const first = await once(route, parameters);
-      if (first.retryMs === null || first.retryMs > patienceMs || !mayRepeat(route, first)) return first.result;
-      // Who came to wait meanwhile has newer things to send, and who waited has no time for the same again.
-      if (waits.isAwaited() && (!wasAwaited || first.isLate)) return first.result;
-      // A timer may fire a millisecond early.
-      await sleep(first.retryMs + 1);
-      return (await once(route, parameters)).result;
+      const firstAttempt = await sendOnce(route, parameters);
+      if (firstAttempt.retryMs === null || firstAttempt.retryMs > patienceMs || !canRetryRequest(route, firstAttempt))
+        return firstAttempt.result;
+      // No retry is made if the job became blocked on GitHub during the request, because it has newer reports to send.
+      // A blocked job also has no time to repeat a request that timed out.
+      if (waits.isAwaited() && (!wasAwaited || firstAttempt.isLate)) return firstAttempt.result;
+      // The extra millisecond is needed because a timer may fire a millisecond early.
+      await sleep(firstAttempt.retryMs + 1);
+      return (await sendOnce(route, parameters)).result;
     },
   };
 };
 
 interface Attempt {
   readonly result: Result<unknown, GitHubProblem>;
-  /** When the same request may help; null: it cannot. */
+  /** The delay after which a retry may succeed. Null if a retry cannot help. */
   readonly retryMs: number | null;
-  /** It was given up before GitHub said anything. */
+  /** True if the request timed out before GitHub responded. */
   readonly isLate?: boolean;
 }
 
-const nothing = (): void => {};
-/** Octokit's own warnings would go to the console past the neutralising log. */
-const SILENT = { debug: nothing, info: nothing, warn: nothing, error: nothing };
+const discardLogMessage = (): void => {};
+/** Octokit's logger is disabled, because its warnings would bypass the log that escapes workflow commands. */
+const SILENT_LOGGER = {
+  debug: discardLogMessage,
+  info: discardLogMessage,
+  warn: discardLogMessage,
+  error: discardLogMessage,
+};
 
-/** Of a commit's statuses with the same name only the last counts. */
+/** Creating a commit status is safe to retry, because only the latest status with a given name counts. */
 export const STATUS = 'POST /repos/{owner}/{repo}/statuses/{sha}';
 
-/** A POST that nobody answered may have worked: a second one would make a second comment. One that was refused did not. */
-const mayRepeat = (route: string, attempt: Attempt): boolean =>
+/**
+ * A POST without a response may have succeeded, so a retry could create a duplicate comment. A rate-limited POST had no
+ * effect, and is safe to retry.
+ */
+const canRetryRequest = (route: string, attempt: Attempt): boolean =>
   !route.startsWith('POST ') ||
   route === STATUS ||
   (!attempt.result.ok && attempt.result.problem.kind === 'rate-limited');
 
-interface Failing {
+interface FailureContext {
   readonly retryMs: Ms;
   readonly redact: (text: string) => string;
   readonly limit: RateLimit;
 }
 
-type Refusal = Pick<GitHubProblem, 'status' | 'message'>;
+type RateLimitResponse = Pick<GitHubProblem, 'status' | 'message'>;
 
-const rateLimited = (limit: RateLimit, said: Refusal): Attempt => {
+const buildRateLimitedAttempt = (limit: RateLimit, response: RateLimitResponse): Attempt => {
   const retryAt = limit.retryAt() ?? Date.now();
-  return { result: problem({ ...said, kind: 'rate-limited', retryAt }), retryMs: Math.max(0, retryAt - Date.now()) };
+  return {
+    result: problem({ ...response, kind: 'rate-limited', retryAt }),
+    retryMs: Math.max(0, retryAt - Date.now()),
+  };
 };
 
-const failure = (error: unknown, { retryMs, redact, limit }: Failing): Attempt => {
+const classifyRequestError = (error: unknown, { retryMs, redact, limit }: FailureContext): Attempt => {
   const status = numberAt(error, 'status');
   const headers = field(error, 'response', 'headers');
   if (status === null || headers === null) {
-    const { message, isLate } = networkMessage(error);
+    const { message, isLate } = describeNetworkError(error);
     const unreachable = { kind: 'unreachable', status: null, message: plain(redact(message), 200) } as const;
     return { result: problem(unreachable), retryMs, isLate };
   }
-  const said = textAt(error, 'response', 'data', 'message') ?? `HTTP ${status}`;
-  const message = plain(redact(said), 200);
-  const isLimited = isRateLimited(status, headers, said);
+  const responseMessage = textAt(error, 'response', 'data', 'message') ?? `HTTP ${status}`;
+  const message = plain(redact(responseMessage), 200);
+  const isLimited = isRateLimited(status, headers, responseMessage);
   limit.observe(headers, isLimited);
-  if (isLimited) return rateLimited(limit, { status, message });
-  return { result: problem({ kind: kindOf(status), status, message }), retryMs: status >= 500 ? retryMs : null };
+  if (isLimited) return buildRateLimitedAttempt(limit, { status, message });
+  return {
+    result: problem({ kind: classifyHttpStatus(status), status, message }),
+    retryMs: status >= 500 ? retryMs : null,
+  };
 };
 
-const kindOf = (status: number): GitHubProblem['kind'] => {
+const classifyHttpStatus = (status: number): GitHubProblem['kind'] => {
   if (status === 401) return 'unauthorised';
   if (status === 403) return 'forbidden';
   if (status === 404 || status === 410) return 'not-found';
@@ -244,40 +290,45 @@ const kindOf = (status: number): GitHubProblem['kind'] => {
 };
 
 /** Octokit and undici put the useful error into `cause`. */
-const networkMessage = (error: unknown): { readonly message: string; readonly isLate: boolean } => {
+const describeNetworkError = (error: unknown): { readonly message: string; readonly isLate: boolean } => {
   const chain = [error, field(error, 'cause'), field(error, 'cause', 'cause')];
-  const late = chain.find((link) => link instanceof Error && link.name === 'TimeoutError');
-  if (late instanceof Error) return { message: late.message, isLate: true };
+  const timeoutError = chain.find((link) => link instanceof Error && link.name === 'TimeoutError');
+  if (timeoutError instanceof Error) return { message: timeoutError.message, isLate: true };
   const code = chain.map((link) => textAt(link, 'code')).find((text) => text !== null);
   return { message: code ?? (error instanceof Error ? error.message : 'no response'), isLate: false };
 };
 
-/** One warning for a reporter in a whole run, and no more requests once it is clear that none can work. */
-interface Trouble {
+/** Limits a reporter to one warning for each run, and stops its requests after GitHub returns 401 or 403. */
+interface ErrorTracker {
   readonly isHopeless: () => boolean;
   readonly meet: (problem: GitHubProblem) => void;
   readonly say: (text: string) => void;
 }
 
-/** `what`: "comment on the pull request"; `permission`: the key of `permissions:` that allows it. */
-export const createTrouble = (what: string, permission: string, warn: (text: string) => void): Trouble => {
-  let said = false;
-  let hopeless = false;
-  const say = (text: string): void => {
-    if (!said) warn(text);
-    said = true;
+/**
+ * `action` completes the warning "Could not …", such as "comment on the pull request". `permission` is the entry in the
+ * workflow's `permissions:` that allows it.
+ */
+export const createTrouble = (action: string, permission: string, warn: (text: string) => void): ErrorTracker => {
+  let hasWarned = false;
+  let isAccessDenied = false;
+  const warnOnce = (text: string): void => {
+    if (!hasWarned) warn(text);
+    hasWarned = true;
   };
   return {
-    isHopeless: () => hopeless,
+    isHopeless: () => isAccessDenied,
     meet: (problem) => {
-      hopeless = hopeless || problem.kind === 'forbidden' || problem.kind === 'unauthorised';
-      say(`Could not ${what}: ${problemText(problem, permission)}. The rollout is not affected.`);
+      isAccessDenied = isAccessDenied || problem.kind === 'forbidden' || problem.kind === 'unauthorised';
+      warnOnce(`Could not ${action}: ${problemText(problem, permission)}. The rollout is not affected.`);
     },
-    say,
+    say: warnOnce,
   };
 };
 
-/** `permission`: as in `createTrouble`. */
+/**
+ * Describes a failed GitHub request. `permission` is the entry in the workflow's `permissions:` that the request needs.
+ */
 export const problemText = ({ kind, status, message, retryAt }: GitHubProblem, permission: string): string => {
   switch (kind) {
     case 'forbidden':
@@ -287,8 +338,8 @@ export const problemText = ({ kind, status, message, retryAt }: GitHubProblem, p
     case 'not-found':
       return `GitHub returned ${status ?? 404} (${message}). Check that the token can access this repository with \`permissions: ${permission}\``;
     case 'rate-limited': {
-      const said = status === null ? '' : ` (${status}, ${message})`;
-      return `GitHub's rate limit is reached${said}${retryAt === undefined ? '' : ` until ${formatTime(retryAt)}`}`;
+      const details = status === null ? '' : ` (${status}, ${message})`;
+      return `GitHub's rate limit is reached${details}${retryAt === undefined ? '' : ` until ${formatTime(retryAt)}`}`;
     }
     case 'invalid':
     case 'server':

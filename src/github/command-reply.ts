@@ -7,109 +7,119 @@ import type { GitHubClient } from './client.ts';
 import { createTrouble } from './client.ts';
 import type { RunContext } from './context.ts';
 
-/** The conversation with whoever wrote the comment that started this run. Nothing in it can change what happens. */
+/** Reacts and replies to the `/canary` comment that triggered this run. Replies never affect the rollout. */
 export interface Thread {
-  /** The comment was read and may steer. Does not wait: an abort comes before manners. */
+  /**
+   * Adds the "eyes" reaction once the comment is verified. Does not wait for GitHub, so that an abort is not delayed.
+   */
   seen(): void;
-  /** What came of it: a reaction, and a comment of its own where words are needed. Never throws. */
+  /** Reports the command's outcome with a reaction, and with a reply if it needs an explanation. Never throws. */
   conclude(outcome: Outcome): Promise<void>;
 }
 
 export interface ThreadOptions {
-  /** null: without a token nobody is answered. */
+  /** The GitHub client. Null if there is no token, in which case no reply is posted. */
   readonly client: GitHubClient | null;
   readonly context: RunContext;
   readonly command: string;
-  /** What the run calls the cluster: each of several answers. Absent: nothing. */
+  /**
+   * The cluster's name in replies, because each of several clusters posts its own reply. Unset if the cluster has no
+   * name.
+   */
   readonly cluster?: string;
   readonly now: () => Ms;
   readonly warn: (text: string) => void;
 }
 
-/** GitHub's names: https://docs.github.com/en/rest/reactions/reactions#about-reactions */
+/**
+ * These are the GitHub API's names for reactions: https://docs.github.com/en/rest/reactions/reactions#about-reactions
+ */
 type Reaction = 'eyes' | '+1' | '-1' | 'rocket' | 'confused';
 
-const SILENT: Thread = { seen: () => {}, conclude: () => Promise.resolve() };
+const NO_OP_THREAD: Thread = { seen: () => {}, conclude: () => Promise.resolve() };
 
-/** Silent where no person's comment started the run: an answer to a bot could be answered by a bot. */
+/** Replies are posted only if a person's comment triggered the run. A reply to a bot could start a loop of replies. */
 export const openThread = ({ client, context, command, cluster, now, warn }: ThreadOptions): Thread => {
   const { repository, comment: event } = context;
-  if (client === null || repository === null || event === null || event.action === 'deleted') return SILENT;
+  if (client === null || repository === null || event === null || event.action === 'deleted') return NO_OP_THREAD;
   const { id, issue, author } = event.comment;
-  if (id === null || issue === null || author.type !== 'User') return SILENT;
-  const trouble = createTrouble('reply to the comment', 'pull-requests: write', warn);
-  const where = { owner: repository.owner, repo: repository.name };
-  const send = async (route: string, parameters: Readonly<Record<string, unknown>>): Promise<void> => {
-    if (trouble.isHopeless()) return;
-    const answer = await client.call(route, { ...where, ...parameters });
-    if (!answer.ok && answer.problem.kind !== 'not-found') trouble.meet(answer.problem);
+  if (id === null || issue === null || author.type !== 'User') return NO_OP_THREAD;
+  const errors = createTrouble('reply to the comment', 'pull-requests: write', warn);
+  const repoParameters = { owner: repository.owner, repo: repository.name };
+  const sendRequest = async (route: string, parameters: Readonly<Record<string, unknown>>): Promise<void> => {
+    if (errors.isHopeless()) return;
+    const response = await client.call(route, { ...repoParameters, ...parameters });
+    if (!response.ok && response.problem.kind !== 'not-found') errors.meet(response.problem);
   };
-  const react = (content: Reaction): Promise<void> =>
-    send('POST /repos/{owner}/{repo}/issues/comments/{comment_id}/reactions', { comment_id: id, content });
-  let first: Promise<void> = Promise.resolve();
+  const addReaction = (content: Reaction): Promise<void> =>
+    sendRequest('POST /repos/{owner}/{repo}/issues/comments/{comment_id}/reactions', { comment_id: id, content });
+  let firstReaction: Promise<void> = Promise.resolve();
   return {
     seen: () => {
-      first = react('eyes');
+      firstReaction = addReaction('eyes');
     },
     conclude: async (outcome) => {
-      const body = answerTo(outcome, { command, context, cluster: cluster ?? null }, now());
-      await first;
-      await react(reactionTo(outcome, command));
+      const body = buildReplyComment(outcome, { command, context, cluster: cluster ?? null }, now());
+      await firstReaction;
+      await addReaction(selectReactionEmoji(outcome, command));
       if (body !== null) {
-        await send('POST /repos/{owner}/{repo}/issues/{issue_number}/comments', { issue_number: issue, body });
+        await sendRequest('POST /repos/{owner}/{repo}/issues/{issue_number}/comments', { issue_number: issue, body });
       }
     },
   };
 };
 
-const DONE: Readonly<Record<string, readonly Phase[]>> = {
+const SUCCESS_PHASES_BY_COMMAND: Readonly<Record<string, readonly Phase[]>> = {
   pause: ['left'],
   resume: ['promoted', 'left'],
   promote: ['promoted'],
   abort: ['rolled-back'],
 };
 
-const reactionTo = (outcome: Outcome, command: string): Reaction => {
+const selectReactionEmoji = (outcome: Outcome, command: string): Reaction => {
   if (outcome.kind === 'rejected') return '-1';
   if (outcome.kind !== 'finished') return '+1';
-  return DONE[command]?.includes(outcome.rollout.phase) === true ? 'rocket' : 'confused';
+  return SUCCESS_PHASES_BY_COMMAND[command]?.includes(outcome.rollout.phase) === true ? 'rocket' : 'confused';
 };
 
-interface Asked {
+interface CommandRequest {
   readonly command: string;
   readonly context: RunContext;
   readonly cluster: string | null;
 }
 
-/** Only a refusal and a `status` need words: everything else is in the rollout's own comment. None begins like a command, or it could start a loop. */
-const answerTo = (outcome: Outcome, asked: Asked, now: Ms): string | null => {
-  if (outcome.kind === 'rejected') return toMarkdown(refusalLine(outcome.reason.text, asked));
-  if (outcome.kind !== 'accepted' || asked.command !== 'status') return null;
+/**
+ * Only a refusal and `status` get a reply, because the rollout's own comment shows everything else. A reply must not
+ * begin like a command, or it could start a loop.
+ */
+const buildReplyComment = (outcome: Outcome, request: CommandRequest, now: Ms): string | null => {
+  if (outcome.kind === 'rejected') return toMarkdown(formatRefusalReply(outcome.reason.text, request));
+  if (outcome.kind !== 'accepted' || request.command !== 'status') return null;
   return renderComment(outcome, {
     now,
     journal: [],
     pods: [],
     podLines: false,
-    cluster: asked.cluster,
-    actionUrl: asked.context.actionUrl,
+    cluster: request.cluster,
+    actionUrl: request.context.actionUrl,
   });
 };
 
-/** Begins with no slash: it must not look like a command to anybody's workflow. */
-const refusalLine = (why: string, { command, context, cluster }: Asked): Inline => {
+/** The reply does not begin with a slash, so that no workflow takes it for a command. */
+const formatRefusalReply = (why: string, { command, context, cluster }: CommandRequest): Inline => {
   const { comment, runUrl, workflowUrl } = context;
-  const where = cluster === null ? '' : ` in ${cluster}`;
-  const who = comment?.comment.author.login ?? '';
+  const clusterSuffix = cluster === null ? '' : ` in ${cluster}`;
+  const authorLogin = comment?.comment.author.login ?? '';
   const details = runUrl === null ? say`` : say` (${link('details', runUrl)})`;
-  return say`👎 ${code(`/canary ${command}`)} by ${code(who)} was refused${where}: ${linked(why, workflowUrl)}.${details}`;
+  return say`👎 ${code(`/canary ${command}`)} by ${code(authorLogin)} was refused${clusterSuffix}: ${withWorkflowLink(why, workflowUrl)}.${details}`;
 };
 
-/** The address of our own workflow is the only one that becomes a link. */
-const linked = (text: string, url: string | null): Inline => {
-  const whole = text.replace(/\.$/, '');
-  if (url === null || !whole.includes(url)) return prose(whole);
+/** Only the URL of the current workflow becomes a link. Any other URL in the text stays plain text. */
+const withWorkflowLink = (text: string, url: string | null): Inline => {
+  const sentence = text.replace(/\.$/, '');
+  if (url === null || !sentence.includes(url)) return prose(sentence);
   return joined(
-    whole
+    sentence
       .split(url)
       .flatMap((part, index) => (index === 0 ? [prose(part)] : [link('this workflow', url), prose(part)])),
     '',

@@ -3,21 +3,21 @@ import { field, numberAt, textAt } from './json.ts';
 export interface Author {
   readonly login: string | null;
   readonly id: number | null;
-  /** `User`, `Bot`, `Organization`, `Mannequin`. */
+  /** The GitHub account type: `User`, `Bot`, `Organization` or `Mannequin`. */
   readonly type: string | null;
 }
 
-/** A comment as an event or the API tells of it. Hostile text; nothing here is proven. */
+/** A comment from an event payload or from the GitHub API. Its contents are untrusted and not yet verified. */
 export interface CommentRead {
   readonly id: number | null;
   readonly body: string;
   readonly author: Author;
-  /** ISO times: equal as long as nobody edited it. */
+  /** The creation time in ISO 8601. It equals `updatedAt` unless the comment was edited. */
   readonly createdAt: string | null;
   readonly updatedAt: string | null;
-  /** An app wrote it, be it in a person's name. */
+  /** True if a GitHub App wrote the comment, even on behalf of a user. */
   readonly isByApp: boolean;
-  /** Of the issue or pull request that it stands on. */
+  /** The number of the issue or pull request that has the comment. */
   readonly issue: number | null;
 }
 
@@ -28,7 +28,7 @@ export interface CommentEvent {
   readonly comment: CommentRead;
 }
 
-/** Of an `issue_comment` event; null where there is no comment. */
+/** Parses the payload of an `issue_comment` event. Returns null if the payload has no comment. */
 export const commentEventOf = (payload: unknown): CommentEvent | null => {
   const comment = field(payload, 'comment');
   if (comment === null || field(payload, 'issue') === null) return null;
@@ -40,7 +40,10 @@ export const commentEventOf = (payload: unknown): CommentEvent | null => {
   };
 };
 
-/** Of `GET /repos/{owner}/{repo}/issues/comments/{comment_id}`, which names the issue by its address alone. */
+/**
+ * Parses the response of `GET /repos/{owner}/{repo}/issues/comments/{comment_id}`, which identifies the issue only by
+ * its URL.
+ */
 export const commentOf = (comment: unknown): CommentRead => ({
   id: numberAt(comment, 'id'),
   body: textAt(comment, 'body') ?? '',
@@ -48,7 +51,7 @@ export const commentOf = (comment: unknown): CommentRead => ({
   createdAt: textAt(comment, 'created_at'),
   updatedAt: textAt(comment, 'updated_at'),
   isByApp: field(comment, 'performed_via_github_app') !== null,
-  issue: issueOf(textAt(comment, 'issue_url')),
+  issue: parseIssueNumberFromUrl(textAt(comment, 'issue_url')),
 });
 
 export const authorOf = (user: unknown): Author => ({
@@ -57,7 +60,7 @@ export const authorOf = (user: unknown): Author => ({
   type: textAt(user, 'type'),
 });
 
-const issueOf = (url: string | null): number | null => {
+const parseIssueNumberFromUrl = (url: string | null): number | null => {
   const number = /\/issues\/([1-9]\d{0,14})$/.exec(url ?? '')?.[1];
   return number === undefined ? null : Number(number);
 };

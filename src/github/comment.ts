@@ -17,99 +17,110 @@ export interface CommentOptions extends ClusterSnapshot {
   readonly client: GitHubClient;
   readonly context: RunContext;
   readonly target: ReportTarget;
-  /** `required`: the user asked for it, so that having no pull request is worth a warning. */
+  /** True if the user set `comment: true`, so that a missing pull request causes a warning. */
   readonly isRequired: boolean;
   readonly podLines: boolean;
   readonly now: () => Ms;
-  readonly warn: (text: string) => void;
+  readonly warn: (update: string) => void;
 }
 
 export interface CommentReporter extends Reporter {
-  /** Of the comment that was written; null before, or without one. */
+  /** Returns the URL of the comment, or null if none has been written. */
   url(): string | null;
 }
 
-interface Text {
+interface CommentUpdate {
   readonly target: ReportTarget;
   readonly render: (others: readonly OtherCluster[]) => string;
-  /** Says only that another run is at work: must not replace what that run writes. */
+  /** True if the update only reports that another run holds the lock. It must not overwrite that run's comment. */
   readonly isOnlyIfNew: boolean;
-  /** Nothing was touched: no reason to speak beside a verdict. */
+  /**
+   * True if the release was rejected and changed nothing. A rejection from an unidentified cluster adds no comment next
+   * to an existing one.
+   */
   readonly isRejection: boolean;
-  /** Nothing of this run comes after it. */
+  /** True for this run's final update of the comment. */
   readonly isLast: boolean;
 }
 
-/** One comment for a pull request, a Deployment and a cluster, edited as the rollout goes on: an edit notifies nobody. */
+/**
+ * Keeps one comment for each pull request, Deployment and cluster. The comment is edited as the rollout progresses,
+ * because edits send no notifications.
+ */
 export const createCommentReporter = (options: CommentOptions): CommentReporter => {
-  const writers = new Map<string, Writer>();
-  let last: Writer | null = null;
-  const writerOn = (context: RunContext, target: ReportTarget): Writer => {
+  const writers = new Map<string, CommentWriter>();
+  let lastWriter: CommentWriter | null = null;
+  const getWriter = (context: RunContext, target: ReportTarget): CommentWriter => {
     const key = `${context.pullRequest}/${context.sha}/${markerOf(target)}`;
-    const writer = writers.get(key) ?? createWriter({ ...options, context });
+    const writer = writers.get(key) ?? createCommentWriter({ ...options, context });
     writers.set(key, writer);
     return writer;
   };
-  const show = async (situation: Situation, extras: Pick<Extras, 'journal' | 'pods'>): Promise<void> => {
-    const place = placeOf(situation, options.context);
+  const updateComment = async (subject: Situation, extras: Pick<Extras, 'journal' | 'pods'>): Promise<void> => {
+    const place = placeOf(subject, options.context);
     if (place === null) return;
-    const target = targetOf(situation, options.target);
-    last = writerOn(place, target);
+    const target = targetOf(subject, options.target);
+    lastWriter = getWriter(place, target);
     const { podLines } = options;
     const [now, cluster] = [options.now(), options.target.cluster ?? null];
-    await last.submit({
+    await lastWriter.submit({
       target,
       render: (others) =>
-        renderComment(situation, { ...extras, now, podLines, cluster, others, actionUrl: options.context.actionUrl }),
-      isOnlyIfNew: isLockHeld(situation),
-      isRejection: situation.kind === 'rejected',
-      isLast: situation.kind !== 'running',
+        renderComment(subject, { ...extras, now, podLines, cluster, others, actionUrl: options.context.actionUrl }),
+      isOnlyIfNew: isLockHeld(subject),
+      isRejection: subject.kind === 'rejected',
+      isLast: subject.kind !== 'running',
     });
   };
   return {
     name: 'comment',
-    report: (rollout, journal) => show({ kind: 'running', rollout }, { journal, pods: [] }),
-    conclude: (outcome, journal, pods) => show(outcome, { journal, pods }),
-    url: () => last?.url() ?? null,
+    report: (rollout, journal) => updateComment({ kind: 'running', rollout }, { journal, pods: [] }),
+    conclude: (outcome, journal, pods) => updateComment(outcome, { journal, pods }),
+    url: () => lastWriter?.url() ?? null,
   };
 };
 
-interface Writer {
-  readonly submit: (text: Text) => Promise<void>;
+interface CommentWriter {
+  readonly submit: (update: CommentUpdate) => Promise<void>;
   readonly url: () => string | null;
 }
 
-const createWriter = (options: CommentOptions): Writer => {
+const createCommentWriter = (options: CommentOptions): CommentWriter => {
   const { client, context, isRequired, warn } = options;
-  const trouble = createTrouble('comment on the pull request', 'pull-requests: write', warn);
-  const locate = createLocator(options);
+  const errors = createTrouble('comment on the pull request', 'pull-requests: write', warn);
+  const locateComment = createCommentLocator(options);
   let place: Place | null = null;
-  let isElsewhere = false;
+  let hasNoPullRequest = false;
   let comment: Found | null = null;
-  let written = '';
-  const write = async (text: Text): Promise<void> => {
-    const alone = text.render([]);
-    if (trouble.isHopeless() || isElsewhere || alone === written) return;
-    const where = place === null ? await findPlace(client, context) : ok(place);
-    if (!where.ok) return trouble.meet(where.problem);
-    place = where.value;
-    isElsewhere = place === null;
+  let lastWrittenText = '';
+  const write = async (update: CommentUpdate): Promise<void> => {
+    const reportText = update.render([]);
+    if (errors.isHopeless() || hasNoPullRequest || reportText === lastWrittenText) return;
+    const pullRequestResult = place === null ? await findPlace(client, context) : ok(place);
+    if (!pullRequestResult.ok) return errors.meet(pullRequestResult.problem);
+    place = pullRequestResult.value;
+    hasNoPullRequest = place === null;
     if (place === null) {
-      if (isRequired) trouble.say(NO_PULL_REQUEST);
+      if (isRequired) errors.say(NO_PULL_REQUEST);
       return;
     }
-    const located = await locate(place, text, comment);
-    if (!located.ok) return trouble.meet(located.problem);
-    const { existing, other, signature, mayWrite } = located.value;
+    const location = await locateComment(place, update, comment);
+    if (!location.ok) return errors.meet(location.problem);
+    const { existing, other, signature, mayWrite } = location.value;
     if (!mayWrite) return;
-    const deployment = nameOf(text.target);
-    const others: readonly OtherCluster[] = other === null ? [] : [{ kind: 'comment', deployment, url: other.url }];
-    const body = [markerOf(text.target), ...signature, others.length === 0 ? alone : text.render(others)].join('\n');
-    const saved = await put(client, place, existing, body);
-    if (!saved.ok) return trouble.meet(saved.problem);
-    comment = saved.value;
-    written = alone;
-    for (const one of others) await options.met(one);
+    const deployment = nameOf(update.target);
+    const otherClusters: readonly OtherCluster[] =
+      other === null ? [] : [{ kind: 'comment', deployment, url: other.url }];
+    const body = [
+      markerOf(update.target),
+      ...signature,
+      otherClusters.length === 0 ? reportText : update.render(otherClusters),
+    ].join('\n');
+    const saveResult = await put(client, place, existing, body);
+    if (!saveResult.ok) return errors.meet(saveResult.problem);
+    comment = saveResult.value;
+    lastWrittenText = reportText;
+    for (const otherCluster of otherClusters) await options.met(otherCluster);
   };
   return { submit: latestOnly(write), url: () => comment?.url ?? null };
 };
@@ -120,82 +131,106 @@ export const findPlace = async (
   client: GitHubClient,
   context: RunContext,
 ): Promise<Result<Place | null, GitHubProblem>> => {
-  const pull = await findPullRequest(client, context);
+  const pull = await findPullRequestNumber(client, context);
   if (!pull.ok) return pull;
   const { repository } = context;
   if (repository === null || pull.value === null) return ok(null);
   return ok({ owner: repository.owner, repo: repository.name, issue_number: pull.value });
 };
 
-/** `@` is in no name of Kubernetes, and `markerText` leaves none: what stands behind it is the cluster's name. */
+/**
+ * Builds the hidden marker that identifies a Deployment's comment. `@` separates the cluster name, because neither
+ * Kubernetes names nor escaped marker text can contain it.
+ */
 export const markerOf = ({ namespace, deployment, cluster }: ReportTarget): string => {
   const name =
-    cluster === undefined ? '' : `@${cluster.replace(/\W/g, (found) => `.${found.charCodeAt(0).toString(16)}.`)}`;
+    cluster === undefined
+      ? ''
+      : `@${cluster.replace(/\W/g, (character) => `.${character.charCodeAt(0).toString(16)}.`)}`;
   return `<!-- canary-rollout:${markerText(`${namespace ?? ''}/${deployment}`)}${name} -->`;
 };
 
-export const isLockHeld = (situation: Situation | Outcome): boolean =>
-  situation.kind === 'rejected' && situation.reason.code === 'lock-held';
+export const isLockHeld = (subject: Situation | Outcome): boolean =>
+  subject.kind === 'rejected' && subject.reason.code === 'lock-held';
 
-interface Located {
-  /** null: a new comment is to be written. */
+interface CommentLocation {
+  /** The comment to edit. Null if a new comment must be created. */
   readonly existing: Found | null;
-  /** With which another cluster reports on the same Deployment; null: none is known of. */
+  /** Another cluster's comment about the same Deployment. Null if none is known. */
   readonly other: Found | null;
-  /** Hidden lines below the marker. */
+  /** The hidden signature lines, which follow the marker in the comment. */
   readonly signature: readonly string[];
   readonly mayWrite: boolean;
 }
 
-type Locate = (place: Place, text: Text, last: Found | null) => Promise<Result<Located, GitHubProblem>>;
-
-/** Of a run before its last word: two jobs that began together may have taken the same comment. */
-const LOOKS = 2;
+type LocateComment = (
+  place: Place,
+  update: CommentUpdate,
+  lastComment: Found | null,
+) => Promise<Result<CommentLocation, GitHubProblem>>;
 
 /**
- * Where clusters have names, or cannot be told apart, the comment is looked for once. Else at the first edits and before the
- * last one: not before each, because all releases of a repository share GitHub's limit of requests.
+ * A run looks up its comment this many times, and again before its final update. Two jobs that started together may
+ * have claimed the same comment.
  */
-const createLocator = ({ client, context, clusterMark }: CommentOptions): Locate => {
-  const find = commentFinder(client);
-  /** What this cluster said before it had a name would stay there for ever, and be taken for today's. */
-  const unnamed = async (place: Place, target: ReportTarget): Promise<readonly Found[]> => {
-    const { cluster, ...before } = target;
-    const listed = cluster === undefined ? null : await find(place, markerOf(before));
-    if (listed?.ok !== true || listed.value.length === 0) return [];
-    const mine = await sign(clusterMark, target, context);
-    return listed.value.filter(({ signature }) => signature === null || signature.cluster === mine.cluster);
+const INITIAL_LOOKUP_COUNT = 2;
+
+/**
+ * If the cluster has a name or cannot be identified, its comment is looked up only once. Otherwise it is looked up
+ * before the first edits and the last one. A lookup before every edit would use up the GitHub rate limit, which all
+ * releases of a repository share.
+ */
+const createCommentLocator = ({ client, context, clusterMark }: CommentOptions): LocateComment => {
+  const findComments = commentFinder(client);
+  /**
+   * Finds the comments that this cluster wrote before it had a name. They are reused, because they would otherwise stay
+   * and be mistaken for current reports.
+   */
+  const findCommentsWithoutClusterName = async (place: Place, target: ReportTarget): Promise<readonly Found[]> => {
+    const { cluster, ...unnamedTarget } = target;
+    const listResult = cluster === undefined ? null : await findComments(place, markerOf(unnamedTarget));
+    if (listResult?.ok !== true || listResult.value.length === 0) return [];
+    const ownSignature = await buildRunSignature(clusterMark, target, context);
+    return listResult.value.filter(({ signature }) => signature === null || signature.cluster === ownSignature.cluster);
   };
-  let looks = 0;
+  let lookupCount = 0;
   let other: Found | null = null;
-  return async (place, text, last) => {
-    const { target, isOnlyIfNew, isRejection, isLast } = text;
-    const mine = target.cluster === undefined ? await sign(clusterMark, target, context) : null;
-    const isTold = mine !== null && mine.cluster !== null;
-    const signature = mine === null ? [] : signatureLines(mine);
-    const again = (comment: Found): Located => ({ existing: comment, other, signature, mayWrite: !isOnlyIfNew });
-    if (last !== null && (!isTold || (looks >= LOOKS && !isLast))) return ok(again(last));
-    const listed = await find(place, markerOf(target));
-    if (!listed.ok) return last === null ? listed : ok(again(last));
-    looks += 1;
-    const found = listed.value.length > 0 ? listed.value : await unnamed(place, target);
-    // GitHub may not list what was written a moment ago.
-    const kept = last === null ? null : (found.find(({ id }) => id === last.id) ?? last);
-    const existing = mine === null ? (found[0] ?? null) : ownAmong(found, mine, kept);
-    const isBeside = isRejection && !isTold && existing === null && found.length > 0;
-    const mayWrite = !isBeside && !(isOnlyIfNew && existing !== null);
-    other = mine === null ? null : othersAmong(found, mine);
+  return async (place, update, lastComment) => {
+    const { target, isOnlyIfNew, isRejection, isLast } = update;
+    const ownSignature = target.cluster === undefined ? await buildRunSignature(clusterMark, target, context) : null;
+    const isClusterIdentified = ownSignature !== null && ownSignature.cluster !== null;
+    const signature = ownSignature === null ? [] : signatureLines(ownSignature);
+    const reuseComment = (comment: Found): CommentLocation => ({
+      existing: comment,
+      other,
+      signature,
+      mayWrite: !isOnlyIfNew,
+    });
+    if (lastComment !== null && (!isClusterIdentified || (lookupCount >= INITIAL_LOOKUP_COUNT && !isLast)))
+      return ok(reuseComment(lastComment));
+    const listResult = await findComments(place, markerOf(target));
+    if (!listResult.ok) return lastComment === null ? listResult : ok(reuseComment(lastComment));
+    lookupCount += 1;
+    const comments =
+      listResult.value.length > 0 ? listResult.value : await findCommentsWithoutClusterName(place, target);
+    // GitHub may not list a comment that was just written, so the last known copy is the fallback.
+    const currentComment =
+      lastComment === null ? null : (comments.find(({ id }) => id === lastComment.id) ?? lastComment);
+    const existing = ownSignature === null ? (comments[0] ?? null) : ownAmong(comments, ownSignature, currentComment);
+    const isRedundantRejection = isRejection && !isClusterIdentified && existing === null && comments.length > 0;
+    const mayWrite = !isRedundantRejection && !(isOnlyIfNew && existing !== null);
+    other = ownSignature === null ? null : othersAmong(comments, ownSignature);
     return ok({ existing, other, signature, mayWrite });
   };
 };
 
-const sign = async (
+const buildRunSignature = async (
   clusterMark: CommentOptions['clusterMark'],
   { namespace }: ReportTarget,
   context: RunContext,
 ): Promise<Signature> => signatureOf(namespace === null ? null : await clusterMark(namespace), context);
 
-/** Edits, or writes a new one; also when somebody deleted the one that was there. */
+/** Edits the existing comment. Creates a new one if there is none, or if it was deleted. */
 export const put = async (
   client: GitHubClient,
   { owner, repo, issue_number }: Place,
@@ -204,18 +239,18 @@ export const put = async (
 ): Promise<Result<Found | null, GitHubProblem>> => {
   if (existing !== null) {
     const route = 'PATCH /repos/{owner}/{repo}/issues/comments/{comment_id}';
-    const edited = await client.call(route, { owner, repo, comment_id: existing.id, body });
-    if (edited.ok) return ok(foundOf(edited.value) ?? existing);
-    if (edited.problem.kind !== 'not-found') return edited;
+    const editResult = await client.call(route, { owner, repo, comment_id: existing.id, body });
+    if (editResult.ok) return ok(parseExistingComment(editResult.value) ?? existing);
+    if (editResult.problem.kind !== 'not-found') return editResult;
   }
   const route = 'POST /repos/{owner}/{repo}/issues/{issue_number}/comments';
-  const created = await client.call(route, { owner, repo, issue_number, body });
-  return created.ok ? ok(foundOf(created.value)) : created;
+  const createResult = await client.call(route, { owner, repo, issue_number, body });
+  return createResult.ok ? ok(parseExistingComment(createResult.value)) : createResult;
 };
 
-/** GitHub gives at most 100 in an answer; more pages than this have never been one pull request's. */
-const PAGE = 100;
-const PAGES = 50;
+/** GitHub returns at most 100 comments on a page. No pull request is expected to exceed `MAX_PAGES` pages. */
+const PAGE_SIZE = 100;
+const MAX_PAGES = 50;
 
 /** The pull request that is commented on. */
 export interface Place {
@@ -233,89 +268,90 @@ export interface Found {
 type FindComments = (place: Place, marker: string) => Promise<Result<readonly Found[], GitHubProblem>>;
 
 /**
- * By marker and author: anybody can write the marker, and a token that may write comments may edit everybody's. The
- * workflow's own token cannot ask who it is, and writes as a bot; any other token can.
+ * Finds the action's comments by marker and by author, because anyone can write the marker and the token can edit
+ * anyone's comments. The workflow's `GITHUB_TOKEN` cannot query its own login, and writes as a bot. Any other token is
+ * matched by its login.
  */
 export const commentFinder = (client: GitHubClient): FindComments => {
   let login: string | null | 'unknown' = 'unknown';
-  const isOurs = async (comment: unknown): Promise<boolean> => {
+  const isWrittenByAction = async (comment: unknown): Promise<boolean> => {
     if (textAt(comment, 'user', 'type') === 'Bot') return true;
-    if (login === 'unknown') login = await ownLogin(client);
+    if (login === 'unknown') login = await fetchTokenLogin(client);
     return login !== null && login === textAt(comment, 'user', 'login');
   };
   return async (place, marker) => {
-    const found: Found[] = [];
-    for (let page = 1; page <= PAGES; page += 1) {
-      const answer = await client.call('GET /repos/{owner}/{repo}/issues/{issue_number}/comments', {
+    const ownComments: Found[] = [];
+    for (let page = 1; page <= MAX_PAGES; page += 1) {
+      const response = await client.call('GET /repos/{owner}/{repo}/issues/{issue_number}/comments', {
         ...place,
-        per_page: PAGE,
+        per_page: PAGE_SIZE,
         page,
       });
-      if (!answer.ok) return answer;
-      const comments = listOf(answer.value);
-      for (const candidate of comments.filter((each) => textAt(each, 'body')?.startsWith(marker) === true)) {
-        const one = (await isOurs(candidate)) ? foundOf(candidate) : null;
-        if (one !== null) found.push(one);
+      if (!response.ok) return response;
+      const comments = listOf(response.value);
+      for (const candidate of comments.filter((comment) => textAt(comment, 'body')?.startsWith(marker) === true)) {
+        const ownComment = (await isWrittenByAction(candidate)) ? parseExistingComment(candidate) : null;
+        if (ownComment !== null) ownComments.push(ownComment);
       }
-      if (comments.length < PAGE) break;
+      if (comments.length < PAGE_SIZE) break;
     }
-    return ok(found);
+    return ok(ownComments);
   };
 };
 
-const ownLogin = async (client: GitHubClient): Promise<string | null> => {
-  const answer = await client.call('GET /user', {});
-  return answer.ok ? textAt(answer.value, 'login') : null;
+const fetchTokenLogin = async (client: GitHubClient): Promise<string | null> => {
+  const response = await client.call('GET /user', {});
+  return response.ok ? textAt(response.value, 'login') : null;
 };
 
-const foundOf = (comment: unknown): Found | null => {
+const parseExistingComment = (comment: unknown): Found | null => {
   const id = numberAt(comment, 'id');
   const signature = signatureIn(textAt(comment, 'body') ?? '');
   return id === null ? null : { id, url: textAt(comment, 'html_url'), signature };
 };
 
 /**
- * The pull request to comment on: the event's, else one that has the commit: open before merged, the newest first. A
- * closed one is nobody's concern any more. null: there is none.
+ * Returns the event's pull request, or else the newest open or merged pull request that contains the commit. Open ones
+ * are preferred, and those closed without a merge are ignored. Returns null if there is none.
  */
-const findPullRequest = async (
+const findPullRequestNumber = async (
   client: GitHubClient,
   context: RunContext,
 ): Promise<Result<number | null, GitHubProblem>> => {
   if (context.pullRequest !== null) return ok(context.pullRequest);
   const { repository, sha } = context;
   if (repository === null || sha === null) return ok(null);
-  const answer = await client.call('GET /repos/{owner}/{repo}/commits/{commit_sha}/pulls', {
+  const response = await client.call('GET /repos/{owner}/{repo}/commits/{commit_sha}/pulls', {
     owner: repository.owner,
     repo: repository.name,
     commit_sha: sha,
     per_page: 100,
   });
-  if (!answer.ok) return isUnknownCommit(answer.problem) ? ok(null) : answer;
-  return ok(best(listOf(answer.value)));
+  if (!response.ok) return isUnknownCommitError(response.problem) ? ok(null) : response;
+  return ok(selectPullRequest(listOf(response.value)));
 };
 
 /**
- * With the pull request that a run for a commit belongs to: the rollout keeps it, and comments there may steer it. GitHub
- * that does not answer leaves it unknown, and the rollout is steered by jobs alone.
+ * Adds the pull request that contains the run's commit. The rollout saves it, and comments there may control the
+ * rollout. If GitHub does not respond, the pull request stays unknown and only workflow jobs can control the rollout.
  */
 export const withPullRequest = async (client: GitHubClient | null, context: RunContext): Promise<RunContext> => {
   if (client === null || context.pullRequest !== null) return context;
-  const found = await findPullRequest(client, context);
-  return found.ok ? { ...context, pullRequest: found.value } : context;
+  const pullRequest = await findPullRequestNumber(client, context);
+  return pullRequest.ok ? { ...context, pullRequest: pullRequest.value } : context;
 };
 
-/** GitHub answers 422 (and 409 in an empty repository) for a commit that it does not have. */
-const isUnknownCommit = ({ status }: GitHubProblem): boolean => status === 422 || status === 409;
+/** GitHub returns 422 for an unknown commit, or 409 if the repository is empty. */
+const isUnknownCommitError = ({ status }: GitHubProblem): boolean => status === 422 || status === 409;
 
-const best = (pulls: readonly unknown[]): number | null => {
-  const open = pulls.filter((pull) => textAt(pull, 'state') === 'open');
-  const merged = pulls.filter((pull) => textAt(pull, 'merged_at') !== null);
-  return newest(open, 'created_at') ?? newest(merged, 'merged_at');
+const selectPullRequest = (pulls: readonly unknown[]): number | null => {
+  const openPulls = pulls.filter((pull) => textAt(pull, 'state') === 'open');
+  const mergedPulls = pulls.filter((pull) => textAt(pull, 'merged_at') !== null);
+  return findNewestPullRequest(openPulls, 'created_at') ?? findNewestPullRequest(mergedPulls, 'merged_at');
 };
 
-/** ISO times compare as text. */
-const newest = (pulls: readonly unknown[], time: string): number | null => {
-  const sorted = [...pulls].sort((a, b) => (textAt(b, time) ?? '').localeCompare(textAt(a, time) ?? ''));
-  return numberAt(sorted[0], 'number');
+/** ISO 8601 timestamps sort correctly as strings. */
+const findNewestPullRequest = (pulls: readonly unknown[], timeField: string): number | null => {
+  const newestFirst = [...pulls].sort((a, b) => (textAt(b, timeField) ?? '').localeCompare(textAt(a, timeField) ?? ''));
+  return numberAt(newestFirst[0], 'number');
 };

@@ -9,27 +9,33 @@ import { type CommentEvent, commentEventOf } from './comment-event.ts';
 import { type Cause, causeOf } from './event-trust.ts';
 import { field, flagAt, numberAt, textAt } from './json.ts';
 
-/** Where a run comes from and what it reports on. Unknown is null. */
+/**
+ * Describes the GitHub workflow run: its trigger, and the commit and pull request that it reports on. Unknown values
+ * are null.
+ */
 export interface RunContext extends RunAttempt {
   readonly repository: { readonly owner: string; readonly name: string } | null;
   readonly event: string;
-  /** The commit that people look at: a pull request's head, never its merge commit. */
+  /** The commit to report on. For a pull request this is its head commit, never its merge commit. */
   readonly sha: string | null;
   readonly pullRequest: number | null;
-  /** `unknown`: a comment on a pull request; the event does not say where that comes from, see `resolveContext`. */
+  /**
+   * Shows whether the code comes from a fork. It is `unknown` for a pull request comment, until
+   * `resolvePullRequestHead` has queried GitHub.
+   */
   readonly origin: 'same' | 'fork' | 'unknown';
   readonly isPrivate: boolean | null;
   readonly runId: string;
   readonly runUrl: string | null;
   readonly actor: string | null;
-  /** Who started this attempt: of a re-run that is not the actor. */
+  /** The user who started this attempt. On a re-run, this may differ from `actor`. */
   readonly triggeringActor: string | null;
-  /** Where the workflow that this run belongs to can be started by hand. */
+  /** The URL of the workflow's page, where it can be run manually. */
   readonly workflowUrl: string | null;
-  /** null: the event is not about a comment on an issue or a pull request. */
+  /** The comment event. Null unless the run was triggered by a comment on an issue or a pull request. */
   readonly comment: CommentEvent | null;
   readonly cause: Cause;
-  /** The action's own files at the ref that runs, for links to the manual. */
+  /** The URL of the action's own files at the running ref, for links to the documentation. */
   readonly actionUrl: string | null;
   readonly apiUrl: string;
   readonly workspace: string | null;
@@ -37,35 +43,38 @@ export interface RunContext extends RunAttempt {
   readonly summaryPath: string | null;
 }
 
-/** `GITHUB_EVENT_PATH` that cannot be read gives a context without an event: reports then have less to go by. */
+/**
+ * Reads the run's context from the runner's variables. If `GITHUB_EVENT_PATH` is unreadable, the context has no event
+ * payload and reports have less detail.
+ */
 export const readContext = (environment: Environment): RunContext => {
-  const payload = eventOf(environment);
+  const payload = readEventPayload(environment);
   const event = environment['GITHUB_EVENT_NAME'] ?? '';
   const [owner = '', name = ''] = (environment['GITHUB_REPOSITORY'] ?? '').split('/');
   return {
     repository: owner === '' || name === '' ? null : { owner, name },
     event,
-    sha: shaOf(payload) ?? nonEmpty(environment['GITHUB_SHA']),
-    pullRequest: pullRequestOf(payload),
-    origin: originOf(payload, environment['GITHUB_REPOSITORY'] ?? ''),
+    sha: readEventHeadSha(payload) ?? emptyToNull(environment['GITHUB_SHA']),
+    pullRequest: readPullRequestNumber(payload),
+    origin: detectForkOrigin(payload, environment['GITHUB_REPOSITORY'] ?? ''),
     isPrivate: flagAt(payload, 'repository', 'private'),
     runId: environment['GITHUB_RUN_ID'] ?? '',
-    runUrl: runUrlOf(environment),
+    runUrl: buildRunUrl(environment),
     ...attemptOf(environment, payload),
-    actor: nonEmpty(environment['GITHUB_ACTOR']),
-    triggeringActor: nonEmpty(environment['GITHUB_TRIGGERING_ACTOR']),
-    workflowUrl: workflowUrlOf(environment),
+    actor: emptyToNull(environment['GITHUB_ACTOR']),
+    triggeringActor: emptyToNull(environment['GITHUB_TRIGGERING_ACTOR']),
+    workflowUrl: buildWorkflowUrl(environment),
     comment: event === 'issue_comment' ? commentEventOf(payload) : null,
     cause: causeOf(event, payload),
     actionUrl: actionUrlOf(environment),
-    apiUrl: nonEmpty(environment['GITHUB_API_URL']) ?? 'https://api.github.com',
-    workspace: nonEmpty(environment['GITHUB_WORKSPACE']),
-    temporary: nonEmpty(environment['RUNNER_TEMP']),
-    summaryPath: nonEmpty(environment['GITHUB_STEP_SUMMARY']),
+    apiUrl: emptyToNull(environment['GITHUB_API_URL']) ?? 'https://api.github.com',
+    workspace: emptyToNull(environment['GITHUB_WORKSPACE']),
+    temporary: emptyToNull(environment['RUNNER_TEMP']),
+    summaryPath: emptyToNull(environment['GITHUB_STEP_SUMMARY']),
   };
 };
 
-/** What the plan keeps about the run. */
+/** Selects the details of the workflow run that are saved in the rollout's plan. */
 export const runOf = (context: RunContext): Run => ({
   id: context.runId,
   url: context.runUrl,
@@ -76,10 +85,10 @@ export const runOf = (context: RunContext): Run => ({
   ...attemptIn(context),
 });
 
-const nonEmpty = (text: string | undefined): string | null => (text === undefined || text === '' ? null : text);
+const emptyToNull = (text: string | undefined): string | null => (text === undefined || text === '' ? null : text);
 
-const eventOf = (environment: Environment): unknown => {
-  const path = nonEmpty(environment['GITHUB_EVENT_PATH']);
+const readEventPayload = (environment: Environment): unknown => {
+  const path = emptyToNull(environment['GITHUB_EVENT_PATH']);
   if (path === null) return null;
   try {
     return JSON.parse(readFileSync(path, 'utf8'));
@@ -88,7 +97,7 @@ const eventOf = (environment: Environment): unknown => {
   }
 };
 
-const runUrlOf = (environment: Environment): string | null => {
+const buildRunUrl = (environment: Environment): string | null => {
   const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository, GITHUB_RUN_ID: id } = environment;
   const attempt = environment['GITHUB_RUN_ATTEMPT'];
   if (!server || !repository || !id) return null;
@@ -96,15 +105,15 @@ const runUrlOf = (environment: Environment): string | null => {
 };
 
 /** `GITHUB_WORKFLOW_REF` is `acme/shop/.github/workflows/chatops.yml@refs/heads/main`. */
-const workflowUrlOf = (environment: Environment): string | null => {
+const buildWorkflowUrl = (environment: Environment): string | null => {
   const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository, GITHUB_WORKFLOW_REF: ref } = environment;
   const file = /\/\.github\/workflows\/([^/@]+)@/.exec(ref ?? '')?.[1];
   if (!server || !repository || file === undefined) return null;
   return `${server}/${repository}/actions/workflows/${encodeURIComponent(file)}`;
 };
 
-/** Events that run for a commit which is not `GITHUB_SHA`. */
-const shaOf = (payload: unknown): string | null =>
+/** Returns the head commit of events for which `GITHUB_SHA` is not the commit to report on. */
+const readEventHeadSha = (payload: unknown): string | null =>
   textAt(payload, 'pull_request', 'head', 'sha') ??
   textAt(payload, 'workflow_run', 'head_sha') ??
   textAt(payload, 'merge_group', 'head_sha') ??
@@ -112,67 +121,69 @@ const shaOf = (payload: unknown): string | null =>
   textAt(payload, 'check_run', 'head_sha') ??
   textAt(payload, 'deployment', 'sha');
 
-const isCommentOnPull = (payload: unknown): boolean =>
+const isPullRequestComment = (payload: unknown): boolean =>
   field(payload, 'comment') !== null && field(payload, 'issue', 'pull_request') !== null;
 
 /**
- * A merge queue tests each pull request on a branch of its own, whose name alone tells which one it is: the commit there
- * belongs to none yet. https://docs.github.com/en/repositories/configuring-branches-and-merges-in-your-repository/configuring-pull-request-merges/managing-a-merge-queue
+ * A merge queue tests each pull request on a temporary branch, whose commit belongs to no pull request yet. Only the
+ * branch name has the pull request's number:
+ * https://docs.github.com/en/repositories/configuring-branches-and-merges-in-your-repository/configuring-pull-request-merges/managing-a-merge-queue
  */
-const queuedPullRequest = (payload: unknown): number | null => {
+const readMergeQueuePullRequest = (payload: unknown): number | null => {
   const ref = textAt(payload, 'merge_group', 'head_ref') ?? textAt(payload, 'ref') ?? '';
   const number = /^refs\/heads\/gh-readonly-queue\/.+\/pr-(\d{1,15})-[0-9a-f]{40,64}$/.exec(ref)?.[1];
   return number === undefined ? null : Number(number);
 };
 
-const pullRequestOf = (payload: unknown): number | null => {
-  const own = numberAt(payload, 'pull_request', 'number') ?? queuedPullRequest(payload);
-  if (own !== null) return own;
+const readPullRequestNumber = (payload: unknown): number | null => {
+  const pullNumber = numberAt(payload, 'pull_request', 'number') ?? readMergeQueuePullRequest(payload);
+  if (pullNumber !== null) return pullNumber;
   return field(payload, 'issue', 'pull_request') === null ? null : numberAt(payload, 'issue', 'number');
 };
 
-/** A head whose repository was deleted was a fork: it has none any more. */
-const originOf = (payload: unknown, repository: string): RunContext['origin'] => {
-  if (field(payload, 'pull_request') !== null) return headOrigin(field(payload, 'pull_request'), repository);
+/** If the head repository is missing from the payload, it was a fork that has been deleted. */
+const detectForkOrigin = (payload: unknown, repository: string): RunContext['origin'] => {
+  if (field(payload, 'pull_request') !== null)
+    return detectPullRequestOrigin(field(payload, 'pull_request'), repository);
   if (field(payload, 'workflow_run') !== null) {
     const head = textAt(payload, 'workflow_run', 'head_repository', 'full_name');
-    return sameRepository(head, repository) ? 'same' : 'fork';
+    return isSameRepository(head, repository) ? 'same' : 'fork';
   }
-  return isCommentOnPull(payload) ? 'unknown' : 'same';
+  return isPullRequestComment(payload) ? 'unknown' : 'same';
 };
 
-const headOrigin = (pull: unknown, repository: string): 'same' | 'fork' =>
-  sameRepository(textAt(pull, 'head', 'repo', 'full_name'), repository) ? 'same' : 'fork';
+const detectPullRequestOrigin = (pull: unknown, repository: string): 'same' | 'fork' =>
+  isSameRepository(textAt(pull, 'head', 'repo', 'full_name'), repository) ? 'same' : 'fork';
 
-const sameRepository = (a: string | null, b: string): boolean => a !== null && a.toLowerCase() === b.toLowerCase();
+const isSameRepository = (a: string | null, b: string): boolean => a !== null && a.toLowerCase() === b.toLowerCase();
 
 /**
- * A comment's event says neither where the pull request comes from nor which commit it is at: GitHub is asked. Without an
- * answer the origin stays `unknown`, which must be treated as a fork.
+ * Fetches the pull request's head commit and origin, which a comment event does not include. If GitHub does not
+ * respond, the origin stays `unknown` and must be treated as a fork.
  */
 export const resolveContext = async (client: GitHubClient | null, context: RunContext): Promise<RunContext> => {
   const { repository, pullRequest } = context;
   if (context.origin !== 'unknown' || client === null || repository === null || pullRequest === null) return context;
-  const answer = await client.call('GET /repos/{owner}/{repo}/pulls/{pull_number}', {
+  const response = await client.call('GET /repos/{owner}/{repo}/pulls/{pull_number}', {
     owner: repository.owner,
     repo: repository.name,
     pull_number: pullRequest,
   });
-  if (!answer.ok || textAt(answer.value, 'head', 'sha') === null) return context;
+  if (!response.ok || textAt(response.value, 'head', 'sha') === null) return context;
   return {
     ...context,
-    origin: headOrigin(answer.value, `${repository.owner}/${repository.name}`),
-    sha: textAt(answer.value, 'head', 'sha'),
+    origin: detectPullRequestOrigin(response.value, `${repository.owner}/${repository.name}`),
+    sha: textAt(response.value, 'head', 'sha'),
   };
 };
 
-// A run's number, attempt and step, from the runner's variables and the event:
+// The functions below read a run's number, attempt and step from the event and from the runner's variables:
 // https://docs.github.com/en/actions/reference/workflows-and-actions/variables
 
-const positive = (text: string | undefined): number | null =>
+const parsePositiveInteger = (text: string | undefined): number | null =>
   /^[1-9]\d{0,14}$/.test(text ?? '') ? Number(text) : null;
 
-const triggerOf = (environment: Environment, payload: unknown): string => {
+const describeRunTrigger = (environment: Environment, payload: unknown): string => {
   const event = environment['GITHUB_EVENT_NAME'] ?? '';
   const ref = environment['GITHUB_REF'] ?? '';
   if (event === 'push') return `push ${ref.startsWith('refs/tags/') ? 'tag' : ref.replace(/^refs\/heads\//, '')}`;
@@ -180,28 +191,33 @@ const triggerOf = (environment: Environment, payload: unknown): string => {
   return event.startsWith('pull_request') ? `${event} ${numberAt(payload, 'pull_request', 'number') ?? ''}` : event;
 };
 
-const ownOrder = (environment: Environment, payload: unknown): RunOrder | null => {
-  const number = positive(environment['GITHUB_RUN_NUMBER']);
-  const named = `${environment['GITHUB_REPOSITORY'] ?? ''}/${environment['GITHUB_WORKFLOW'] ?? ''}`;
-  const workflow = environment['GITHUB_WORKFLOW_REF']?.replace(/@refs\/.*$/, '') || named;
-  return number === null ? null : { workflow, number, trigger: triggerOf(environment, payload) };
+const readCurrentRunOrder = (environment: Environment, payload: unknown): RunOrder | null => {
+  const number = parsePositiveInteger(environment['GITHUB_RUN_NUMBER']);
+  const workflowName = `${environment['GITHUB_REPOSITORY'] ?? ''}/${environment['GITHUB_WORKFLOW'] ?? ''}`;
+  const workflow = environment['GITHUB_WORKFLOW_REF']?.replace(/@refs\/.*$/, '') || workflowName;
+  return number === null ? null : { workflow, number, trigger: describeRunTrigger(environment, payload) };
 };
 
-/** Of the run that `workflow_run` reports. The event does not say whether `head_branch` is a branch or a tag. */
-const upstreamOrder = (environment: Environment, run: unknown): RunOrder | null => {
+/**
+ * Reads the workflow and number of the run that triggered a `workflow_run` event. The event does not show whether
+ * `head_branch` is a branch or a tag.
+ */
+const readUpstreamRunOrder = (environment: Environment, run: unknown): RunOrder | null => {
   const [path, number, event] = [textAt(run, 'path'), numberAt(run, 'run_number'), textAt(run, 'event')];
   if (path === null || number === null || event === null) return null;
   const trigger = event === 'push' ? `push ${textAt(run, 'head_branch') ?? ''}` : event;
   return { workflow: `${environment['GITHUB_REPOSITORY'] ?? ''}/${path.replace(/@.*$/, '')}`, number, trigger };
 };
 
-/** Nothing where the runner does not number its runs. */
+/** Returns an empty object if the runner does not provide a run number. */
 export const attemptOf = (environment: Environment, payload: unknown): RunAttempt => {
   const upstream = field(payload, 'workflow_run');
-  const order = upstreamOrder(environment, upstream) ?? ownOrder(environment, payload);
+  const order = readUpstreamRunOrder(environment, upstream) ?? readCurrentRunOrder(environment, payload);
   if (order === null) return {};
-  // Re-running the upstream run starts this workflow anew, and is as deliberate as re-running this one.
-  const attempt = (positive(environment['GITHUB_RUN_ATTEMPT']) ?? 1) + (numberAt(upstream, 'run_attempt') ?? 1) - 1;
+  // Re-running the upstream run starts this workflow again. That is as deliberate as re-running this workflow, so both
+  // count as attempts.
+  const attempt =
+    (parsePositiveInteger(environment['GITHUB_RUN_ATTEMPT']) ?? 1) + (numberAt(upstream, 'run_attempt') ?? 1) - 1;
   const step = shortHash(['GITHUB_WORKFLOW', 'GITHUB_JOB', 'GITHUB_ACTION'].map((name) => environment[name]).join('/'));
   return { order, attempt, step };
 };

@@ -1,27 +1,32 @@
 import { type Author, authorOf } from './comment-event.ts';
 import { field, flagAt, textAt } from './json.ts';
 
-/** Who caused the event that a run began with. */
+/** Describes who triggered the workflow run, and whether that sender is known to have write access. */
 export type Cause =
-  /** Somebody who may write to the repository, or a token that may: nobody else can. */
+  /** Only a user or a token with write access to the repository can trigger this event. */
   | { readonly kind: 'writer' }
-  /** Others can too. Whoever it was has to be proven. */
+  /** Users without write access can trigger this event too, so its sender must be verified. */
   | {
       readonly kind: 'anybody';
-      /** The event, in words. */
+      /** A description of the event, for error messages. */
       readonly what: string;
       readonly person: Author;
-      /** A fork's pull request may be behind it, and the event does not tell. */
+      /** True if a fork's pull request may have triggered the run, although the event does not show it. */
       readonly hidesFork: boolean;
-      /** Of a chain of runs only the last link is reported. */
+      /**
+       * True if the upstream run was itself triggered by `workflow_run`. GitHub reports only the last link of such a
+       * chain.
+       */
       readonly isLongChain: boolean;
     };
 
 /**
- * What takes the right to write, whoever the sender is: https://docs.github.com/en/actions/reference/workflows-and-actions/events-that-trigger-workflows
- * and, for who may do it, https://docs.github.com/en/organizations/managing-user-access-to-your-organizations-repositories/managing-repository-roles/repository-roles-for-an-organization
+ * Triggering these events requires write access, whoever the sender is. See the list of events,
+ * https://docs.github.com/en/actions/reference/workflows-and-actions/events-that-trigger-workflows, and the permissions
+ * of each role,
+ * https://docs.github.com/en/organizations/managing-user-access-to-your-organizations-repositories/managing-repository-roles/repository-roles-for-an-organization
  */
-const WRITERS: ReadonlySet<string> = new Set([
+const WRITE_ACCESS_EVENTS: ReadonlySet<string> = new Set([
   'create',
   'delete',
   'merge_group',
@@ -32,11 +37,17 @@ const WRITERS: ReadonlySet<string> = new Set([
   'workflow_dispatch',
 ]);
 
-/** The role `triage` labels, assigns, closes and asks for reviews; an author without a role edits and closes. */
-const WRITERS_ON_PULLS: ReadonlySet<string> = new Set(['auto_merge_enabled', 'enqueued', 'synchronize']);
+/**
+ * Only these pull request actions require write access. The `triage` role can label, assign, close and request reviews,
+ * and an author without any role can edit and close.
+ */
+const WRITE_ACCESS_PULL_ACTIONS: ReadonlySet<string> = new Set(['auto_merge_enabled', 'enqueued', 'synchronize']);
 
-/** Events about a pull request whose run does not say reliably whose branch that is; `workflow_run` hides any event. */
-const HIDE_FORKS: ReadonlySet<string> = new Set([
+/**
+ * The runs of these pull request events do not reliably show whether the branch is in a fork. `workflow_run` can hide
+ * any event.
+ */
+const EVENTS_THAT_HIDE_FORKS: ReadonlySet<string> = new Set([
   'issue_comment',
   'pull_request_review',
   'pull_request_review_comment',
@@ -45,62 +56,71 @@ const HIDE_FORKS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * GitHub's own pushes what somebody who may merge has put into it ("Merge when ready"); no person's name has brackets:
+ * GitHub's merge queue pushes only pull requests that a user with merge permission has queued ("Merge when ready"). No
+ * user can have this login, because of its brackets:
  * https://docs.github.com/en/pull-requests/collaborating-with-pull-requests/incorporating-changes-from-a-pull-request/merging-a-pull-request-with-a-merge-queue
  */
-const MERGE_QUEUE = 'github-merge-queue[bot]';
+const MERGE_QUEUE_LOGIN = 'github-merge-queue[bot]';
 
-const WRITER: Cause = { kind: 'writer' };
+const TRUSTED_SENDER: Cause = { kind: 'writer' };
 
-const anybody = (what: string, person: unknown): Cause => ({
+const buildUnverifiedSender = (eventDescription: string, person: unknown): Cause => ({
   kind: 'anybody',
-  what,
+  what: eventDescription,
   person: authorOf(person),
   hidesFork: false,
   isLongChain: false,
 });
 
-/** `payload`: of the event, as GitHub sent it. No name is no GitHub runner: whoever has its secrets may do what they allow. */
+/**
+ * Decides whether the event's sender is trusted or must be verified. An empty event name means that the process is not
+ * on a GitHub runner, so its credentials alone decide what it may do.
+ */
 export const causeOf = (event: string, payload: unknown): Cause => {
-  if (event === '' || WRITERS.has(event)) return WRITER;
+  if (event === '' || WRITE_ACCESS_EVENTS.has(event)) return TRUSTED_SENDER;
   const sender = field(payload, 'sender');
   switch (event) {
     case 'workflow_run':
-      return causeOfRun(field(payload, 'workflow_run'));
+      return classifyUpstreamRunSender(field(payload, 'workflow_run'));
     case 'pull_request':
     case 'pull_request_target': {
       const action = textAt(payload, 'action') ?? '';
       const isMerge = action === 'closed' && flagAt(payload, 'pull_request', 'merged') === true;
-      return isMerge || WRITERS_ON_PULLS.has(action) ? WRITER : anybody(`\`${event}\` (${action})`, sender);
+      return isMerge || WRITE_ACCESS_PULL_ACTIONS.has(action)
+        ? TRUSTED_SENDER
+        : buildUnverifiedSender(`\`${event}\` (${action})`, sender);
     }
     case 'deployment':
     case 'deployment_status': {
-      // People need the right to push for it. Apps also deploy previews of anybody's pull request.
+      // A user needs push access to create a deployment. GitHub Apps also deploy previews of anyone's pull request, so
+      // they are trusted only for production.
       const isProduction = flagAt(payload, 'deployment', 'production_environment') === true;
-      return isProduction || textAt(sender, 'type') === 'User' ? WRITER : anybody(`\`${event}\``, sender);
+      return isProduction || textAt(sender, 'type') === 'User'
+        ? TRUSTED_SENDER
+        : buildUnverifiedSender(`\`${event}\``, sender);
     }
     default:
-      return anybody(`\`${event}\``, sender);
+      return buildUnverifiedSender(`\`${event}\``, sender);
   }
 };
 
 /**
- * Of the run that began this one. `actor` caused its event and stays the same when somebody else runs it again; it is
- * handed on from run to run, which is all that is known of a chain of several.
+ * Classifies the sender of the run that triggered this `workflow_run`. Its `actor` caused the original event, and stays
+ * the same on a re-run. GitHub passes `actor` from run to run, and nothing else is known about a longer chain.
  */
-const causeOfRun = (run: unknown): Cause => {
+const classifyUpstreamRunSender = (run: unknown): Cause => {
   const event = textAt(run, 'event') ?? 'workflow_run';
   const person = authorOf(field(run, 'actor'));
-  if (WRITERS.has(event) || person.login === MERGE_QUEUE) return WRITER;
+  if (WRITE_ACCESS_EVENTS.has(event) || person.login === MERGE_QUEUE_LOGIN) return TRUSTED_SENDER;
   const isLongChain = event === 'workflow_run';
-  const what = isLongChain
+  const eventDescription = isLongChain
     ? 'the event that started this chain of runs'
     : `\`${event}\`, which started the previous run`;
   return {
     kind: 'anybody',
-    what,
+    what: eventDescription,
     person,
-    hidesFork: HIDE_FORKS.has(event),
+    hidesFork: EVENTS_THAT_HIDE_FORKS.has(event),
     isLongChain,
   };
 };

@@ -1,4 +1,7 @@
-/** Reads of JSON that others wrote: a path that is not there, or another type, is null. */
+/**
+ * Reads a nested field of untrusted JSON, and returns null if the path is missing. The typed getters below also return
+ * null for a value of another type.
+ */
 export const field = (json: unknown, ...path: readonly string[]): unknown =>
   path.reduce<unknown>(
     (value, key) =>

@@ -1,24 +1,24 @@
 /**
- * One write at a time; of what comes meanwhile only the latest is written. The promise is fulfilled once nothing is left
- * to write. `write` must not throw.
+ * Runs one write at a time. If several values arrive during a write, only the latest is written next. The promise
+ * resolves when nothing is left to write. `write` must not throw.
  */
 export const latestOnly = <Value>(write: (value: Value) => Promise<void>): ((value: Value) => Promise<void>) => {
-  let next: { readonly value: Value } | null = null;
-  let running: Promise<void> | null = null;
-  const drain = async (): Promise<void> => {
+  let pending: { readonly value: Value } | null = null;
+  let activeWrite: Promise<void> | null = null;
+  const writePendingValues = async (): Promise<void> => {
     try {
-      while (next !== null) {
-        const { value } = next;
-        next = null;
+      while (pending !== null) {
+        const { value } = pending;
+        pending = null;
         await write(value);
       }
     } finally {
-      running = null;
+      activeWrite = null;
     }
   };
   return (value) => {
-    next = { value };
-    running ??= drain();
-    return running;
+    pending = { value };
+    activeWrite ??= writePendingValues();
+    return activeWrite;
   };
 };

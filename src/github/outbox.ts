@@ -10,37 +10,39 @@ import { type GitHubClient, type GitHubProblem, isTransient } from './client.ts'
 import type { ClusterSnapshot } from './report-target.ts';
 import type { ReportSettings } from './reporters.ts';
 
-/** A job's final reports, with all that is needed to write them again without the cluster. */
+/** A job's final GitHub reports, with all the data needed to send them again without access to the cluster. */
 export interface Unsent {
-  /** When the job last tried. */
+  /** The time at which the job last tried to send the reports. */
   readonly at: Ms;
   /** GitHub's rate limit allows no request before this time. */
   readonly retryAt: Ms;
   readonly settings: ReportSettings;
-  /** By namespace. */
+  /** The hash that identifies the cluster in reports, for each namespace. */
   readonly clusterMarks: ReadonlyMap<string, string | null>;
-  /** Rollouts that the job ended besides its own, as a sweep does. */
+  /** The reports of other rollouts that this job ended, for example in a sweep. */
   readonly ended: readonly Parameters<Reporter['report']>[];
   readonly conclusion: Parameters<Reporter['conclude']> | null;
-  /** Answers to a `/canary` comment that a rate limit kept back. */
+  /** Replies to a `/canary` comment that were not sent because of a rate limit. */
   readonly replies: readonly Parameters<GitHubClient['call']>[];
 }
 
 /** Keeps track of the final reports that did not reach GitHub. */
 export interface Outbox extends Pick<ClusterSnapshot, 'clusterMark'> {
-  /** For the comment and the commit status. */
+  /** The GitHub client for the pull request comment and the commit status. */
   readonly client: GitHubClient | null;
-  /** For answers to a `/canary` comment. */
+  /** The GitHub client for replies to a `/canary` comment. */
   readonly replyClient: GitHubClient | null;
   readonly reporter: Reporter;
-  /** After the last report; null: there is nothing to retry. */
+  /** Returns the reports to retry, or null if there are none. Call it after the final report. */
   unsent(): Unsent | null;
 }
 
 interface OutboxOptions extends Pick<ClusterSnapshot, 'clusterMark'> {
   readonly client: GitHubClient | null;
   readonly settings: ReportSettings;
-  /** Gets the final reports before they are sent: a cancelled step may be killed while it waits for GitHub. */
+  /**
+   * Receives the final reports before they are sent, because a cancelled step may be killed while it waits for GitHub.
+   */
   readonly sending: (unsent: Unsent) => void;
 }
 
@@ -49,73 +51,77 @@ type OnProblem = (problem: GitHubProblem, request: Parameters<GitHubClient['call
 export const watched = (client: GitHubClient, onProblem: OnProblem): GitHubClient => ({
   ...client,
   call: async (...request) => {
-    const answer = await client.call(...request);
-    if (!answer.ok) onProblem(answer.problem, request);
-    return answer;
+    const response = await client.call(...request);
+    if (!response.ok) onProblem(response.problem, request);
+    return response;
   },
 });
 
 export const createOutbox = ({ client, settings, clusterMark, sending }: OutboxOptions): Outbox => {
   const clusterMarks = new Map<string, string | null>();
-  const ended = new Map<string, Parameters<Reporter['report']>>();
+  const endedRollouts = new Map<string, Parameters<Reporter['report']>>();
   const replies: Parameters<GitHubClient['call']>[] = [];
   let conclusion: Unsent['conclusion'] = null;
   let [hasFailed, retryAt] = [false, 0];
-  const all = (): Unsent => ({
+  const collectReports = (): Unsent => ({
     at: Date.now(),
     retryAt,
     settings,
     clusterMarks,
-    ended: [...ended.values()],
+    ended: [...endedRollouts.values()],
     conclusion,
     replies,
   });
-  const onReport: OnProblem = (problem) => {
-    const isFinal = conclusion !== null || ended.size > 0;
-    // After a 401 the reporters send nothing more. The post step may be given a new token.
+  const onReportProblem: OnProblem = (problem) => {
+    const isFinal = conclusion !== null || endedRollouts.size > 0;
+    // After a 401 the reporters send nothing more, but the post step may get a new token.
     hasFailed ||= problem.kind === 'unauthorised' || (isFinal && isTransient(problem));
     retryAt = problem.retryAt ?? retryAt;
   };
-  const onReply: OnProblem = (problem, request) => {
-    // After any other failure the reply may have been posted.
+  const onReplyProblem: OnProblem = (problem, request) => {
+    // Only a rate-limited reply is retried. After any other failure, the reply may already have been posted.
     if (problem.kind === 'rate-limited') replies.push(request);
     retryAt = problem.retryAt ?? retryAt;
   };
   return {
-    client: client && watched(client, onReport),
-    replyClient: client && watched(client, onReply),
+    client: client && watched(client, onReportProblem),
+    replyClient: client && watched(client, onReplyProblem),
     clusterMark: async (namespace) => {
-      const mark = await clusterMark(namespace);
-      clusterMarks.set(namespace, mark);
-      return mark;
+      const clusterId = await clusterMark(namespace);
+      clusterMarks.set(namespace, clusterId);
+      return clusterId;
     },
     reporter: {
       name: 'state for the post step',
       report: async (rollout, journal) => {
-        if (rollout.finishedAt !== null) ended.set(rollout.plan.target.rolloutId, [rollout, journal]);
+        if (rollout.finishedAt !== null) endedRollouts.set(rollout.plan.target.rolloutId, [rollout, journal]);
       },
       conclude: async (outcome, journal, pods) => {
-        if (outcome.kind === 'finished') ended.delete(outcome.rollout.plan.target.rolloutId);
+        if (outcome.kind === 'finished') endedRollouts.delete(outcome.rollout.plan.target.rolloutId);
         conclusion = [outcome, journal, pods];
-        const isWanted = client !== null && (settings.comment !== 'false' || settings.commitStatus !== 'false');
-        if (isWanted && outcome.kind === 'finished') sending(all());
+        const reportsToGitHub = client !== null && (settings.comment !== 'false' || settings.commitStatus !== 'false');
+        if (reportsToGitHub && outcome.kind === 'finished') sending(collectReports());
       },
     },
-    unsent: () => (hasFailed ? all() : replies.length === 0 ? null : { ...all(), ended: [], conclusion: null }),
+    unsent: () =>
+      hasFailed ? collectReports() : replies.length === 0 ? null : { ...collectReports(), ended: [], conclusion: null },
   };
 };
 
-const KEY = 'unsent';
+const ACTION_STATE_KEY = 'unsent';
 
-/** The state reaches the post step as an environment variable, which is too small for a report: it holds a file's path. */
+/**
+ * The action's state reaches the post step as an environment variable, which is too small for a report. The state
+ * therefore holds the path of a file.
+ */
 export const saveUnsent = (unsent: Unsent | null, folder: string | null): void => {
   const path = join(folder ?? tmpdir(), `canary-rollout-unsent-${randomUUID()}`);
   if (unsent !== null) writeFileSync(path, serialize(unsent), { mode: 0o600 });
-  saveState(KEY, unsent === null ? '' : path);
+  saveState(ACTION_STATE_KEY, unsent === null ? '' : path);
 };
 
-/** Throws when a later step has removed the file. */
+/** Reads the unsent reports that the main step saved. Throws if a later step has removed their file. */
 export const loadUnsent = (): Unsent | null => {
-  const path = getState(KEY);
+  const path = getState(ACTION_STATE_KEY);
   return path === '' ? null : (deserialize(readFileSync(path)) as Unsent);
 };

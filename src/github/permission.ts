@@ -6,51 +6,53 @@ import { numberAt, textAt } from './json.ts';
 export type Permission =
   | { readonly kind: 'may' }
   | { readonly kind: 'may-not'; readonly role: string }
-  /** Not known is not allowed. */
+  /** The user's access could not be verified, which counts as denied. */
   | { readonly kind: 'unknown'; readonly why: string; readonly isRateLimited?: true };
 
-const WRITING = new Set(['admin', 'maintain', 'write']);
-const READING = new Set(['triage', 'read', 'none']);
+const WRITE_ROLES = new Set(['admin', 'maintain', 'write']);
+const READ_ONLY_ROLES = new Set(['triage', 'read', 'none']);
 
 /**
- * Whether a person may write to the repository. `permission` is the base role (`maintain` counts as `write`, `triage` as
- * `read`), which is what tells of custom roles, whose name is in `role_name`
- * (https://docs.github.com/en/rest/collaborators/collaborators#get-repository-permissions-for-a-user). An event's
- * `author_association` tells nothing of permissions. `id`: a login can be given up and taken by somebody else.
+ * Checks whether a user has write access to the repository. The user's id is compared too, because another user can
+ * take over a released login. An event's `author_association` does not indicate permissions.
+ *
+ * The response's `permission` is the base role (`maintain` counts as `write`, `triage` as `read`). It also covers
+ * custom roles, whose name is in `role_name`:
+ * https://docs.github.com/en/rest/collaborators/collaborators#get-repository-permissions-for-a-user
  */
 export const permissionOf = async (
   client: GitHubClient,
   repository: { readonly owner: string; readonly name: string },
   person: { readonly login: string; readonly id: number },
 ): Promise<Permission> => {
-  const answer = await client.call('GET /repos/{owner}/{repo}/collaborators/{username}/permission', {
+  const response = await client.call('GET /repos/{owner}/{repo}/collaborators/{username}/permission', {
     owner: repository.owner,
     repo: repository.name,
     username: person.login,
   });
-  if (!answer.ok && answer.problem.kind === 'rate-limited')
-    return { kind: 'unknown', why: problemText(answer.problem, ''), isRateLimited: true };
-  if (!answer.ok) {
-    return answer.problem.kind === 'not-found'
+  if (!response.ok && response.problem.kind === 'rate-limited')
+    return { kind: 'unknown', why: problemText(response.problem, ''), isRateLimited: true };
+  if (!response.ok) {
+    return response.problem.kind === 'not-found'
       ? { kind: 'may-not', role: 'none' }
-      : { kind: 'unknown', why: answer.problem.message };
+      : { kind: 'unknown', why: response.problem.message };
   }
-  const base = textAt(answer.value, 'permission') ?? 'none';
-  const role = textAt(answer.value, 'role_name') ?? base;
-  if (!WRITING.has(base) || READING.has(role)) return { kind: 'may-not', role: plain(role, 60) };
-  const isSame = numberAt(answer.value, 'user', 'id') === person.id;
-  return isSame ? { kind: 'may' } : { kind: 'unknown', why: 'GitHub returned a different user' };
+  const baseRole = textAt(response.value, 'permission') ?? 'none';
+  const role = textAt(response.value, 'role_name') ?? baseRole;
+  if (!WRITE_ROLES.has(baseRole) || READ_ONLY_ROLES.has(role)) return { kind: 'may-not', role: plain(role, 60) };
+  const isSameUser = numberAt(response.value, 'user', 'id') === person.id;
+  return isSameUser ? { kind: 'may' } : { kind: 'unknown', why: 'GitHub returned a different user' };
 };
 
-/** Why somebody does not count as one who may write, as a clause; null: they may. */
+/** Returns a clause that explains why the user is denied, or null if the user has write access. */
 export const lackOf = (permission: Permission, login: string): string | null => {
-  const who = plain(login, 60);
+  const safeLogin = plain(login, 60);
   switch (permission.kind) {
     case 'may':
       return null;
     case 'may-not':
-      return `${who} has the role \`${permission.role}\` in this repository, and needs \`write\` or higher`;
+      return `${safeLogin} has the role \`${permission.role}\` in this repository, and needs \`write\` or higher`;
     case 'unknown':
-      return `could not verify that ${who} has write access to this repository (${permission.why})`;
+      return `could not verify that ${safeLogin} has write access to this repository (${permission.why})`;
   }
 };

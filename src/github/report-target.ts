@@ -2,48 +2,55 @@ import type { OtherCluster } from '../report/other-cluster.ts';
 import { clusterNameOf, rolloutOf, type Situation } from '../report/subject.ts';
 import type { RunContext } from './context.ts';
 
-/** What the comment and the status are about: one of each for a Deployment of a cluster, whatever the run. */
+/**
+ * The Deployment that a pull request comment and a commit status report on. All runs for the same Deployment and
+ * cluster share one of each.
+ */
 export interface ReportTarget {
-  /** null: not known before the cluster's context is read. */
+  /** The Deployment's namespace. Null if it is unknown, before the kubeconfig's context has been read. */
   readonly namespace: string | null;
   readonly deployment: string;
-  /** The name of the cluster in reports; absent: it has none. */
+  /** The cluster's name in reports. Unset if the cluster has no name. */
   readonly cluster?: string;
 }
 
-/** `shop/checkout` */
+/** Formats the Deployment with its namespace, such as `shop/checkout`. */
 export const nameOf = ({ namespace, deployment }: ReportTarget): string =>
   namespace === null ? deployment : `${namespace}/${deployment}`;
 
-/** For clusters without a name. */
+/** Callbacks that keep the reports of unnamed clusters apart. */
 export interface ClusterSnapshot {
-  /** A word that only this cluster has; null: it cannot be told from others. */
+  /** Returns a hash that is unique to this cluster, or null if the cluster cannot be identified. */
   readonly clusterMark: (namespace: string) => Promise<string | null>;
-  /** Another cluster reports on the same Deployment in the same place. */
+  /** Called when another cluster reports on the same Deployment in the same pull request or commit. */
   readonly met: (other: OtherCluster) => Promise<void>;
 }
 
-/** The rollout knows its namespace and its cluster's name; before there is one, what the inputs say. */
-export const targetOf = (situation: Situation, given: ReportTarget): ReportTarget => {
-  const { namespace, deployment } = subjectOf(situation, given);
-  const cluster = clusterNameOf(situation, given.cluster ?? null);
+/** Takes the namespace and the cluster name from the rollout. Before a rollout exists, the inputs are used. */
+export const targetOf = (reportSubject: Situation, inputTarget: ReportTarget): ReportTarget => {
+  const { namespace, deployment } = resolveTargetDeployment(reportSubject, inputTarget);
+  const cluster = clusterNameOf(reportSubject, inputTarget.cluster ?? null);
   return { namespace, deployment, ...(cluster === null ? {} : { cluster }) };
 };
 
-const subjectOf = (situation: Situation, given: ReportTarget): ReportTarget => {
-  const rollout = rolloutOf(situation);
+const resolveTargetDeployment = (reportSubject: Situation, inputTarget: ReportTarget): ReportTarget => {
+  const rollout = rolloutOf(reportSubject);
   if (rollout !== null) return rollout.plan.target;
-  if (situation.kind === 'planned') return situation.details.plan.target;
-  const subject = 'subject' in situation ? situation.subject : null;
-  return { namespace: subject?.namespace ?? given.namespace, deployment: subject?.deployment ?? given.deployment };
+  if (reportSubject.kind === 'planned') return reportSubject.details.plan.target;
+  const subject = 'subject' in reportSubject ? reportSubject.subject : null;
+  return {
+    namespace: subject?.namespace ?? inputTarget.namespace,
+    deployment: subject?.deployment ?? inputTarget.deployment,
+  };
 };
 
 /**
- * The pull request and the commit that a report belongs to: those of the run that began the rollout. A sweep, or a run
- * that takes over, stands on others. null: it began in another repository, where this run's token has no say.
+ * A report belongs on the pull request and commit of the run that started the rollout. A sweep or a takeover may be
+ * running for a different commit. Returns null if the rollout started in another repository, which this run's token
+ * cannot write to.
  */
-export const placeOf = (situation: Situation, context: RunContext): RunContext | null => {
-  const run = rolloutOf(situation)?.plan.run;
+export const placeOf = (reportSubject: Situation, context: RunContext): RunContext | null => {
+  const run = rolloutOf(reportSubject)?.plan.run;
   if (run === undefined || run.id === context.runId) return context;
   const { repository } = context;
   if (repository === null || run.repository?.toLowerCase() !== `${repository.owner}/${repository.name}`.toLowerCase()) {

@@ -20,44 +20,58 @@ import { latestOnly } from './latest-only.ts';
 import type { ClusterSnapshot, ReportTarget } from './report-target.ts';
 import { createStatusReporter } from './status.ts';
 
-/** A person is waited for or has acted, or the rollout has turned back or ended. Always reported. */
-const decisionsOf = ({ phase, asked, paused, approval }: Rollout): string =>
+/**
+ * This key changes when an approval is awaited, a user gives a command, or the rollout pauses, rolls back or ends. Such
+ * changes are always reported.
+ */
+const buildMilestoneKey = ({ phase, asked, paused, approval }: Rollout): string =>
   JSON.stringify([['preparing', 'progressing', 'promoting'].includes(phase) || phase, asked.length, paused, approval]);
 
-/** Reported while the rate limit has room. */
-const progressOf = ({ phase, step, waits, workflows = [] }: Rollout): string =>
+/** This key changes as the rollout progresses. Such changes are reported only while the GitHub rate limit has room. */
+const buildProgressKey = ({ phase, step, waits, workflows = [] }: Rollout): string =>
   JSON.stringify([
     phase,
     step,
     waits.map(({ kind }) => kind),
-    workflows.filter((one) => one.run !== null || isJob(one)).length,
+    workflows.filter((workflow) => workflow.run !== null || isJob(workflow)).length,
   ]);
 
-/** The next snapshot is seconds away and says more: the new weight is in force, or the check has a run to link to. */
-const isTransitional = ({ phase, stage, workflows = [] }: Rollout): boolean =>
+/**
+ * True if a more informative state follows within seconds, once the new weight is in effect or the check has a workflow
+ * run to link to.
+ */
+const isRolloutStateShortLived = ({ phase, stage, workflows = [] }: Rollout): boolean =>
   (phase === 'progressing' && stage.name !== 'bake') ||
-  workflows.some((one) => one.state === 'asked' && one.why === null && !isJob(one));
+  workflows.some((workflow) => workflow.state === 'asked' && workflow.why === null && !isJob(workflow));
 
 /**
  * Limits a reporter to about one write for each weight. All jobs of a repository share 1,000 requests an hour, and
  * writes are never free: github/docs@0414037, rate-limits-for-the-rest-api.md.
  */
-const throttled = (reporter: Reporter, client: Pick<GitHubClient, 'isLow'>): Reporter => {
-  const reported = new Map<string, { readonly decisions: string; readonly progress: string }>();
+const withReportThrottling = (reporter: Reporter, client: Pick<GitHubClient, 'isLow'>): Reporter => {
+  const lastReported = new Map<string, { readonly decisions: string; readonly progress: string }>();
   return {
     ...reporter,
     report: async (rollout, journal) => {
       const key = `${rollout.plan.run.id} ${rollout.plan.target.rolloutId}`;
-      const [last, decisions, progress] = [reported.get(key), decisionsOf(rollout), progressOf(rollout)];
-      const isDue = decisions !== last?.decisions;
-      if (!isDue && (progress === last.progress || isTransitional(rollout) || client.isLow())) return;
-      reported.set(key, { decisions, progress });
+      const [last, decisions, progress] = [
+        lastReported.get(key),
+        buildMilestoneKey(rollout),
+        buildProgressKey(rollout),
+      ];
+      const isNewMilestone = decisions !== last?.decisions;
+      if (!isNewMilestone && (progress === last.progress || isRolloutStateShortLived(rollout) || client.isLow()))
+        return;
+      lastReported.set(key, { decisions, progress });
       await reporter.report(rollout, journal);
     },
   };
 };
 
-/** `auto`: where there is a token and something to write to. `true`: a warning when there is not. */
+/**
+ * With `auto`, a report is written if there is a token and a pull request or commit for it. With `true`, a missing pull
+ * request also causes a warning.
+ */
 export type Wanted = 'auto' | 'true' | 'false';
 
 export interface ReportSettings {
@@ -68,8 +82,8 @@ export interface ReportSettings {
   readonly commitStatus: Wanted;
   readonly podLogs: Spec['podLogs'];
   /**
-   * Whether the run steers a rollout instead of beginning one: what comes of the command itself is no news for the pull
-   * request and its commit, and must not replace what the rollout says there.
+   * True if the run is a control command instead of a release. The command's own result must not overwrite the
+   * rollout's report on the pull request and the commit.
    */
   readonly steers?: boolean;
 }
@@ -80,81 +94,91 @@ export interface Reporters {
   readonly reportPath: () => string | null;
 }
 
-interface Parts {
+interface ReporterOptions {
   readonly client: GitHubClient | null;
   readonly context: RunContext;
   readonly settings: ReportSettings;
   readonly now: () => Ms;
   readonly warn: (text: string) => void;
-  /** Absent: clusters without a name cannot be told apart. */
+  /** Returns the hash that identifies the cluster. If unset, unnamed clusters cannot be distinguished. */
   readonly clusterMark?: ClusterSnapshot['clusterMark'];
 }
 
-/** `client` null: there is no token; comment and status are left out with one warning. */
-export const buildReporters = (parts: Parts): Reporters => {
-  const { client, context, settings, now, warn, clusterMark = unknownCluster } = parts;
-  const others: OtherCluster[] = [];
+/**
+ * Builds the reporters for the job summary, the comment and the commit status. Without a token, the last two are
+ * skipped with one warning.
+ */
+export const buildReporters = (options: ReporterOptions): Reporters => {
+  const { client, context, settings, now, warn, clusterMark = getNullClusterId } = options;
+  const otherClusters: OtherCluster[] = [];
   const podLogs = podLogsIn(settings.podLogs, context);
   const podLines = podLogs !== 'off';
-  const summary = createSummaryReporter({ ...settings.target, context, podLines, now, warn, others });
-  const without = { all: [summary], commentUrl: () => null, reportPath: summary.path };
+  const summary = createSummaryReporter({ ...settings.target, context, podLines, now, warn, others: otherClusters });
+  const summaryOnly = { all: [summary], commentUrl: () => null, reportPath: summary.path };
   const wantsComment = settings.comment !== 'false';
   const wantsStatus = settings.commitStatus !== 'false';
-  if (!wantsComment && !wantsStatus) return without;
+  if (!wantsComment && !wantsStatus) return summaryOnly;
   if (client === null || context.repository === null) {
     warn('`github-token` is not set, so the pull request comment and the commit status are skipped.');
-    return without;
+    return summaryOnly;
   }
-  const shared = {
+  const commonOptions = {
     client,
     context,
     target: settings.target,
     now,
     warn,
     clusterMark,
-    met: sharedClusterWarner(others, summary, warn),
+    met: createOtherClusterWarner(otherClusters, summary, warn),
   };
   const comment = wantsComment
-    ? createCommentReporter({ ...shared, isRequired: settings.comment === 'true', podLines: podLogs === 'comment' })
+    ? createCommentReporter({
+        ...commonOptions,
+        isRequired: settings.comment === 'true',
+        podLines: podLogs === 'comment',
+      })
     : null;
-  const status = wantsStatus ? createStatusReporter(shared) : null;
-  const { all, commentUrl } = onGitHub({ ...parts, client }, comment, status);
+  const status = wantsStatus ? createStatusReporter(commonOptions) : null;
+  const { all, commentUrl } = combineCommentAndStatusReporters({ ...options, client }, comment, status);
   return { all: [summary, ...all], commentUrl, reportPath: summary.path };
 };
 
-/** A release of several clusters or services is reported together, in place of the comment and the status of each. */
-const onGitHub = (
-  parts: Parts & { readonly client: GitHubClient },
+/**
+ * A release of several clusters or services gets one combined report, instead of a comment and a commit status for
+ * each.
+ */
+const combineCommentAndStatusReporters = (
+  options: ReporterOptions & { readonly client: GitHubClient },
   comment: CommentReporter | null,
   status: Reporter | null,
 ): Omit<Reporters, 'reportPath'> => {
-  const { settings, context } = parts;
+  const { settings, context } = options;
   const isNews = (outcome: Outcome): boolean =>
-    settings.steers === true ? outcome.kind === 'finished' : !isRefusedComment(outcome, context);
-  const own = [comment, status].flatMap((one) =>
-    one === null ? [] : [throttled(withNews(one, isNews), parts.client)],
+    settings.steers === true ? outcome.kind === 'finished' : !isRefusedCommentCommand(outcome, context);
+  const ownReporters = [comment, status].flatMap((reporter) =>
+    reporter === null ? [] : [withReportThrottling(withOutcomeFilter(reporter, isNews), options.client)],
   );
-  if (status === null) return { all: own, commentUrl: () => comment?.url() ?? null };
-  const clusters = createClustersReporter({ ...parts, ...settings, own: comment, isNews });
+  if (status === null) return { all: ownReporters, commentUrl: () => comment?.url() ?? null };
+  const combinedReporter = createClustersReporter({ ...options, ...settings, own: comment, isNews });
   return {
-    all: [...own.map(clusters.unlessShared), throttled(clusters, parts.client)],
-    commentUrl: () => comment?.url() ?? clusters.url(),
+    all: [...ownReporters.map(combinedReporter.unlessShared), withReportThrottling(combinedReporter, options.client)],
+    commentUrl: () => comment?.url() ?? combinedReporter.url(),
   };
 };
 
-/** Each is reported once, in the log and in the summary. */
-const sharedClusterWarner =
-  (others: OtherCluster[], summary: SummaryReporter, warn: (text: string) => void): ClusterSnapshot['met'] =>
+/** Warns about each other cluster that reports on the same Deployment, once in the log and once in the job summary. */
+const createOtherClusterWarner =
+  (otherClusters: OtherCluster[], summary: SummaryReporter, warn: (text: string) => void): ClusterSnapshot['met'] =>
   async (other) => {
-    if (others.some(({ kind, deployment }) => kind === other.kind && deployment === other.deployment)) return;
-    others.push(other);
+    if (otherClusters.some(({ kind, deployment }) => kind === other.kind && deployment === other.deployment)) return;
+    otherClusters.push(other);
     warn(otherClusterWarning(other));
     await summary.again();
   };
 
-const unknownCluster = (): Promise<null> => Promise.resolve(null);
+const getNullClusterId = (): Promise<null> => Promise.resolve(null);
 
-const withNews = (reporter: Reporter, isNews: (outcome: Outcome) => boolean): Reporter => ({
+const withOutcomeFilter = (reporter: Reporter, isNews: (outcome: Outcome) => boolean): Reporter => ({
   name: reporter.name,
   report: reporter.report,
   conclude: async (outcome, journal, pods) => {
@@ -162,13 +186,16 @@ const withNews = (reporter: Reporter, isNews: (outcome: Outcome) => boolean): Re
   },
 });
 
-/** A comment that may not steer must not write on the pull request and its commit in our name. */
-const isRefusedComment = (outcome: Outcome, { comment }: RunContext): boolean =>
+/** A refused `/canary` comment must not cause the action to update its report on the pull request or the commit. */
+const isRefusedCommentCommand = (outcome: Outcome, { comment }: RunContext): boolean =>
   comment !== null &&
   outcome.kind === 'rejected' &&
   (outcome.reason.code === 'command-refused' || outcome.reason.code === 'untrusted-event');
 
-/** Logs may hold secrets of users: unless asked for, they are shown only where the repository is known to be private. */
+/**
+ * Pod logs may contain user secrets. With `pod-logs: auto`, they are shown only if the repository is known to be
+ * private.
+ */
 export const podLogsIn = (podLogs: Spec['podLogs'], context: RunContext): 'summary' | 'comment' | 'off' => {
   if (podLogs !== 'auto') return podLogs;
   return context.isPrivate === true ? 'summary' : 'off';
@@ -177,18 +204,18 @@ export const podLogsIn = (podLogs: Spec['podLogs'], context: RunContext): 'summa
 interface SummaryOptions {
   readonly context: RunContext;
   readonly podLines: boolean;
-  /** What the run calls the cluster; absent: nothing. */
+  /** The cluster's name in reports. Unset if the cluster has no name. */
   readonly cluster?: string;
-  /** Reports of other clusters on the same Deployment, as far as they were met. */
+  /** The other clusters that have been found to report on the same Deployment. */
   readonly others?: readonly OtherCluster[];
   readonly now: () => Ms;
   readonly warn: (text: string) => void;
 }
 
 interface SummaryReporter extends Reporter {
-  /** Where the report lies as a file; null before it is written. */
+  /** Returns the path of the report file, or null if it has not been written yet. */
   path(): string | null;
-  /** The same once more, with what was found since. */
+  /** Writes the last summary again, including any other clusters found since then. */
   again(): Promise<void>;
 }
 
@@ -196,21 +223,22 @@ interface SummaryFile extends Pick<SummaryReporter, 'path'> {
   write(text: string): Promise<void>;
 }
 
-/** The job summary (the step's own file, replaced as a whole) and the same text as a file that later steps can use. */
+/** Writes the report to the step's job summary, replacing its contents, and to a file that later steps can use. */
 export const createSummaryFile = ({ context, warn }: Pick<SummaryOptions, 'context' | 'warn'>): SummaryFile => {
   let path: string | null = null;
-  let said = false;
-  // The toolkit's `summary` is a singleton that caches its buffer and its path: each writer gets its own.
+  let hasWarned = false;
+  // The toolkit's `summary` is a singleton that caches its buffer and its path, so each writer gets its own copy.
   const jobSummary = Object.create(summary) as typeof summary;
   const write = async (text: string): Promise<void> => {
     try {
       if (context.summaryPath !== null) await jobSummary.emptyBuffer().addRaw(text).write({ overwrite: true });
-      // A folder of its own: two steps of a job may run side by side.
+      // Each report gets its own folder, because two steps of a job may run in parallel.
       path ??= join(await mkdtemp(join(context.temporary ?? tmpdir(), 'canary-rollout-')), 'report.md');
       await writeFile(path, text);
     } catch (error) {
-      if (!said) warn(`Could not write the job summary: ${error instanceof Error ? error.message : 'unknown error'}`);
-      said = true;
+      if (!hasWarned)
+        warn(`Could not write the job summary: ${error instanceof Error ? error.message : 'unknown error'}`);
+      hasWarned = true;
     }
   };
   return { write, path: () => path };
@@ -220,20 +248,20 @@ export const createSummaryReporter = (options: SummaryOptions): SummaryReporter 
   const { write, path } = createSummaryFile(options);
   const submit = latestOnly(write);
   const { podLines, cluster = null, others = [] } = options;
-  let again = (): Promise<void> => Promise.resolve();
-  const show = (situation: Situation, extras: Pick<Extras, 'journal' | 'pods'>): Promise<void> => {
+  let rewrite = (): Promise<void> => Promise.resolve();
+  const updateSummary = (subject: Situation, extras: Pick<Extras, 'journal' | 'pods'>): Promise<void> => {
     const now = options.now();
-    again = () =>
+    rewrite = () =>
       submit(
-        renderSummary(situation, { ...extras, now, podLines, cluster, others, actionUrl: options.context.actionUrl }),
+        renderSummary(subject, { ...extras, now, podLines, cluster, others, actionUrl: options.context.actionUrl }),
       );
-    return again();
+    return rewrite();
   };
   return {
     name: 'summary',
-    report: (rollout, journal) => show({ kind: 'running', rollout }, { journal, pods: [] }),
-    conclude: (outcome, journal, pods) => show(outcome, { journal, pods }),
+    report: (rollout, journal) => updateSummary({ kind: 'running', rollout }, { journal, pods: [] }),
+    conclude: (outcome, journal, pods) => updateSummary(outcome, { journal, pods }),
     path,
-    again: () => again(),
+    again: () => rewrite(),
   };
 };

@@ -17,34 +17,38 @@ export interface Resending {
   readonly cancelled: AbortSignal;
 }
 
-/** A waiting job holds its concurrency group, and the next release may be the fix. */
-const LONGEST_WAIT_MS: Ms = 10 * 60_000;
-/** Before each attempt. */
-const PAUSES_MS: readonly Ms[] = [0, 5_000, 20_000];
+/**
+ * The wait is limited because a waiting job blocks its concurrency group, and the next release may be an urgent fix.
+ */
+const MAX_RESEND_WAIT_MS: Ms = 10 * 60_000;
+/** The delay before each attempt to resend the reports. */
+const RETRY_DELAYS_MS: readonly Ms[] = [0, 5_000, 20_000];
 
-/** Writes the final commit status, comment and replies that the job could not. What still fails is a warning. */
-export const resend = async (unsent: Unsent, resending: Resending): Promise<void> => {
-  const { log, cancelled } = resending;
-  const giveUpAt = Date.now() + LONGEST_WAIT_MS;
+/**
+ * Resends the final commit status, comment and replies that did not reach GitHub. If that fails too, it logs a warning.
+ */
+export const resend = async (unsent: Unsent, options: Resending): Promise<void> => {
+  const { log, cancelled } = options;
+  const giveUpAt = Date.now() + MAX_RESEND_WAIT_MS;
   const replies = [...unsent.replies];
-  let last: GitHubProblem = { kind: 'rate-limited', status: null, message: '', retryAt: unsent.retryAt };
-  for (const pauseMs of PAUSES_MS) {
-    const at = Math.max(Date.now() + pauseMs, last.retryAt ?? 0);
-    if (at > giveUpAt || !isTransient(last)) break;
-    log.headline(`canary-rollout: the final report did not reach GitHub; retrying at ${formatTime(at)}`);
-    await sleep(Math.max(0, at - Date.now()), undefined, { signal: cancelled }).catch(() => undefined);
+  let lastProblem: GitHubProblem = { kind: 'rate-limited', status: null, message: '', retryAt: unsent.retryAt };
+  for (const pauseMs of RETRY_DELAYS_MS) {
+    const nextAttemptAt = Math.max(Date.now() + pauseMs, lastProblem.retryAt ?? 0);
+    if (nextAttemptAt > giveUpAt || !isTransient(lastProblem)) break;
+    log.headline(`canary-rollout: the final report did not reach GitHub; retrying at ${formatTime(nextAttemptAt)}`);
+    await sleep(Math.max(0, nextAttemptAt - Date.now()), undefined, { signal: cancelled }).catch(() => undefined);
     if (cancelled.aborted) break;
-    const problem = await attempt(unsent, replies, resending);
+    const problem = await trySendReports(unsent, replies, options);
     if (problem === null) return log.headline('canary-rollout: the final report was sent');
-    last = problem;
+    lastProblem = problem;
   }
   log.warning(
-    `The final report was not sent: ${problemText(last, 'statuses: write, pull-requests: write')}. The commit status and the comment may be out of date. The job summary has the result.`,
+    `The final report was not sent: ${problemText(lastProblem, 'statuses: write, pull-requests: write')}. The commit status and the comment may be out of date. The job summary has the result.`,
   );
 };
 
-/** Takes the replies that were sent off the list. null: nothing failed. */
-const attempt = async (
+/** Sends the reports once, and removes the sent replies from the list. Returns null if nothing failed. */
+const trySendReports = async (
   { at, settings, clusterMarks, ended, conclusion }: Unsent,
   replies: Parameters<GitHubClient['call']>[],
   { token, context }: Resending,
@@ -52,12 +56,13 @@ const attempt = async (
   const problems: GitHubProblem[] = [];
   const waits = createWaits();
   const client = watched(createClient({ token, apiUrl: context.apiUrl, waits }), (problem, [route]) => {
-    // The reporters do without some reads, and replace a comment that was deleted.
-    const isLost = !route.startsWith('GET ') && problem.kind !== 'not-found';
-    if (isLost || isTransient(problem) || problem.kind === 'unauthorised') problems.push(problem);
+    // A failed read or a 404 loses no report, because the reporters tolerate some failed reads and recreate a deleted
+    // comment.
+    const isWriteLost = !route.startsWith('GET ') && problem.kind !== 'not-found';
+    if (isWriteLost || isTransient(problem) || problem.kind === 'unauthorised') problems.push(problem);
   });
   const { all } = buildReporters({
-    client: unlessSuperseded(client, at),
+    client: withoutSupersededWrites(client, at),
     context,
     settings,
     now: () => at,
@@ -70,53 +75,56 @@ const attempt = async (
       if (conclusion !== null) await reporter.conclude(...conclusion);
     }
     for (const reply of replies.splice(0)) {
-      const answer = await client.call(...reply);
-      if (!answer.ok && answer.problem.kind === 'rate-limited') replies.push(reply);
+      const response = await client.call(...reply);
+      if (!response.ok && response.problem.kind === 'rate-limited') replies.push(reply);
     }
   });
   return problems.findLast(isTransient) ?? problems.at(-1) ?? null;
 };
 
 /**
- * Skips a write where a later step or job has reported since `at`: post steps run in reverse order, so "paused" would
- * replace "promoted". Reports of all clusters or services are exempt, because they are drawn from the statuses as they are now.
+ * Skips a write if a later step or job has reported since `reportedAt`. Post steps run in reverse order, so "paused"
+ * would otherwise overwrite "promoted". Combined reports are exempt, because they are rendered from the current commit
+ * statuses.
  */
-const unlessSuperseded = (client: GitHubClient, at: Ms): GitHubClient => {
-  const own = new Set<unknown>();
-  const isLater = (value: unknown, time: string): boolean => Date.parse(textAt(value, time) ?? '') > at;
-  const status: GitHubClient['call'] = async (route, parameters) => {
+const withoutSupersededWrites = (client: GitHubClient, reportedAt: Ms): GitHubClient => {
+  const writtenKeys = new Set<unknown>();
+  const isNewerThanReport = (value: unknown, timeField: string): boolean =>
+    Date.parse(textAt(value, timeField) ?? '') > reportedAt;
+  const writeStatusUnlessSuperseded: GitHubClient['call'] = async (route, parameters) => {
     const { owner, repo, sha: ref, context, state } = parameters;
-    const read = await client.call('GET /repos/{owner}/{repo}/commits/{ref}/status', {
+    const current = await client.call('GET /repos/{owner}/{repo}/commits/{ref}/status', {
       owner,
       repo,
       ref,
       per_page: 100,
     });
-    if (!read.ok && isTransient(read.problem)) return read;
-    const latest = listOf(read.ok ? field(read.value, 'statuses') : []).find(
-      (one) => textAt(one, 'context') === context,
+    if (!current.ok && isTransient(current.problem)) return current;
+    const latest = listOf(current.ok ? field(current.value, 'statuses') : []).find(
+      (status) => textAt(status, 'context') === context,
     );
-    // A result replaces a later `pending`: that may be another post step's retry.
-    if (isLater(latest, 'created_at') && (state === 'pending' || textAt(latest, 'state') !== 'pending'))
+    // A final status overwrites a newer `pending` status, which may come from another post step's retry.
+    if (isNewerThanReport(latest, 'created_at') && (state === 'pending' || textAt(latest, 'state') !== 'pending'))
       return ok(latest);
-    own.add(`${ref} ${context}`);
+    writtenKeys.add(`${ref} ${context}`);
     return client.call(route, parameters);
   };
-  const comment: GitHubClient['call'] = async (route, parameters) => {
-    const { body: _body, ...which } = parameters;
-    const read = await client.call(route.replace('PATCH', 'GET'), which);
-    if (read.ok ? isLater(read.value, 'updated_at') : isTransient(read.problem)) return read;
-    own.add(parameters['comment_id']);
+  const editCommentUnlessSuperseded: GitHubClient['call'] = async (route, parameters) => {
+    const { body: _body, ...commentParameters } = parameters;
+    const current = await client.call(route.replace('PATCH', 'GET'), commentParameters);
+    if (current.ok ? isNewerThanReport(current.value, 'updated_at') : isTransient(current.problem)) return current;
+    writtenKeys.add(parameters['comment_id']);
     return client.call(route, parameters);
   };
   return {
     ...client,
     call: (route, parameters) => {
       const { sha, context, comment_id: id, body } = parameters;
-      const isOfAll = isCombined(String(context), String(body));
-      if (isOfAll || own.has(id) || own.has(`${sha} ${context}`)) return client.call(route, parameters);
-      if (route === STATUS) return status(route, parameters);
-      return (route.startsWith('PATCH ') ? comment : client.call)(route, parameters);
+      const isCombinedWrite = isCombined(String(context), String(body));
+      if (isCombinedWrite || writtenKeys.has(id) || writtenKeys.has(`${sha} ${context}`))
+        return client.call(route, parameters);
+      if (route === STATUS) return writeStatusUnlessSuperseded(route, parameters);
+      return (route.startsWith('PATCH ') ? editCommentUnlessSuperseded : client.call)(route, parameters);
     },
   };
 };

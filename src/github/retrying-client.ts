@@ -3,22 +3,29 @@ import { formatTime } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import type { GitHubClient } from './client.ts';
 
-/** Covers a secondary rate limit. Whoever wrote `/canary abort` is better served by a refusal than by a longer wait. */
-const LONGEST_WAIT_MS: Ms = 90_000;
+/**
+ * This wait covers GitHub's secondary rate limit. For a user who wrote `/canary abort`, a prompt refusal is better than
+ * a longer wait.
+ */
+const MAX_RATE_LIMIT_WAIT_MS: Ms = 90_000;
 
-/** For the requests that authorise a command: waits out a rate limit that ends soon, unless the job is cancelled. */
+/**
+ * Wraps the client for the requests that authorise a command. It waits for a rate limit that ends soon and then
+ * retries, unless the job is cancelled.
+ */
 export const patient = (client: GitHubClient, cancelled: AbortSignal, log: (text: string) => void): GitHubClient => {
-  let announced: Ms | null = null;
+  let loggedRetryAt: Ms | null = null;
   return {
     ...client,
     call: async (route, parameters) => {
-      const answer = await client.call(route, parameters);
-      const retryAt = answer.ok ? undefined : answer.problem.retryAt;
-      if (retryAt === undefined || retryAt - Date.now() > LONGEST_WAIT_MS) return answer;
-      if (announced === null) log(`GitHub's rate limit is reached. Verifying the command at ${formatTime(retryAt)}`);
-      announced = retryAt;
+      const response = await client.call(route, parameters);
+      const retryAt = response.ok ? undefined : response.problem.retryAt;
+      if (retryAt === undefined || retryAt - Date.now() > MAX_RATE_LIMIT_WAIT_MS) return response;
+      if (loggedRetryAt === null)
+        log(`GitHub's rate limit is reached. Verifying the command at ${formatTime(retryAt)}`);
+      loggedRetryAt = retryAt;
       await sleep(Math.max(0, retryAt - Date.now()), undefined, { signal: cancelled }).catch(() => undefined);
-      return cancelled.aborted ? answer : client.call(route, parameters);
+      return cancelled.aborted ? response : client.call(route, parameters);
     },
   };
 };

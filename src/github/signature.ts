@@ -2,14 +2,17 @@ import { shortHash } from '../kube/objects/fencing-tokens.ts';
 import type { RunContext } from './context.ts';
 
 /**
- * Who wrote a comment, as a hidden line of it: the same Deployment in two clusters has the same marker, and the verdict of
- * one must not cover that of the other. Hashes only; anybody may have written what is read back.
+ * A hidden line that identifies the cluster and the run that wrote a comment. The same Deployment has the same marker
+ * in two unnamed clusters, and one cluster's result must not overwrite the other's. The line holds only hashes, and is
+ * untrusted when it is read back.
  */
 export interface Signature {
-  /** null: not known. Such a run signs nothing. */
+  /**
+   * The hash that identifies the cluster. Null if the cluster is unknown, in which case the run writes no signature.
+   */
   readonly cluster: string | null;
   readonly commit: string;
-  /** The workflow and its event. */
+  /** A hash of the workflow and the event that triggered it. */
   readonly flow: string;
 }
 
@@ -22,46 +25,69 @@ export const signatureOf = (cluster: string | null, { sha, workflowUrl, event }:
 export const signatureLines = ({ cluster, commit, flow }: Signature): readonly string[] =>
   cluster === null ? [] : [`<!-- canary-rollout-by:${cluster}/${commit}/${flow} -->`];
 
-const LINE = /^<!-- canary-rollout-by:([0-9a-f]{10})\/([0-9a-f]{10})\/([0-9a-f]{10}) -->$/;
+const SIGNATURE_LINE_PATTERN = /^<!-- canary-rollout-by:([0-9a-f]{10})\/([0-9a-f]{10})\/([0-9a-f]{10}) -->$/;
 
-/** Of the comment's second line; null: it has none, as those of earlier versions. */
+/**
+ * Parses the signature on a comment's second line. Returns null for an unsigned comment, such as one from an earlier
+ * version of the action.
+ */
 export const signatureIn = (body: string): Signature | null => {
-  const [, cluster, commit, flow] = LINE.exec(body.split(/\r?\n/, 2)[1] ?? '') ?? [];
+  const [, cluster, commit, flow] = SIGNATURE_LINE_PATTERN.exec(body.split(/\r?\n/, 2)[1] ?? '') ?? [];
   return cluster === undefined || commit === undefined || flow === undefined ? null : { cluster, commit, flow };
 };
 
-interface Signed {
+interface SignedComment {
   readonly signature: Signature | null;
 }
 
-/** A cluster that is made anew for each run is another one each time: what it said of an earlier commit is over. */
-const isOver = (theirs: Signature, mine: Signature): boolean =>
-  theirs.flow === mine.flow && theirs.commit !== mine.commit;
+/**
+ * True if the same workflow wrote the comment for another commit, which makes it obsolete. A cluster that is recreated
+ * for each run gets a new hash each time.
+ */
+const isFromEarlierCommit = (otherSignature: Signature, ownSignature: Signature): boolean =>
+  otherSignature.flow === ownSignature.flow && otherSignature.commit !== ownSignature.commit;
 
 /**
- * The comment that a run may write on; null: it needs one of its own. A run that does not know its cluster keeps off what
- * was said of the same commit. `kept`: the one that it wrote on, as it is now. Who finds another cluster on that takes none
- * that is over: it may be the one that is over.
+ * Selects the comment that this run may edit. Returns null if the run must create a new one.
+ *
+ * A run with an unknown cluster does not edit comments about the same commit. `currentComment` is the latest state of
+ * the comment that this run last wrote. If another cluster has taken it over, no obsolete comment is reused, because
+ * that comment itself may look obsolete.
  */
-export const ownAmong = <Comment extends Signed>(
+export const ownAmong = <Comment extends SignedComment>(
   comments: readonly Comment[],
-  mine: Signature,
-  kept: Comment | null,
+  ownSignature: Signature,
+  currentComment: Comment | null,
 ): Comment | null => {
-  if (kept !== null && (kept.signature === null || kept.signature.cluster === mine.cluster)) return kept;
-  if (mine.cluster === null) return comments.find(({ signature }) => signature?.commit !== mine.commit) ?? null;
+  if (
+    currentComment !== null &&
+    (currentComment.signature === null || currentComment.signature.cluster === ownSignature.cluster)
+  )
+    return currentComment;
+  if (ownSignature.cluster === null)
+    return comments.find(({ signature }) => signature?.commit !== ownSignature.commit) ?? null;
   return (
-    comments.find(({ signature }) => signature?.cluster === mine.cluster) ??
+    comments.find(({ signature }) => signature?.cluster === ownSignature.cluster) ??
     comments.find(({ signature }) => signature === null) ??
-    comments.find(({ signature }) => kept === null && signature !== null && isOver(signature, mine)) ??
+    comments.find(
+      ({ signature }) => currentComment === null && signature !== null && isFromEarlierCommit(signature, ownSignature),
+    ) ??
     null
   );
 };
 
-/** A comment with which another cluster reports on the same Deployment, as far as can be told; null: there is none. */
-export const othersAmong = <Comment extends Signed>(comments: readonly Comment[], mine: Signature): Comment | null =>
-  mine.cluster === null
+/**
+ * Finds a current comment that another cluster wrote about the same Deployment. Returns null if none can be identified.
+ */
+export const othersAmong = <Comment extends SignedComment>(
+  comments: readonly Comment[],
+  ownSignature: Signature,
+): Comment | null =>
+  ownSignature.cluster === null
     ? null
     : (comments.find(
-        ({ signature }) => signature !== null && signature.cluster !== mine.cluster && !isOver(signature, mine),
+        ({ signature }) =>
+          signature !== null &&
+          signature.cluster !== ownSignature.cluster &&
+          !isFromEarlierCommit(signature, ownSignature),
       ) ?? null);

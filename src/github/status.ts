@@ -21,79 +21,86 @@ export interface StatusOptions extends ClusterSnapshot {
   readonly warn: (text: string) => void;
 }
 
-type State = 'pending' | 'success' | 'failure' | 'error';
+type CommitState = 'pending' | 'success' | 'failure' | 'error';
 
-interface Statement {
+interface StatusUpdate {
   readonly place: RunContext;
   readonly target: ReportTarget;
-  readonly status: { readonly state: State; readonly description: string };
-  /** Nothing of this run comes after it. */
+  readonly status: { readonly state: CommitState; readonly description: string };
+  /** True for this run's final update of the commit status. */
   readonly isLast: boolean;
 }
 
-/** The first line of the report as a commit status on the commit that people look at. */
+/**
+ * Creates the reporter that publishes the report's headline as a commit status. For a pull request, the status is set
+ * on the head commit.
+ */
 export const createStatusReporter = (options: StatusOptions): Reporter => {
   const { client, warn } = options;
-  const trouble = createTrouble('set the commit status', 'statuses: write', warn);
-  const claim = createClaims(options);
-  let resolved: RunContext | null = null;
-  let written = '';
-  const write = async ({ place, target, status, isLast }: Statement): Promise<void> => {
+  const errors = createTrouble('set the commit status', 'statuses: write', warn);
+  const claimStatusName = createStatusNameClaimer(options);
+  let resolvedContext: RunContext | null = null;
+  let lastWrittenKey = '';
+  const write = async ({ place, target, status, isLast }: StatusUpdate): Promise<void> => {
     const key = JSON.stringify([place.sha, contextOf(target), status]);
-    if (trouble.isHopeless() || key === written) return;
-    if (place === options.context) resolved ??= await resolveContext(client, place);
-    const { repository, sha, runUrl } = (place === options.context ? resolved : null) ?? place;
+    if (errors.isHopeless() || key === lastWrittenKey) return;
+    if (place === options.context) resolvedContext ??= await resolveContext(client, place);
+    const { repository, sha, runUrl } = (place === options.context ? resolvedContext : null) ?? place;
     if (repository === null || sha === null) return;
     const commit = { owner: repository.owner, repo: repository.name, sha };
-    const { context, mark, taken } = await claim(commit, target, isLast);
-    const answer = await client.call('POST /repos/{owner}/{repo}/statuses/{sha}', {
+    const { context, mark, taken } = await claimStatusName(commit, target, isLast);
+    const response = await client.call('POST /repos/{owner}/{repo}/statuses/{sha}', {
       ...commit,
       ...status,
       context,
-      ...(runUrl === null ? {} : { target_url: withMark(runUrl, mark) }),
+      ...(runUrl === null ? {} : { target_url: withClusterIdFragment(runUrl, mark) }),
     });
-    if (!answer.ok) return trouble.meet(answer.problem);
-    written = key;
+    if (!response.ok) return errors.meet(response.problem);
+    lastWrittenKey = key;
     if (taken !== null) await options.met({ kind: 'status', deployment: nameOf(target), taken, own: context });
   };
-  const submitOn = perPlace(write);
-  const show = async (situation: Situation): Promise<void> => {
-    const state = stateOf(situation);
-    const place = placeOf(situation, options.context);
+  const getSubmitter = createWriterPerStatus(write);
+  const updateStatus = async (subject: Situation): Promise<void> => {
+    const state = toCommitState(subject);
+    const place = placeOf(subject, options.context);
     if (state === null || place === null) return;
-    const target = targetOf(situation, options.target);
-    const description = statusText(statusDescription(situation, options.now(), options.target.cluster));
-    const isLast = situation.kind !== 'running';
-    await submitOn(`${place.sha} ${contextOf(target)}`)({ place, target, status: { state, description }, isLast });
+    const target = targetOf(subject, options.target);
+    const description = statusText(statusDescription(subject, options.now(), options.target.cluster));
+    const isLast = subject.kind !== 'running';
+    await getSubmitter(`${place.sha} ${contextOf(target)}`)({ place, target, status: { state, description }, isLast });
   };
   return {
     name: 'commit status',
-    // A rollout that a sweep or another release ends is reported by this alone: the run concludes something else.
-    report: (rollout) => show(situationOf(rollout)),
-    conclude: (outcome) => show(outcome),
+    // A rollout that a sweep or another release ends gets its final status only from this call, because the run
+    // concludes with a different outcome.
+    report: (rollout) => updateStatus(situationOf(rollout)),
+    conclude: (outcome) => updateStatus(outcome),
   };
 };
 
-type Submit = (statement: Statement) => Promise<void>;
+type SubmitUpdate = (update: StatusUpdate) => Promise<void>;
 
-/** Of each place the last word counts: a rollout that replaces another must not swallow its end. */
-const perPlace = (write: Submit): ((where: string) => Submit) => {
-  const submits = new Map<string, Submit>();
-  return (where) => {
-    const submit = submits.get(where) ?? latestOnly(write);
-    submits.set(where, submit);
+/**
+ * Coalesces updates separately for each commit and status name, so that a new rollout does not discard the final status
+ * of the rollout that it replaces.
+ */
+const createWriterPerStatus = (write: SubmitUpdate): ((statusKey: string) => SubmitUpdate) => {
+  const submitters = new Map<string, SubmitUpdate>();
+  return (statusKey) => {
+    const submit = submitters.get(statusKey) ?? latestOnly(write);
+    submitters.set(statusKey, submit);
     return submit;
   };
 };
 
 /**
- * null: no statement about the commit. A plan releases nothing, and a run that found the lock held would overwrite what
- * the run that holds it says.
+ * Returns null if the run should set no commit status. A plan releases nothing, and a run that found the lock held
+ * would overwrite the status of the lock's holder.
  */
-const stateOf = (situation: Situation): State | null => {
-  if (situation.kind === 'running') return 'pending';
-  if (situation.kind === 'rejected' && situation.reason.code === 'lock-held') return null;
-  switch (statusOf(situation)) {
+const toCommitState = (subject: Situation): CommitState | null => {
+  if (subject.kind === 'running') return 'pending';
+  if (subject.kind === 'rejected' && subject.reason.code === 'lock-held') return null;
+  switch (statusOf(subject)) {
     case 'promoted':
     case 'unchanged':
       return 'success';
@@ -111,82 +118,98 @@ const stateOf = (situation: Situation): State | null => {
   }
 };
 
-/** A commit status, read back. Whoever may write to the repository may have written it. */
+/** A commit status as read from GitHub. Any user with write access to the repository may have written it. */
 export interface CommitStatusRead {
-  /** Rises with each that is written. */
+  /** GitHub's id for the status. A newer status has a higher id. */
   readonly id: number;
   readonly context: string;
   readonly standing: ControllerStatus;
   readonly text: string;
   readonly runUrl: string | null;
-  /** ISO 8601. */
+  /** The time at which the status was created, in ISO 8601. */
   readonly at: string | null;
 }
 
-/** Four states tell too little, and a status has no other place: what is behind `#` changes nothing of where the link leads. */
+/**
+ * Stores the release's exact status in the URL fragment, which does not change the link's target. GitHub's four commit
+ * states are too coarse, and a status has no other field for it.
+ */
 export const withStatus = (runUrl: string, standing: ControllerStatus): string => `${runUrl}#${standing}`;
 
-/** Of a status that does not name it. */
-const standingBy = (state: string | null, text: string): ControllerStatus => {
+/**
+ * Infers the release's status from the state and the description, for a commit status whose URL has no status fragment.
+ */
+const inferStatusFromCommitState = (state: string | null, text: string): ControllerStatus => {
   if (state === 'success') return 'done';
   if (state === 'error') return 'halted';
   return state === 'failure' ? failureIn(text) : 'running';
 };
 
 export const statusSeen = (status: unknown): CommitStatusRead => {
-  const [runUrl = null, word] = textAt(status, 'target_url')?.split('#') ?? [];
+  const [runUrl = null, fragment] = textAt(status, 'target_url')?.split('#') ?? [];
   const state = textAt(status, 'state');
   const text = withoutSubject(textAt(status, 'description') ?? '');
   return {
     id: numberAt(status, 'id') ?? 0,
     context: textAt(status, 'context') ?? '',
-    standing: WORST_FIRST.find((one) => one === word && STANDINGS[one].state === state) ?? standingBy(state, text),
+    standing:
+      WORST_FIRST.find((candidate) => candidate === fragment && STANDINGS[candidate].state === state) ??
+      inferStatusFromCommitState(state, text),
     text,
     runUrl,
     at: textAt(status, 'created_at'),
   };
 };
 
-const PAGE = 100;
-const PAGES = 30;
+const PAGE_SIZE = 100;
+const MAX_PAGES = 30;
 
-// @octokit/openapi 23.0.2: repos/get-combined-status-for-ref, repos/list-commit-statuses-for-ref
-const ROUTES = {
+// Source: repos/get-combined-status-for-ref and repos/list-commit-statuses-for-ref in @octokit/openapi 23.0.2.
+const STATUS_LIST_ROUTES = {
   latest: 'GET /repos/{owner}/{repo}/commits/{ref}/status',
   all: 'GET /repos/{owner}/{repo}/commits/{ref}/statuses',
 } as const;
 
-/** The `latest` of each name, or `all` that were ever written, the newest first. */
+/**
+ * Fetches a commit's statuses. `latest` returns the newest status of each name, and `all` returns the whole history,
+ * newest first.
+ */
 export const readStatuses = async (
   client: GitHubClient,
   { owner, repo, sha }: Commit,
-  which: keyof typeof ROUTES,
+  scope: keyof typeof STATUS_LIST_ROUTES,
 ): Promise<Result<readonly CommitStatusRead[], GitHubProblem>> => {
-  const found: CommitStatusRead[] = [];
-  for (let page = 1; page <= PAGES; page += 1) {
-    const answer = await client.call(ROUTES[which], { owner, repo, ref: sha, per_page: PAGE, page });
-    if (!answer.ok) return answer;
-    const statuses = listOf(which === 'all' ? answer.value : field(answer.value, 'statuses'));
-    found.push(...statuses.map(statusSeen));
-    if (statuses.length < PAGE) break;
+  const allStatuses: CommitStatusRead[] = [];
+  for (let page = 1; page <= MAX_PAGES; page += 1) {
+    const response = await client.call(STATUS_LIST_ROUTES[scope], { owner, repo, ref: sha, per_page: PAGE_SIZE, page });
+    if (!response.ok) return response;
+    const statuses = listOf(scope === 'all' ? response.value : field(response.value, 'statuses'));
+    allStatuses.push(...statuses.map(statusSeen));
+    if (statuses.length < PAGE_SIZE) break;
   }
-  return ok(found);
+  return ok(allStatuses);
 };
 
-/** GitHub refuses a `context` of more than 255 characters. */
-const LONGEST = 200;
+/** GitHub rejects a commit status whose name (`context`) has more than 255 characters. */
+const MAX_STATUS_NAME_LENGTH = 200;
 
-/** No name of Kubernetes has a bracket: what stands in them is the cluster, as GitHub writes the jobs of a matrix. */
-const inBrackets = (target: ReportTarget, cluster: string | null): string => {
+/**
+ * The cluster follows in parentheses, as in the names of GitHub's matrix jobs. Kubernetes names cannot contain
+ * parentheses, so the name is unambiguous.
+ */
+const formatStatusNameWithCluster = (target: ReportTarget, cluster: string | null): string => {
   const name = ['canary-rollout', target.namespace, target.deployment].filter((part) => part !== null).join('/');
-  const end = cluster === null ? '' : ` (${plain(cluster, 80)})`;
-  return `${plain(name, LONGEST - end.length)}${end}`;
+  const clusterSuffix = cluster === null ? '' : ` (${plain(cluster, 80)})`;
+  return `${plain(name, MAX_STATUS_NAME_LENGTH - clusterSuffix.length)}${clusterSuffix}`;
 };
 
-/** The name of the commit status. */
-export const contextOf = (target: ReportTarget): string => inBrackets(target, target.cluster ?? null);
+/** Builds the name (`context`) of the commit status, such as `canary-rollout/shop/checkout (eu-west)`. */
+export const contextOf = (target: ReportTarget): string => formatStatusNameWithCluster(target, target.cluster ?? null);
 
-/** What the name of a status is about; null: it is none of ours, or names no namespace. */
+/**
+ * Reads the namespace, Deployment and cluster from a commit status name. Returns null if the status is not from this
+ * action, or has no namespace.
+ */
 export const targetIn = (context: string): ReportTarget | null => {
   const [, namespace, deployment, cluster] =
     /^canary-rollout\/([a-z0-9-]+)\/([a-z0-9][a-z0-9.…-]*)(?: \((.+)\))?$/.exec(context) ?? [];
@@ -194,15 +217,18 @@ export const targetIn = (context: string): ReportTarget | null => {
   return { namespace, deployment, ...(cluster === undefined ? {} : { cluster }) };
 };
 
-/** A status has no other place for it: the part behind `#` changes nothing of where the link leads. */
-const withMark = (runUrl: string, mark: string | null): string =>
-  mark === null ? runUrl : `${runUrl}#cluster-${mark}`;
+/**
+ * Stores the cluster's hash in the URL fragment, which does not change the link's target. A commit status has no other
+ * field for it.
+ */
+const withClusterIdFragment = (runUrl: string, clusterId: string | null): string =>
+  clusterId === null ? runUrl : `${runUrl}#cluster-${clusterId}`;
 
-interface Claimed {
+interface StatusNameClaim {
   readonly context: string;
-  /** To be put on the status; null: the cluster has a name, or cannot be told from others. */
+  /** The cluster hash to add to the status URL. Null if the cluster has a name or cannot be identified. */
   readonly mark: string | null;
-  /** The name that it would have, if another cluster did not have it; null: it has that one. */
+  /** The default status name, if another cluster already uses it. Null if this cluster uses the default name. */
   readonly taken: string | null;
 }
 
@@ -212,50 +238,56 @@ export interface Commit {
   readonly sha: string;
 }
 
-/** Of a run before its last word: two jobs that began together may have taken the same name. */
-const LOOKS = 2;
+/**
+ * A run checks the owner of its status name this many times, and again before its final update. Two jobs that started
+ * together may have claimed the same name.
+ */
+const INITIAL_LOOKUP_COUNT = 2;
 
 /**
- * Without names, the same Deployment in two clusters would have one status on a commit, and the last word would cover the
- * other. Whoever finds the status marked by another cluster takes one of its own, and keeps it. `isLast`: nothing of this run
- * comes after it. Not looked for each time, because all releases of a repository share GitHub's limit of requests.
+ * Two unnamed clusters with the same Deployment would share one commit status, and overwrite each other's result. A run
+ * that finds another cluster's hash on the status switches to a name of its own, and keeps it.
+ *
+ * The owner is not checked before every update, because all releases of a repository share the GitHub rate limit.
+ * `isLast` is true for the run's final update.
  */
-const createClaims = (
+const createStatusNameClaimer = (
   options: Pick<ClusterSnapshot, 'clusterMark'> & { readonly client: GitHubClient },
-): ((commit: Commit, target: ReportTarget, isLast: boolean) => Promise<Claimed>) => {
-  const known = new Map<string, { readonly claimed: Claimed; readonly looks: number }>();
+): ((commit: Commit, target: ReportTarget, isLast: boolean) => Promise<StatusNameClaim>) => {
+  const claims = new Map<string, { readonly claimed: StatusNameClaim; readonly looks: number }>();
   return async (commit, target, isLast) => {
     const context = contextOf(target);
     const key = `${commit.sha} ${context}`;
-    const { claimed, looks } = known.get(key) ?? { claimed: null, looks: 0 };
-    if (claimed !== null && (claimed.taken !== null || (looks >= LOOKS && !isLast))) return claimed;
+    const { claimed, looks } = claims.get(key) ?? { claimed: null, looks: 0 };
+    if (claimed !== null && (claimed.taken !== null || (looks >= INITIAL_LOOKUP_COUNT && !isLast))) return claimed;
     const isNamed = target.cluster !== undefined || target.namespace === null;
     const mark = isNamed ? null : await options.clusterMark(target.namespace);
     if (mark === null) return { context, mark, taken: null };
-    const isTaken = await isOfOther(options.client, commit, context, mark);
-    const found = isTaken
-      ? { context: inBrackets(target, `cluster ${mark}`), mark, taken: context }
+    const isTaken = await isStatusOwnedByOtherCluster(options.client, commit, context, mark);
+    const newClaim = isTaken
+      ? { context: formatStatusNameWithCluster(target, `cluster ${mark}`), mark, taken: context }
       : { context, mark, taken: null };
-    known.set(key, { claimed: found, looks: looks + 1 });
-    return found;
+    claims.set(key, { claimed: newClaim, looks: looks + 1 });
+    return newClaim;
   };
 };
 
 /**
- * Reading needs no more than `statuses: write`; what cannot be read is written as if nobody else were there.
+ * Reading commit statuses needs no permission beyond `statuses: write`. If the read fails, the status is assumed to
+ * have no other owner.
  * https://docs.github.com/en/rest/commits/statuses#get-the-combined-status-for-a-specific-reference
  */
-const isOfOther = async (
+const isStatusOwnedByOtherCluster = async (
   client: GitHubClient,
   { owner, repo, sha }: Commit,
   context: string,
-  mark: string,
+  clusterId: string,
 ): Promise<boolean> => {
-  // The latest status of each name.
+  // This endpoint returns the latest status of each name.
   const route = 'GET /repos/{owner}/{repo}/commits/{ref}/status';
-  const answer = await client.call(route, { owner, repo, ref: sha, per_page: 100 });
-  const statuses = answer.ok ? listOf(field(answer.value, 'statuses')) : [];
+  const response = await client.call(route, { owner, repo, ref: sha, per_page: 100 });
+  const statuses = response.ok ? listOf(field(response.value, 'statuses')) : [];
   const latest = statuses.find((status) => textAt(status, 'context') === context);
-  const other = /#cluster-([0-9a-f]{10})$/.exec(textAt(latest, 'target_url') ?? '')?.[1];
-  return other !== undefined && other !== mark;
+  const ownerClusterId = /#cluster-([0-9a-f]{10})$/.exec(textAt(latest, 'target_url') ?? '')?.[1];
+  return ownerClusterId !== undefined && ownerClusterId !== clusterId;
 };

@@ -1,107 +1,118 @@
 import type { Ms } from '../util/units.ts';
 
 export interface WaitLimits {
-  /** An answer that nobody waits for may take so long. */
+  /** The timeout of a background request, which does not block the job. */
   readonly unawaitedMs: Ms;
-  /** One that somebody waits for: a slow GitHub takes two to three seconds. */
+  /** The timeout of a request that blocks the job. GitHub takes two to three seconds when it is slow. */
   readonly answerMs: Ms;
-  /** All that a job may wait for a GitHub that says nothing. */
+  /** The total time for which a job may be blocked without any response from GitHub. */
   readonly silenceMs: Ms;
-  /** What is left of that for the next request when one from before is given up: GitHub may be back. */
+  /**
+   * The part of `silenceMs` that is reserved for the next request when an earlier background request times out, because
+   * GitHub may have recovered.
+   */
   readonly nextMs: Ms;
 }
 
 export const WAIT_LIMITS: WaitLimits = { unawaitedMs: 10_000, answerMs: 3_500, silenceMs: 4_500, nextMs: 1_000 };
 
 /**
- * How long GitHub is waited for. During a rollout nobody does, so that its answers may take their time. Before and after it
- * the job stands still: each request is bounded then, and so is the silence of all of them together, over the whole job.
- * Whatever GitHub answers ends the silence. Who may steer or release is not asked in that time: without an answer nothing is
- * done, and an `abort` must not be refused because GitHub is slow.
+ * Limits how long the job waits for GitHub. During a rollout, requests run in the background and may be slow. Before
+ * and after it they block the job, so each request has a short timeout, and the total time without a response is
+ * limited too. Any response resets that total.
+ *
+ * Authorisation checks do not run under the short limits. They fail without a response, and an `abort` must not be
+ * refused because GitHub is slow.
  */
 export interface Waits {
-  /** The job stands still until `work` is over. */
+  /** Runs `work` with the short timeouts, because the job is blocked until it finishes. */
   during<Value>(work: () => Promise<Value>): Promise<Value>;
   isAwaited(): boolean;
-  /** One request, whose signal fires when it has taken too long. */
+  /** Sends one request, with a signal that aborts when the request times out. */
   request<Value>(send: (signal: AbortSignal) => Promise<Value>): Promise<Value>;
   answered(): void;
-  /** How long the job has stood still since GitHub last said anything. */
+  /** Returns how long the job has been blocked since GitHub's last response. */
   silentMs(): Ms;
 }
 
-interface Request {
+interface PendingRequest {
   readonly sentAt: Ms;
   readonly stop: AbortController;
-  /** Nobody waited yet when it was sent. */
+  /** True if the request was sent before the job became blocked on GitHub. */
   isEarlier: boolean;
   timer: NodeJS.Timeout | undefined;
 }
 
 export const createWaits = (limits: WaitLimits = WAIT_LIMITS, now: () => Ms = () => performance.now()): Waits => {
-  const requests = new Set<Request>();
-  let awaiting = 0;
+  const requests = new Set<PendingRequest>();
+  let blockedCallerCount = 0;
   let silentMs = 0;
   let countedUntil = now();
-  const count = (): void => {
+  const accumulateBlockedTime = (): void => {
     const at = now();
-    if (awaiting > 0 && requests.size > 0) silentMs += at - countedUntil;
+    if (blockedCallerCount > 0 && requests.size > 0) silentMs += at - countedUntil;
     countedUntil = at;
   };
-  const endOf = ({ sentAt, isEarlier }: Request): Ms => {
-    if (awaiting === 0) return sentAt + limits.unawaitedMs;
-    const left = limits.silenceMs - silentMs - (isEarlier ? limits.nextMs : 0);
-    return Math.min(sentAt + limits.answerMs, countedUntil + left);
+  const computeDeadline = ({ sentAt, isEarlier }: PendingRequest): Ms => {
+    if (blockedCallerCount === 0) return sentAt + limits.unawaitedMs;
+    const remainingMs = limits.silenceMs - silentMs - (isEarlier ? limits.nextMs : 0);
+    return Math.min(sentAt + limits.answerMs, countedUntil + remainingMs);
   };
-  const schedule = (request: Request): void => {
+  const scheduleTimeout = (request: PendingRequest): void => {
     clearTimeout(request.timer);
-    const end = endOf(request);
-    const giveUp = (): void => request.stop.abort(new DOMException(textOf(end - request.sentAt), 'TimeoutError'));
-    request.timer = setTimeout(giveUp, Math.max(0, end - now()));
+    const deadline = computeDeadline(request);
+    const giveUp = (): void =>
+      request.stop.abort(new DOMException(describeTimeout(deadline - request.sentAt), 'TimeoutError'));
+    request.timer = setTimeout(giveUp, Math.max(0, deadline - now()));
   };
-  /** Counts what was so until now, changes it, and gives every request its new end. */
-  const change = (act: () => void): void => {
-    count();
-    act();
-    for (const request of requests) schedule(request);
+  /** Records the blocked time so far, applies the change, and recomputes the deadline of every pending request. */
+  const updateAndReschedule = (applyChange: () => void): void => {
+    accumulateBlockedTime();
+    applyChange();
+    for (const request of requests) scheduleTimeout(request);
   };
   return {
-    isAwaited: () => awaiting > 0,
+    isAwaited: () => blockedCallerCount > 0,
     silentMs: () => {
-      count();
+      accumulateBlockedTime();
       return silentMs;
     },
     answered: () =>
-      change(() => {
+      updateAndReschedule(() => {
         silentMs = 0;
       }),
     during: async (work) => {
-      change(() => {
+      updateAndReschedule(() => {
         for (const request of requests) request.isEarlier = true;
-        awaiting += 1;
+        blockedCallerCount += 1;
       });
       try {
         return await work();
       } finally {
-        change(() => {
-          awaiting -= 1;
+        updateAndReschedule(() => {
+          blockedCallerCount -= 1;
         });
       }
     },
     request: async (send) => {
-      const request: Request = { sentAt: now(), stop: new AbortController(), isEarlier: false, timer: undefined };
-      change(() => requests.add(request));
+      const request: PendingRequest = {
+        sentAt: now(),
+        stop: new AbortController(),
+        isEarlier: false,
+        timer: undefined,
+      };
+      updateAndReschedule(() => requests.add(request));
       try {
         return await send(request.stop.signal);
       } finally {
         clearTimeout(request.timer);
-        change(() => requests.delete(request));
+        updateAndReschedule(() => requests.delete(request));
       }
     },
   };
 };
 
-const textOf = (waitedMs: Ms): string =>
-  waitedMs <= 0 ? 'skipped after an earlier request timed out' : `no response within ${round(waitedMs)}s`;
+const describeTimeout = (waitedMs: Ms): string =>
+  waitedMs <= 0 ? 'skipped after an earlier request timed out' : `no response within ${toRoundedSeconds(waitedMs)}s`;
 
-const round = (ms: Ms): number => Math.round(ms / 100) / 10;
+const toRoundedSeconds = (ms: Ms): number => Math.round(ms / 100) / 10;

@@ -6,226 +6,260 @@ import type { Result } from '../util/units.ts';
 import { type GitHubClient, type GitHubProblem, isEnterpriseServer, isTransient, problemText } from './client.ts';
 import { field, numberAt, textAt } from './json.ts';
 
-type Call = GitHubClient['call'];
+type GitHubCall = GitHubClient['call'];
 
-const ROUTE = 'POST /repos/{owner}/{repo}/actions/workflows/{workflow_id}/dispatches';
+const DISPATCH_ROUTE = 'POST /repos/{owner}/{repo}/actions/workflows/{workflow_id}/dispatches';
 
 /**
- * Starts a workflow with the inputs that its file declares. The file is read before each dispatch, which is free while it
- * does not change. GitHub refuses what it does not know and names it, and it is left out from then on:
- * - `return_run_details`, which names the run, on Enterprise Servers up to 3.19: `"return_run_details" is not a permitted
- *   key.` (benc-uk/workflow-dispatch#86). github/rest-api-description has it for github.com since 2026-02.
- * - inputs of a workflow whose file cannot be read: `Unexpected inputs provided: ["weight"]` (Codex-/return-dispatch#188).
+ * Starts a workflow with the inputs that its file declares. The file is read before each dispatch, which does not count
+ * against the rate limit while it is unchanged. If GitHub rejects an unknown parameter, it is omitted from then on:
+ * - `return_run_details`, which returns the run's id, on Enterprise Server up to 3.19: `"return_run_details" is not a
+ * permitted key.` (benc-uk/workflow-dispatch#86). github/rest-api-description lists it for github.com since 2026-02.
+ * - Inputs of a workflow whose file cannot be read: `Unexpected inputs provided: ["weight"]`
+ * (Codex-/return-dispatch#188).
  */
-const createDispatcher = (
-  call: Call,
-  inputsOf: Finder['inputsOf'],
-): ((question: WorkflowQuestion) => ReturnType<Call>) => {
+const createWorkflowDispatcher = (
+  call: GitHubCall,
+  fetchDeclaredInputs: WorkflowFinder['inputsOf'],
+): ((request: WorkflowQuestion) => ReturnType<GitHubCall>) => {
   let hasRunDetails = true;
-  const learned = new Map<string, readonly string[]>();
+  const acceptedInputsByFile = new Map<string, readonly string[]>();
   return async ({ file, ref, inputs }) => {
-    const declared = learned.get(file) ?? (await inputsOf(file, ref));
-    let names = Object.keys(inputs).filter((name) => declared?.includes(name) ?? true);
+    const declaredInputs = acceptedInputsByFile.get(file) ?? (await fetchDeclaredInputs(file, ref));
+    let names = Object.keys(inputs).filter((name) => declaredInputs?.includes(name) ?? true);
     for (;;) {
       const details = hasRunDetails ? { return_run_details: true } : null;
-      const given = Object.fromEntries(names.map((name) => [name, inputs[name]]));
-      const sent = await call(ROUTE, { workflow_id: file, ref, inputs: given, ...details });
-      if (sent.ok || sent.problem.kind !== 'invalid') return sent;
-      const { message } = sent.problem;
+      const sentInputs = Object.fromEntries(names.map((name) => [name, inputs[name]]));
+      const response = await call(DISPATCH_ROUTE, { workflow_id: file, ref, inputs: sentInputs, ...details });
+      if (response.ok || response.problem.kind !== 'invalid') return response;
+      const { message } = response.problem;
       if (details !== null && message.includes('return_run_details')) hasRunDetails = false;
       else if (names.length > 0 && /unexpected inputs/i.test(message)) {
-        const accepted = names.filter((name) => !message.includes(`"${name}"`));
-        names = accepted.length === names.length ? [] : accepted;
-        learned.set(file, names);
-      } else return sent;
+        const acceptedNames = names.filter((name) => !message.includes(`"${name}"`));
+        names = acceptedNames.length === names.length ? [] : acceptedNames;
+        acceptedInputsByFile.set(file, names);
+      } else return response;
     }
   };
 };
 
-export interface WorkflowsOptions extends FinderOptions {
-  /** `GITHUB_SERVER_URL`, where people read. */
+export interface WorkflowsOptions extends WorkflowFinderOptions {
+  /** The value of `GITHUB_SERVER_URL`, used for links to workflow runs. */
   readonly serverUrl: string;
 }
 
-const OF_WORKFLOW = '/repos/{owner}/{repo}/actions/workflows/{workflow_id}';
-const OF_RUN = '/repos/{owner}/{repo}/actions/runs/{run_id}';
+const WORKFLOW_PATH = '/repos/{owner}/{repo}/actions/workflows/{workflow_id}';
+const RUN_PATH = '/repos/{owner}/{repo}/actions/runs/{run_id}';
 
 export const PERMISSION = 'actions: write';
 
-/** What keeps a run from running: github/docs@1509b28, workflow-run-statuses.md. */
-const WAITS: Readonly<Record<string, string>> = {
+/**
+ * The reason why a workflow run has not started, for each run status. Source: github/docs@1509b28,
+ * workflow-run-statuses.md.
+ */
+const WAIT_REASONS_BY_STATUS: Readonly<Record<string, string>> = {
   requested: 'it is waiting for a runner',
   queued: 'it is waiting for a runner',
   pending: 'it is queued behind another run in its concurrency group',
   waiting: 'it is waiting for an approval or another protection rule of its environment',
 };
 
-const NOT_SHOWN = 'its run was not found, because no run has the input check-id in its run-name';
+const RUN_NOT_FOUND_REASON = 'its run was not found, because no run has the input check-id in its run-name';
 
 export const createWorkflows = (options: WorkflowsOptions): Workflows => {
   const { client, repository, serverUrl, apiUrl } = options;
   const { owner, name } = repository;
   const call = (route: string, parameters: Readonly<Record<string, unknown>>): ReturnType<GitHubClient['call']> =>
     client.call(route, { owner, repo: name, ...parameters });
-  const pageOf = (id: number): WorkflowRun => ({ id, url: `${serverUrl}/${owner}/${name}/actions/runs/${id}` });
+  const toWorkflowRun = (id: number): WorkflowRun => ({ id, url: `${serverUrl}/${owner}/${name}/actions/runs/${id}` });
 
-  const stateOf = (run: unknown): WorkflowOutcome => {
-    const page = pageOf(numberAt(run, 'id') ?? 0);
+  const parseRunOutcome = (run: unknown): WorkflowOutcome => {
+    const workflowRun = toWorkflowRun(numberAt(run, 'id') ?? 0);
     const status = textAt(run, 'status') ?? '';
     return status === 'completed'
-      ? { kind: 'over', run: page, conclusion: textAt(run, 'conclusion') ?? '' }
-      : { kind: 'running', run: page, waitsFor: WAITS[status] ?? null };
+      ? { kind: 'over', run: workflowRun, conclusion: textAt(run, 'conclusion') ?? '' }
+      : { kind: 'running', run: workflowRun, waitsFor: WAIT_REASONS_BY_STATUS[status] ?? null };
   };
 
-  /** The run that has the question's id in its name. Another one may test another canary, whatever else fits. */
-  const seek = async ({ file, id }: WorkflowQuestion): Promise<Result<WorkflowOutcome | null, GitHubProblem>> => {
-    const listed = await call(`GET ${OF_WORKFLOW}/runs`, {
+  /**
+   * Finds the workflow run whose name contains the request's id. Any other run may be testing a different canary, even
+   * if everything else matches.
+   */
+  const findRunByCheckId = async ({
+    file,
+    id,
+  }: WorkflowQuestion): Promise<Result<WorkflowOutcome | null, GitHubProblem>> => {
+    const listing = await call(`GET ${WORKFLOW_PATH}/runs`, {
       workflow_id: file,
       event: 'workflow_dispatch',
       per_page: 100,
     });
-    if (!listed.ok) return listed;
-    const runs = listOf(field(listed.value, 'workflow_runs'));
-    const own = runs.find((run) => (textAt(run, 'display_title') ?? '').split(/[^\w-]+/).includes(id));
-    return { ok: true, value: own === undefined ? null : stateOf(own) };
+    if (!listing.ok) return listing;
+    const runs = listOf(field(listing.value, 'workflow_runs'));
+    const matchingRun = runs.find((run) => (textAt(run, 'display_title') ?? '').split(/[^\w-]+/).includes(id));
+    return { ok: true, value: matchingRun === undefined ? null : parseRunOutcome(matchingRun) };
   };
 
-  const look = async (question: WorkflowQuestion, run: WorkflowRun | null): Promise<WorkflowOutcome> => {
+  const pollRun = async (request: WorkflowQuestion, run: WorkflowRun | null): Promise<WorkflowOutcome> => {
     if (run === null) {
-      const found = await seek(question);
-      if (!found.ok) return unasked(found.problem);
-      return found.value ?? { kind: 'running', run: null, waitsFor: NOT_SHOWN };
+      const lookup = await findRunByCheckId(request);
+      if (!lookup.ok) return buildRequestFailedOutcome(lookup.problem);
+      return lookup.value ?? { kind: 'running', run: null, waitsFor: RUN_NOT_FOUND_REASON };
     }
-    const read = await call(`GET ${OF_RUN}`, { run_id: run.id });
-    return read.ok ? stateOf(read.value) : unasked(read.problem);
+    const response = await call(`GET ${RUN_PATH}`, { run_id: run.id });
+    return response.ok ? parseRunOutcome(response.value) : buildRequestFailedOutcome(response.problem);
   };
 
-  const { inputsOf, ...finder } = createFinder(options);
-  const dispatch = createDispatcher(call, inputsOf);
-  /** By workflow, the question of this job's last dispatch if GitHub confirmed it: a later question has no run yet. */
-  const confirmed = new Map<string, string>();
+  const { inputsOf: fetchDeclaredInputs, ...finder } = createWorkflowFinder(options);
+  const dispatch = createWorkflowDispatcher(call, fetchDeclaredInputs);
+  /**
+   * Maps each workflow file to the id of this job's last dispatch, if GitHub confirmed it. A request with a different
+   * id cannot have a run yet.
+   */
+  const lastConfirmedIds = new Map<string, string>();
 
   return {
     ...finder,
     needsRunName: isEnterpriseServer(apiUrl),
-    look,
-    start: async (question) => {
-      // An answer may have been lost, or the runner that waited for it.
-      const isNew = (confirmed.get(question.file) ?? question.id) !== question.id;
-      confirmed.delete(question.file);
-      const found = isNew ? null : await seek(question);
-      if (found?.ok === true && found.value !== null) return found.value;
-      if (found?.ok === false && isTransient(found.problem)) return unasked(found.problem);
-      const sent = await dispatch(question);
-      if (!sent.ok) return { ...unasked(sent.problem), final: !isTransient(sent.problem) };
-      confirmed.set(question.file, question.id);
-      const id = numberAt(sent.value, 'workflow_run_id');
-      return { kind: 'running', run: id === null ? null : pageOf(id), waitsFor: null };
+    look: pollRun,
+    start: async (request) => {
+      // The workflow may already be running, if the response to an earlier dispatch was lost or its runner died.
+      const isNew = (lastConfirmedIds.get(request.file) ?? request.id) !== request.id;
+      lastConfirmedIds.delete(request.file);
+      const lookup = isNew ? null : await findRunByCheckId(request);
+      if (lookup?.ok === true && lookup.value !== null) return lookup.value;
+      if (lookup?.ok === false && isTransient(lookup.problem)) return buildRequestFailedOutcome(lookup.problem);
+      const response = await dispatch(request);
+      if (!response.ok)
+        return { ...buildRequestFailedOutcome(response.problem), final: !isTransient(response.problem) };
+      lastConfirmedIds.set(request.file, request.id);
+      const id = numberAt(response.value, 'workflow_run_id');
+      return { kind: 'running', run: id === null ? null : toWorkflowRun(id), waitsFor: null };
     },
-    cancel: async (question, run) => {
-      const found = run === null ? await look(question, null) : { run };
-      if (!('run' in found) || found.run === null) return { kind: 'cancelled' };
-      const cancelled = await call(`POST ${OF_RUN}/cancel`, { run_id: found.run.id });
-      // 409: it has ended by itself.
-      return cancelled.ok || cancelled.problem.status === 409 ? { kind: 'cancelled' } : unasked(cancelled.problem);
+    cancel: async (request, run) => {
+      const lookup = run === null ? await pollRun(request, null) : { run };
+      if (!('run' in lookup) || lookup.run === null) return { kind: 'cancelled' };
+      const response = await call(`POST ${RUN_PATH}/cancel`, { run_id: lookup.run.id });
+      // GitHub returns 409 if the workflow run has already finished.
+      return response.ok || response.problem.status === 409
+        ? { kind: 'cancelled' }
+        : buildRequestFailedOutcome(response.problem);
     },
   };
 };
 
-const unasked = (problem: GitHubProblem): Extract<WorkflowOutcome, { kind: 'unasked' }> => ({
+const buildRequestFailedOutcome = (problem: GitHubProblem): Extract<WorkflowOutcome, { kind: 'unasked' }> => ({
   kind: 'unasked',
   why: problemText(problem, PERMISSION),
   final: false,
   ...(problem.retryAt === undefined ? {} : { retryAt: problem.retryAt }),
 });
 
-interface FinderOptions {
+interface WorkflowFinderOptions {
   readonly client: GitHubClient;
   readonly apiUrl: string;
   readonly repository: { readonly owner: string; readonly name: string };
-  /** `ownRef`. */
+  /** The branch or tag of the current run, from `readDispatchableRef`. */
   readonly ref: string | null;
-  /** What the text of a workflow says; null: it is none. */
+  /** Parses the text of a workflow file. Returns null if the text is not a workflow. */
   readonly parse: (text: string) => WorkflowFile | null;
 }
 
-const FOLDER = '.github/workflows';
+const WORKFLOWS_FOLDER = '.github/workflows';
 
 /**
- * The branch or tag that this run is of, as a dispatch takes it. null where that is a pull request, in a merge queue or not:
- * GitHub starts nothing on `refs/pull/…`, and what a pull request changed must not decide about it.
- * github/docs@051718f, events-that-trigger-workflows.md
+ * Returns the current run's branch or tag, in the form that a workflow dispatch accepts. Returns null for a pull
+ * request or a merge queue. GitHub cannot dispatch on `refs/pull/…`, and a pull request must not be able to change its
+ * own checks. Source: github/docs@051718f, events-that-trigger-workflows.md.
  */
 export const ownRef = (environment: Environment): string | null =>
   /^refs\/(?:heads|tags)\/(?!gh-readonly-queue\/)(.+)$/.exec(environment['GITHUB_REF'] ?? '')?.[1] ?? null;
 
-/** No branch can have this name (git-check-ref-format), so that nothing is ever started on it. */
-const NO_REF = 'canary-rollout..nowhere';
+/** No branch can have this name (see git-check-ref-format), so a dispatch on it never starts a run. */
+const INVALID_REF = 'canary-rollout..nowhere';
 
-interface Finder extends Pick<Workflows, 'find' | 'lack'> {
-  /** The inputs that the workflow declares on that branch or tag; null: its file cannot be read. */
+interface WorkflowFinder extends Pick<Workflows, 'find' | 'lack'> {
+  /** Returns the inputs that the workflow declares on that branch or tag, or null if its file cannot be read. */
   inputsOf(file: string, ref: string): Promise<readonly string[] | null>;
 }
 
-/** What can be known of a workflow without starting it. */
-const createFinder = ({ client, repository, ref, parse }: FinderOptions): Finder => {
+/** Creates the functions that inspect a workflow without starting it. */
+const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinderOptions): WorkflowFinder => {
   const { owner, name: repo } = repository;
-  const contents = (path: string, at: string): ReturnType<GitHubClient['call']> =>
-    client.call('GET /repos/{owner}/{repo}/contents/{path}', { owner, repo, path, ref: at });
+  const fetchContents = (path: string, gitRef: string): ReturnType<GitHubClient['call']> =>
+    client.call('GET /repos/{owner}/{repo}/contents/{path}', { owner, repo, path, ref: gitRef });
 
-  /** null: there is no such file. */
-  const read = async (file: string, at: string): Promise<{ readonly text: string } | null | GitHubProblem> => {
-    const found = await contents(`${FOLDER}/${file}`, at);
-    if (!found.ok) return found.problem.kind === 'not-found' ? null : found.problem;
-    return { text: Buffer.from(textAt(found.value, 'content') ?? '', 'base64').toString('utf8') };
+  /** Returns null if the workflow file does not exist on that branch or tag. */
+  const fetchWorkflowFile = async (
+    file: string,
+    gitRef: string,
+  ): Promise<{ readonly text: string } | null | GitHubProblem> => {
+    const response = await fetchContents(`${WORKFLOWS_FOLDER}/${file}`, gitRef);
+    if (!response.ok) return response.problem.kind === 'not-found' ? null : response.problem;
+    return { text: Buffer.from(textAt(response.value, 'content') ?? '', 'base64').toString('utf8') };
   };
 
-  /** `problem`: of the workflow itself. Who may neither read files nor workflows knows nothing. */
-  const missing = async (branch: string, problem: GitHubProblem): Promise<WorkflowFound> => {
-    const listed = await contents(FOLDER, branch);
-    if (!listed.ok && problem.kind !== 'not-found') return { kind: 'unknown', why: saidOf(problem), ref };
-    const names = listed.ok ? listOf(listed.value).flatMap((one) => textAt(one, 'name') ?? []) : [];
+  /**
+   * `problem` is the error from fetching the workflow. If the token can read neither files nor workflows, the result is
+   * `unknown` instead of `missing`.
+   */
+  const explainMissingWorkflow = async (branch: string, problem: GitHubProblem): Promise<WorkflowFound> => {
+    const listing = await fetchContents(WORKFLOWS_FOLDER, branch);
+    if (!listing.ok && problem.kind !== 'not-found')
+      return { kind: 'unknown', why: describeWorkflowsProblem(problem), ref };
+    const names = listing.ok ? listOf(listing.value).flatMap((entry) => textAt(entry, 'name') ?? []) : [];
     return { kind: 'missing', others: names.filter((name) => /\.ya?ml$/.test(name)) };
   };
 
   return {
-    inputsOf: async (file, at) => {
-      const found = await read(file, at);
-      return found === null || 'kind' in found ? null : (parse(found.text)?.inputs?.map(({ name }) => name) ?? null);
+    inputsOf: async (file, gitRef) => {
+      const workflowFile = await fetchWorkflowFile(file, gitRef);
+      return workflowFile === null || 'kind' in workflowFile
+        ? null
+        : (parse(workflowFile.text)?.inputs?.map(({ name }) => name) ?? null);
     },
     find: async (file) => {
-      const [known, workflow] = await Promise.all([
+      const [repositoryResponse, workflow] = await Promise.all([
         client.call('GET /repos/{owner}/{repo}', { owner, repo }),
         client.call('GET /repos/{owner}/{repo}/actions/workflows/{workflow_id}', { owner, repo, workflow_id: file }),
       ]);
-      const branch = known.ok ? textAt(known.value, 'default_branch') : null;
+      const branch = repositoryResponse.ok ? textAt(repositoryResponse.value, 'default_branch') : null;
       if (branch === null)
-        return { kind: 'unknown', why: known.ok ? 'it has no default branch' : saidOf(known.problem), ref };
+        return {
+          kind: 'unknown',
+          why: repositoryResponse.ok
+            ? 'it has no default branch'
+            : describeWorkflowsProblem(repositoryResponse.problem),
+          ref,
+        };
       const isDisabled = workflow.ok && (textAt(workflow.value, 'state') ?? '').startsWith('disabled');
-      const onDefault = await read(file, branch);
-      // "This event will only trigger a workflow run if the workflow file exists on the default branch":
-      // github/docs@22c2c79, branch-requirement.md. Without the right to read files only the workflow itself tells.
-      if (onDefault === null && !workflow.ok) return missing(branch, workflow.problem);
-      if (onDefault === null || 'kind' in onDefault) return { kind: 'there', ref: branch, file: null, isDisabled };
-      const onOwn = ref === null || ref === branch ? null : await read(file, ref);
-      const own = onOwn === null || 'kind' in onOwn ? null : parse(onOwn.text);
-      return ref === null || own === null || own.inputs === null
-        ? { kind: 'there', ref: branch, file: parse(onDefault.text), isDisabled }
-        : { kind: 'there', ref, file: own, isDisabled };
+      const defaultBranchFile = await fetchWorkflowFile(file, branch);
+      // "This event will only trigger a workflow run if the workflow file exists on the default branch"
+      // (github/docs@22c2c79, branch-requirement.md). If the token cannot read files, only the workflows API shows
+      // whether it exists.
+      if (defaultBranchFile === null && !workflow.ok) return explainMissingWorkflow(branch, workflow.problem);
+      if (defaultBranchFile === null || 'kind' in defaultBranchFile)
+        return { kind: 'there', ref: branch, file: null, isDisabled };
+      const currentRefFile = ref === null || ref === branch ? null : await fetchWorkflowFile(file, ref);
+      const currentRefWorkflow =
+        currentRefFile === null || 'kind' in currentRefFile ? null : parse(currentRefFile.text);
+      return ref === null || currentRefWorkflow === null || currentRefWorkflow.inputs === null
+        ? { kind: 'there', ref: branch, file: parse(defaultBranchFile.text), isDisabled }
+        : { kind: 'there', ref, file: currentRefWorkflow, isDisabled };
     },
     lack: async (file) => {
-      const tried = await client.call('POST /repos/{owner}/{repo}/actions/workflows/{workflow_id}/dispatches', {
+      const response = await client.call('POST /repos/{owner}/{repo}/actions/workflows/{workflow_id}/dispatches', {
         owner,
         repo,
         workflow_id: file,
-        ref: NO_REF,
+        ref: INVALID_REF,
       });
-      // Whoever has the right hears that there is no such ref (422).
-      const { problem } = tried.ok ? { problem: null } : tried;
+      // A token with permission to dispatch gets a 422 for the invalid ref, instead of a 401 or 403.
+      const { problem } = response.ok ? { problem: null } : response;
       const isRefused = problem?.kind === 'forbidden' || problem?.kind === 'unauthorised';
       return isRefused ? `GitHub returned ${problem.status ?? ''} (${problem.message})` : null;
     },
   };
 };
 
-const saidOf = (problem: GitHubProblem): string => problemText(problem, 'actions: write');
+const describeWorkflowsProblem = (problem: GitHubProblem): string => problemText(problem, 'actions: write');

@@ -1,24 +1,36 @@
-// For the first bundle, which masks secrets before @actions/core is loaded. The rest uses toolkit.ts.
+// Reads and masks inputs in the first bundle, before @actions/core is loaded. The second bundle uses toolkit.ts.
 import type { Inputs } from '../../frontend/invocation.ts';
 import type { Environment } from '../../ports/host.ts';
 import { command, type Sink } from './workflow-commands.ts';
 
-const PREFIX = 'INPUT_';
+const INPUT_VARIABLE_PREFIX = 'INPUT_';
 
-/** The runner gives `fail-on-rollback` as `INPUT_FAIL-ON-ROLLBACK`: upper case, spaces become `_`, hyphens stay. */
+/**
+ * The runner passes `fail-on-rollback` as `INPUT_FAIL-ON-ROLLBACK`. The name is in upper case, spaces become `_`, and
+ * hyphens stay.
+ */
 export const scanInputs = (environment: Environment, names: readonly string[]): Inputs => {
-  const given = Object.entries(environment).flatMap(([key, value]): readonly (readonly [string, string])[] => {
-    if (!key.startsWith(PREFIX) || key !== key.toUpperCase() || value === undefined || value.trim() === '') return [];
-    return [[key.slice(PREFIX.length).toLowerCase(), value.trim()]];
+  const inputEntries = Object.entries(environment).flatMap(([key, value]): readonly (readonly [string, string])[] => {
+    if (
+      !key.startsWith(INPUT_VARIABLE_PREFIX) ||
+      key !== key.toUpperCase() ||
+      value === undefined ||
+      value.trim() === ''
+    )
+      return [];
+    return [[key.slice(INPUT_VARIABLE_PREFIX.length).toLowerCase(), value.trim()]];
   });
-  const known = new Set(names);
+  const knownNames = new Set(names);
   return {
-    values: Object.fromEntries(given.filter(([name]) => known.has(name))),
-    unknown: given.map(([name]) => name).filter((name) => !known.has(name)),
+    values: Object.fromEntries(inputEntries.filter(([name]) => knownNames.has(name))),
+    unknown: inputEntries.map(([name]) => name).filter((name) => !knownNames.has(name)),
   };
 };
 
-/** Tells the runner to hide these texts from everything that is printed from now on. It masks line by line. */
+/**
+ * Makes the runner mask these secrets in all later output. The runner masks line by line, so each line is registered
+ * separately.
+ */
 export const maskSecrets = (secrets: readonly string[], print: Sink): void => {
   const lines = secrets.flatMap((secret) => secret.split(/\r?\n/)).map((line) => line.trim());
   for (const line of new Set(lines)) {

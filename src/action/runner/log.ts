@@ -6,82 +6,94 @@ import { errorText } from '../../util/format.ts';
 import { command, neutralised, type Sink } from './workflow-commands.ts';
 
 export interface ActionLog extends Log {
-  /** Seen as an annotation of the run too. GitHub shows ten warnings and ten errors of a step; further ones are plain lines. */
+  /**
+   * Logs a warning, which is also an annotation of the run. GitHub shows ten warnings and ten errors for each step, so
+   * further ones are plain lines.
+   */
   warning(text: string): void;
   error(text: string): void;
   debug(text: string): void;
-  /** Text of several lines, folded under a title. Their indentation stays: they may be there to be pasted. */
+  /** Prints several lines in a collapsed log group. Indentation is kept, because users may paste the text. */
   block(title: string, text: string): void;
-  /** Outside of every group: how it ended. */
+  /** Prints a line outside any log group, such as the outcome of the run. */
   headline(text: string): void;
   endGroup(): void;
 }
 
-const ANNOTATIONS = 10;
+const MAX_ANNOTATIONS_PER_LEVEL = 10;
 
 /**
- * Entries as lines, folded by group. Everything is made harmless to the runner first. `hide` takes secrets out: the runner
- * masks a whole secret, but no piece of one, and nothing in what others read from its raw output.
+ * Creates the job log, with entries in collapsed groups. All text is escaped, so that the runner cannot take it for a
+ * workflow command.
+ *
+ * `redact` removes secrets. The runner masks only whole secrets, and does not mask the raw output that other programs
+ * read.
  */
-export const createLog = (print: Sink, hide: (text: string) => string = (text) => text): ActionLog => {
-  const clean = (text: string, most?: number): string => plain(hide(text), most);
-  let open: string | null = null;
-  const annotations = { warning: 0, error: 0 };
+export const createLog = (print: Sink, redact: (text: string) => string = (text) => text): ActionLog => {
+  const sanitize = (text: string, maxLength?: number): string => plain(redact(text), maxLength);
+  let openGroup: string | null = null;
+  const annotationCounts = { warning: 0, error: 0 };
   const endGroup = (): void => {
-    if (open !== null) print(command('endgroup', ''));
-    open = null;
+    if (openGroup !== null) print(command('endgroup', ''));
+    openGroup = null;
   };
-  const annotate = (level: 'warning' | 'error', text: string): void => {
-    annotations[level] += 1;
+  const printAnnotation = (level: 'warning' | 'error', text: string): void => {
+    annotationCounts[level] += 1;
     print(
-      annotations[level] > ANNOTATIONS
-        ? neutralised(`${level}: ${clean(text, 2_000)}`)
-        : command(level, clean(text, 2_000)),
+      annotationCounts[level] > MAX_ANNOTATIONS_PER_LEVEL
+        ? neutralised(`${level}: ${sanitize(text, 2_000)}`)
+        : command(level, sanitize(text, 2_000)),
     );
   };
-  const debug = (text: string): void => print(command('debug', clean(text, 4_000)));
+  const printDebug = (text: string): void => print(command('debug', sanitize(text, 4_000)));
   return {
     entry: (entry: Entry) => {
-      if (entry.level === 'debug') return debug(consoleLines(entry).join(' '));
-      if (entry.group !== open) {
+      if (entry.level === 'debug') return printDebug(consoleLines(entry).join(' '));
+      if (entry.group !== openGroup) {
         endGroup();
-        print(command('group', clean(entry.group)));
-        open = entry.group;
+        print(command('group', sanitize(entry.group)));
+        openGroup = entry.group;
       }
-      for (const line of consoleLines(entry)) print(neutralised(hide(line)));
+      for (const line of consoleLines(entry)) print(neutralised(redact(line)));
     },
-    debug,
-    warning: (text) => annotate('warning', text),
-    error: (text) => annotate('error', text),
+    debug: printDebug,
+    warning: (text) => printAnnotation('warning', text),
+    error: (text) => printAnnotation('error', text),
     block: (title, text) => {
       endGroup();
-      print(command('group', clean(title)));
-      for (const line of visible(hide(text)).split('\n')) print(neutralised(cut(line, 2_000)));
+      print(command('group', sanitize(title)));
+      for (const line of visible(redact(text)).split('\n')) print(neutralised(cut(line, 2_000)));
       print(command('endgroup', ''));
     },
     headline: (text) => {
       endGroup();
-      print(neutralised(clean(text, 2_000)));
+      print(neutralised(sanitize(text, 2_000)));
     },
     endGroup,
   };
 };
 
-/** The runner reads standard output. */
+/** Writes a line to standard output, which the runner reads. */
 export const printLine: Sink = (line) => {
   process.stdout.write(`${line}\n`);
 };
 
-/** A reader of the output that went away (the runner died) must not end a rollout that is half way: EPIPE is ignored. */
+/**
+ * Ignores write errors such as EPIPE. If the runner dies and closes the output pipe, a rollout in progress must
+ * continue.
+ */
 export const outliveReaders = (streams: readonly NodeJS.EventEmitter[]): void => {
   for (const stream of streams) stream.on('error', () => undefined);
 };
 
-/** The runner's files may be gone or its disk full, and what happened in the cluster has happened all the same. */
-export const attempt = (log: Pick<ActionLog, 'warning'>, what: string, write: () => void): void => {
+/**
+ * Logs a warning if the write fails. The runner's files may be gone or its disk full, and that does not change the
+ * outcome in the cluster.
+ */
+export const attempt = (log: Pick<ActionLog, 'warning'>, description: string, write: () => void): void => {
   try {
     write();
   } catch (error) {
-    log.warning(`Could not write the ${what}: ${errorText(error)}`);
+    log.warning(`Could not write the ${description}: ${errorText(error)}`);
   }
 };

@@ -1,10 +1,13 @@
-/** SIGHUP: what some runners send where others send SIGINT (actions/runner#1309). */
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** Some GitHub runners cancel a step with SIGHUP instead of SIGINT (https://github.com/actions/runner/issues/1309). */
+const CANCEL_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** Calls back on every signal that asks this process to end, which then does not end by itself. Returns how to stop listening. */
+/**
+ * Calls the handler on every termination signal, instead of exiting the process. Returns a function that removes the
+ * handler.
+ */
 export const onCancel = (handler: (signal: NodeJS.Signals) => void): (() => void) => {
-  for (const signal of SIGNALS) process.on(signal, handler);
+  for (const signal of CANCEL_SIGNALS) process.on(signal, handler);
   return () => {
-    for (const signal of SIGNALS) process.off(signal, handler);
+    for (const signal of CANCEL_SIGNALS) process.off(signal, handler);
   };
 };

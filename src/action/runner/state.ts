@@ -3,13 +3,16 @@ import { field, textAt } from '../../github/json.ts';
 import type { SavedRun } from '../../ports/host.ts';
 import { parseJson } from '../../util/shape.ts';
 
-const KEY = 'rollout';
+const ACTION_STATE_KEY = 'rollout';
 
-export const saveRun = (state: SavedRun): void => saveState(KEY, JSON.stringify(state));
+export const saveRun = (state: SavedRun): void => saveState(ACTION_STATE_KEY, JSON.stringify(state));
 
-/** null when main saved nothing: it never got as far as taking the lock. */
+/**
+ * Reads the state that the main step saved for the post step. Returns null if the main step never reached the point of
+ * taking the lock.
+ */
 export const loadRun = (): SavedRun | null => {
-  const text = getState(KEY);
+  const text = getState(ACTION_STATE_KEY);
   if (text === '') return null;
   const json: unknown = parseJson(text);
   const namespace = textAt(json, 'target', 'namespace');

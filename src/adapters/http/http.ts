@@ -12,52 +12,54 @@ import { askProxy, type PlainAnswer, type PlainRequest } from './plain-proxy.ts'
 import { proxyFor } from './proxy.ts';
 import { guardedLookup, isRefusedHost, REFUSED, RefusedAddressError } from './refused-address.ts';
 
-/** More than any answer that makes sense; a store that sends more is broken or hostile. */
-const LARGEST_BODY_BYTES = 16 * 1024 * 1024;
-const RETRIES = 2;
+/** No valid response is this large. A metrics provider that sends more is broken or hostile. */
+const MAX_BODY_BYTES = 16 * 1024 * 1024;
+const DEFAULT_RETRIES = 2;
 
 export interface HttpSettings {
-  /** HTTPS_PROXY, HTTP_PROXY, ALL_PROXY, NO_PROXY. */
+  /** The environment variables, of which HTTPS_PROXY, HTTP_PROXY, ALL_PROXY and NO_PROXY are read. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly userAgent?: string;
-  /** The system's resolver when left out. */
+  /** The DNS lookup function. Defaults to the system's resolver. */
   readonly lookup?: LookupFunction;
 }
 
 /**
- * All but cluster and GitHub. Redirects are not followed: a 3xx is an answer without a body. Network errors and 5xx are tried
- * again within `timeoutMs`, which bounds the whole call. User and password in a URL become a Basic header.
+ * Creates the HTTP client for everything except the Kubernetes and GitHub APIs. Redirects are not followed, so a 3xx is
+ * returned without a body. Network errors and 5xx responses are retried within `timeoutMs`, which limits the whole
+ * call. A user and password in the URL become a Basic auth header.
  */
 export const createHttp = (settings: HttpSettings): Http<string | Buffer> & AnyMethodHttp => {
   const agents = new Map<string, HttpAgent>();
-  const wayTo = (url: URL, ca: string | null): Way => {
-    const proxy = url.protocol === 'http:' ? proxyOf(url, settings) : null;
+  const getTransport = (url: URL, ca: string | null): Transport => {
+    const proxy = url.protocol === 'http:' ? findSupportedProxy(url, settings) : null;
     if (proxy !== null) return proxy;
     const key = JSON.stringify([url.protocol, url.host, ca]);
-    const agent = agents.get(key) ?? createAgent(url, ca, settings);
+    const agent = agents.get(key) ?? createHttpAgent(url, ca, settings);
     agents.set(key, agent);
     return agent;
   };
   const userAgent = settings.userAgent ?? 'canary-rollout';
   return {
-    get: (address, options) => ask({ method: 'GET', address, body: null }, options, wayTo, userAgent),
+    get: (address, options) =>
+      sendWithRetries({ method: 'GET', address, body: null }, options, getTransport, userAgent),
     request: (method, address, body, options) =>
-      ask({ method, address, body }, { ...options, retries: 0 }, wayTo, userAgent),
+      sendWithRetries({ method, address, body }, { ...options, retries: 0 }, getTransport, userAgent),
     send: (method, address, body, options) =>
-      ask({ method, address, body }, { retries: 0, ...options }, wayTo, userAgent),
+      sendWithRetries({ method, address, body }, { retries: 0, ...options }, getTransport, userAgent),
   };
 };
 
-const proxyOf = (url: URL, { environment }: HttpSettings): string | null => {
+const findSupportedProxy = (url: URL, { environment }: HttpSettings): string | null => {
   const proxy = proxyFor(url, environment);
   if (proxy !== null && !/^https?:/.test(proxy))
     throw new Error(`${new URL(proxy).protocol}// proxies are not supported`);
   return proxy;
 };
 
-const createAgent = (url: URL, ca: string | null, settings: HttpSettings): HttpAgent => {
+const createHttpAgent = (url: URL, ca: string | null, settings: HttpSettings): HttpAgent => {
   const tls = ca === null ? {} : { ca };
-  const proxy = proxyOf(url, settings);
+  const proxy = findSupportedProxy(url, settings);
   if (proxy !== null) return new HttpsProxyAgent({ proxy, keepAlive: true, ...tls });
   const lookup = guardedLookup(settings.lookup);
   return url.protocol === 'https:'
@@ -65,19 +67,22 @@ const createAgent = (url: URL, ca: string | null, settings: HttpSettings): HttpA
     : new HttpAgent({ keepAlive: true, lookup });
 };
 
-/** An agent that connects to the store or through a tunnel, or the proxy that is asked plainly. */
-type Way = HttpAgent | string;
-type WayTo = (url: URL, ca: string | null) => Way;
+/**
+ * Either an HTTP agent, which connects directly or through a CONNECT tunnel, or the URL of a proxy for plain HTTP
+ * requests.
+ */
+type Transport = HttpAgent | string;
+type TransportLookup = (url: URL, ca: string | null) => Transport;
 
-type Call = Pick<PlainRequest, 'method' | 'body'> & { readonly address: string };
+type HttpCall = Pick<PlainRequest, 'method' | 'body'> & { readonly address: string };
 
-const ask = async (
-  { address, ...call }: Call,
+const sendWithRetries = async (
+  { address, ...call }: HttpCall,
   options: HttpOptions,
-  wayTo: WayTo,
+  getTransport: TransportLookup,
   userAgent: string,
 ): Promise<HttpAnswer> => {
-  const target = parse(address);
+  const target = parseUrlWithCredentials(address);
   if (target === null) return { kind: 'unreachable', message: 'the address is not an http or https URL' };
   const { url, authorization, secrets } = target;
   const redact = redactor([...secrets, ...options.headers.map(([, value]) => value)]);
@@ -87,23 +92,25 @@ const ask = async (
   const signal = AbortSignal.any([options.signal, deadline]);
   try {
     if (isRefusedHost(url.hostname)) throw new RefusedAddressError(url.hostname);
-    const way = wayTo(url, options.ca);
-    const largestBytes = options.largestBytes ?? LARGEST_BODY_BYTES;
-    return await pRetry(() => attempt({ ...call, url, headers, largestBytes, signal }, way), {
-      retries: options.retries ?? RETRIES,
+    const transport = getTransport(url, options.ca);
+    const largestBytes = options.largestBytes ?? MAX_BODY_BYTES;
+    return await pRetry(() => sendRequestOnce({ ...call, url, headers, largestBytes, signal }, transport), {
+      retries: options.retries ?? DEFAULT_RETRIES,
       minTimeout: 100,
       factor: 3,
       signal,
-      shouldRetry: ({ error }) => isTransient(error),
+      shouldRetry: ({ error }) => isTransientError(error),
     });
   } catch (error) {
     if (error instanceof ServerError) return error.answer;
-    const [reason, cause] = reasonOf(error, options, deadline);
+    const [reason, cause] = describeRequestFailure(error, options, deadline);
     return { kind: 'unreachable', message: redact(`${url.origin}: ${reason}`), ...(cause && { cause }) };
   }
 };
 
-const parse = (address: string): { url: URL; authorization: string | null; secrets: readonly string[] } | null => {
+const parseUrlWithCredentials = (
+  address: string,
+): { url: URL; authorization: string | null; secrets: readonly string[] } | null => {
   if (!URL.canParse(address)) return null;
   const url = new URL(address);
   if (url.protocol !== 'https:' && url.protocol !== 'http:') return null;
@@ -117,63 +124,69 @@ const parse = (address: string): { url: URL; authorization: string | null; secre
   return { url, authorization, secrets: authorization === null ? [] : [...secrets, authorization] };
 };
 
-/** A 5xx, thrown so that it is tried again; the last one is the answer. */
+/** Wraps a 5xx response, so that the request is retried. The last response is returned to the caller. */
 class ServerError extends Error {
   readonly answer: HttpAnswer;
-  constructor(answer: HttpAnswer) {
+  constructor(response: HttpAnswer) {
     super('server error');
-    this.answer = answer;
+    this.answer = response;
   }
 }
 
-const attempt = async (request: PlainRequest, way: Way): Promise<HttpAnswer> => {
-  const { status, body, retryAfter } = await (typeof way === 'string' ? askProxy(way, request) : askBy(way, request));
-  const answer: HttpAnswer = {
+const sendRequestOnce = async (request: PlainRequest, transport: Transport): Promise<HttpAnswer> => {
+  const { status, body, retryAfter } = await (typeof transport === 'string'
+    ? askProxy(transport, request)
+    : fetchWithAgent(transport, request));
+  const response: HttpAnswer = {
     kind: 'answer',
     status,
     body: status >= 300 && status < 400 ? '' : body,
     retryAfterMs: retryAfterMs(retryAfter, Date.now()),
   };
-  if (status >= 500) throw new ServerError(answer);
-  return answer;
+  if (status >= 500) throw new ServerError(response);
+  return response;
 };
 
-/** The body of a redirect is read too, so that the connection can be used again. */
-const askBy = async (agent: HttpAgent, { url, largestBytes: size, ...request }: PlainRequest): Promise<PlainAnswer> => {
+/** The body of a redirect is read too, so that the connection can be reused. */
+const fetchWithAgent = async (
+  agent: HttpAgent,
+  { url, largestBytes: size, ...request }: PlainRequest,
+): Promise<PlainAnswer> => {
   const headers = request.headers.map(([name, value]): [string, string] => [name, value]);
   const response = await fetch(url.href, { ...request, headers, agent, redirect: 'manual', size });
   return { status: response.status, body: await response.text(), retryAfter: response.headers.get('retry-after') };
 };
 
-/** A 503 that says when to come back is left to the caller. */
-const isTransient = (error: Error): boolean => {
+/** A 5xx response with a Retry-After header is not retried here. The caller decides when to retry it. */
+const isTransientError = (error: Error): boolean => {
   if (error instanceof ServerError) return error.answer.kind === 'answer' && error.answer.retryAfterMs === null;
-  const { code, type } = detailsOf(error);
-  return code !== REFUSED && type !== 'max-size' && !isCertificateProblem(code);
+  const { code, type } = getErrorCodeAndType(error);
+  return code !== REFUSED && type !== 'max-size' && !isCertificateErrorCode(code);
 };
 
-const detailsOf = (error: Error): { code: string; type: string } => ({
+const getErrorCodeAndType = (error: Error): { code: string; type: string } => ({
   code: 'code' in error && typeof error.code === 'string' ? error.code : '',
   type: 'type' in error && typeof error.type === 'string' ? error.type : '',
 });
 
-const isCertificateProblem = (code: string): boolean => /CERT|SIGNATURE|ERR_TLS/.test(code);
+const isCertificateErrorCode = (code: string): boolean => /CERT|SIGNATURE|ERR_TLS/.test(code);
 
 /** An established connection ended before the response did. node-fetch uses the second code for a chunked body. */
-const CUT_OFF_CODES = ['ECONNRESET', 'ERR_STREAM_PREMATURE_CLOSE'];
+const CONNECTION_CLOSED_CODES = ['ECONNRESET', 'ERR_STREAM_PREMATURE_CLOSE'];
 
-const reasonOf = (error: unknown, options: HttpOptions, deadline: AbortSignal): readonly [string, HttpFailure?] => {
+const describeRequestFailure = (
+  error: unknown,
+  options: HttpOptions,
+  deadline: AbortSignal,
+): readonly [string, HttpFailure?] => {
   if (options.signal.aborted) return ['the request was cancelled'];
   if (deadline.aborted) return [`no response within ${options.timeoutMs / 1000}s`, 'timeout'];
   if (!(error instanceof Error)) return ['the request failed'];
-  const { code, type } = detailsOf(error);
+  const { code, type } = getErrorCodeAndType(error);
   if (type === 'max-size')
-    return [
-      `the response is larger than ${(options.largestBytes ?? LARGEST_BODY_BYTES) / 1024 / 1024} MiB`,
-      'too-large',
-    ];
-  if (isCertificateProblem(code)) return [`the TLS certificate is not trusted (${code})`, 'certificate'];
-  // node-fetch repeats the whole URL, query and all, before the reason.
+    return [`the response is larger than ${(options.largestBytes ?? MAX_BODY_BYTES) / 1024 / 1024} MiB`, 'too-large'];
+  if (isCertificateErrorCode(code)) return [`the TLS certificate is not trusted (${code})`, 'certificate'];
+  // node-fetch puts the whole URL, including the query string, before the reason. That prefix is removed.
   const message = error.message.replace(/^request to .* failed, reason: */s, '') || code || 'the connection failed';
-  return CUT_OFF_CODES.includes(code) ? [message, 'cut-off'] : [message];
+  return CONNECTION_CLOSED_CODES.includes(code) ? [message, 'cut-off'] : [message];
 };

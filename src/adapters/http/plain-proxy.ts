@@ -17,21 +17,23 @@ export interface PlainAnswer {
   readonly retryAfter: string | null;
 }
 
-/** What node-fetch calls it too. */
-const TOO_LARGE = 'max-size';
+/** node-fetch uses the same error type for a response that is too large. */
+const TOO_LARGE_ERROR_TYPE = 'max-size';
 
 /**
- * Asks a proxy for an `http://` URL, with the whole URL in the request line:
- * https://www.rfc-editor.org/rfc/rfc9112#name-absolute-form. Tunnels are for TLS, and many proxies refuse one to another port.
+ * Requests an `http://` URL through a proxy, with the whole URL in the request line:
+ * https://www.rfc-editor.org/rfc/rfc9112#name-absolute-form. CONNECT tunnels are meant for TLS, and many proxies refuse
+ * a tunnel to any other port.
  */
 export const askProxy = async (proxy: string, request: PlainRequest): Promise<PlainAnswer> => {
-  const response = await send(new URL(proxy), request);
+  const response = await sendProxyRequest(new URL(proxy), request);
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of response) {
     chunks.push(chunk);
     size += chunk.length;
-    if (size > request.largestBytes) throw Object.assign(new Error('the response is too large'), { type: TOO_LARGE });
+    if (size > request.largestBytes)
+      throw Object.assign(new Error('the response is too large'), { type: TOO_LARGE_ERROR_TYPE });
   }
   return {
     status: response.statusCode ?? 0,
@@ -40,9 +42,13 @@ export const askProxy = async (proxy: string, request: PlainRequest): Promise<Pl
   };
 };
 
-const send = (proxy: URL, { method, body, url, headers, signal }: PlainRequest): Promise<IncomingMessage> => {
-  const user = `${percentDecoded(proxy.username)}:${percentDecoded(proxy.password)}`;
-  const authorization = user === ':' ? {} : { 'proxy-authorization': `Basic ${Buffer.from(user).toString('base64')}` };
+const sendProxyRequest = (
+  proxy: URL,
+  { method, body, url, headers, signal }: PlainRequest,
+): Promise<IncomingMessage> => {
+  const credentials = `${percentDecoded(proxy.username)}:${percentDecoded(proxy.password)}`;
+  const authorization =
+    credentials === ':' ? {} : { 'proxy-authorization': `Basic ${Buffer.from(credentials).toString('base64')}` };
   const options = {
     host: proxy.hostname.replace(/^\[|\]$/g, ''),
     port: proxy.port || (proxy.protocol === 'https:' ? 443 : 80),

@@ -2,10 +2,11 @@ import { lookup as resolve } from 'node:dns';
 import { BlockList, isIP, type LookupFunction } from 'node:net';
 
 /**
- * Addresses where machines keep their credentials. A query URL must never be able to read them, whatever name it uses.
- * Link-local (AWS, Azure, Google), AWS over IPv6, Alibaba, Azure's wire server, Oracle's classic one.
+ * Lists the cloud metadata addresses, which serve the machine's credentials. A query URL must never reach them, under
+ * any hostname. The list covers link-local addresses (AWS, Azure, Google), AWS over IPv6, Alibaba, Azure's WireServer
+ * and Oracle Cloud Classic.
  */
-const metadataAddresses = (): BlockList => {
+const buildMetadataBlockList = (): BlockList => {
   const list = new BlockList();
   list.addSubnet('169.254.0.0', 16, 'ipv4');
   list.addSubnet('fe80::', 10, 'ipv6');
@@ -13,35 +14,38 @@ const metadataAddresses = (): BlockList => {
   list.addAddress('100.100.100.200', 'ipv4');
   list.addAddress('168.63.129.16', 'ipv4');
   list.addAddress('192.0.0.192', 'ipv4');
-  // The IPv4 ranges again behind NAT64, which a network may translate.
+  // A network with NAT64 can also reach the IPv4 link-local range through this prefix.
   list.addSubnet('64:ff9b::a9fe:0', 112, 'ipv6');
   return list;
 };
 
-const METADATA = metadataAddresses();
+const METADATA_ADDRESSES = buildMetadataBlockList();
 
-/** Names that always mean a metadata service; they matter where a proxy resolves names. */
-const METADATA_NAMES: ReadonlySet<string> = new Set(['metadata.google.internal', 'metadata.goog', 'metadata']);
+/**
+ * These hostnames always refer to a metadata service. They are blocked by name, because a proxy does its own DNS
+ * lookup.
+ */
+const METADATA_HOSTNAMES: ReadonlySet<string> = new Set(['metadata.google.internal', 'metadata.goog', 'metadata']);
 
-/** Whether an address is refused. IPv4 written as IPv6 counts as IPv4. */
+/** True for a link-local or cloud metadata address. An IPv4-mapped IPv6 address counts as IPv4. */
 export const isRefusedAddress = (address: string): boolean => {
   const family = isIP(address);
-  return family !== 0 && METADATA.check(address.replace(/%.*$/, ''), family === 4 ? 'ipv4' : 'ipv6');
+  return family !== 0 && METADATA_ADDRESSES.check(address.replace(/%.*$/, ''), family === 4 ? 'ipv4' : 'ipv6');
 };
 
-/** Whether a URL's host is refused without asking a resolver. */
+/** True if a URL's host is a known metadata hostname or a blocked IP address. Makes no DNS lookup. */
 export const isRefusedHost = (hostname: string): boolean => {
   const host = hostname
     .replace(/^\[|\]$/g, '')
     .replace(/\.$/, '')
     .toLowerCase();
-  return METADATA_NAMES.has(host) || isRefusedAddress(host);
+  return METADATA_HOSTNAMES.has(host) || isRefusedAddress(host);
 };
 
 export const REFUSED = 'ERR_REFUSED_ADDRESS';
 
 export class RefusedAddressError extends Error {
-  /** node-fetch wraps the error and keeps its code. */
+  /** node-fetch wraps this error but keeps its code. */
   readonly code = REFUSED;
   constructor(host: string) {
     super(`${host} is a link-local or cloud metadata address, which is blocked`);
@@ -49,7 +53,10 @@ export class RefusedAddressError extends Error {
   }
 }
 
-/** A resolver for agents that refuses after the name was resolved, so that no name can hide such an address. */
+/**
+ * Wraps a DNS lookup so that it fails if the name resolves to a blocked address. A hostname therefore cannot hide a
+ * metadata address.
+ */
 export const guardedLookup =
   (lookup: LookupFunction = resolve): LookupFunction =>
   (hostname, options, callback) => {

@@ -1,4 +1,4 @@
-// The RBAC file: a ServiceAccount with its token, Roles and RoleBindings.
+// Builds the RBAC file, which has a ServiceAccount, its token Secret, Roles and RoleBindings.
 
 import { allPermissions, type PermissionsInput } from '../../commands/permissions.ts';
 import { fitName } from '../../kube/objects/fencing-tokens.ts';
@@ -6,11 +6,13 @@ import { byNamespace, grantYaml, serviceAccountYaml } from '../../kube/objects/r
 
 export const ACCOUNT = 'canary-rollout';
 
-const NAME_LIMIT = 253;
+const MAX_NAME_LENGTH = 253;
 
 export const userOf = (namespace: string): string => `system:serviceaccount:${namespace}:${ACCOUNT}`;
 
-const tokenYaml = (namespace: string): string => `# This token does not expire. Delete this Secret to revoke it.
+const formatTokenSecretYaml = (
+  namespace: string,
+): string => `# This token does not expire. Delete this Secret to revoke it.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/service-account-token
@@ -20,16 +22,21 @@ metadata:
   annotations: { kubernetes.io/service-account.name: ${ACCOUNT} }
 `;
 
-/** Deployments of a namespace share the ServiceAccount. Each has its own Roles, so that their files do not overwrite each other. */
+/**
+ * All Deployments of a namespace share one ServiceAccount. Each Deployment has its own Roles, so that applying one RBAC
+ * file does not overwrite another.
+ */
 export const accountYaml = async (input: PermissionsInput): Promise<string> => {
   const { namespace, spec } = input;
   const { permissions, watchdog } = await allPermissions(input);
-  const nameIn = (one: string): string =>
-    fitName([ACCOUNT, ...(one === namespace ? [] : [namespace]), spec.deployment].join('-'), NAME_LIMIT);
+  const buildRoleName = (roleNamespace: string): string =>
+    fitName([ACCOUNT, ...(roleNamespace === namespace ? [] : [namespace]), spec.deployment].join('-'), MAX_NAME_LENGTH);
   return [
     `# RBAC for canary releases of ${namespace}/${spec.deployment}.\n${serviceAccountYaml(ACCOUNT, namespace)}`,
-    tokenYaml(namespace),
-    ...byNamespace(permissions, namespace).map(([one, own]) => grantYaml(own, one, userOf(namespace), nameIn(one))),
+    formatTokenSecretYaml(namespace),
+    ...byNamespace(permissions, namespace).map(([roleNamespace, rolePermissions]) =>
+      grantYaml(rolePermissions, roleNamespace, userOf(namespace), buildRoleName(roleNamespace)),
+    ),
     ...(watchdog === null ? [] : [watchdog]),
   ].join('---\n');
 };

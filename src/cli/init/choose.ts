@@ -11,29 +11,32 @@ export interface Choice<Value> {
   readonly flags: string;
 }
 
-const MOST_LISTED = 20;
+const MAX_LISTED_CHOICES = 20;
 
-/** The only choice, or the user's. Without a terminal, several choices are an error that lists their flags. */
+/**
+ * Returns the only choice, or prompts the user to select one. Without a terminal, several choices are an error that
+ * lists the flags for each.
+ */
 export const choose = async <Value>(
   { terminal, run }: Cli,
-  what: string,
+  noun: string,
   choices: readonly [Choice<Value>, ...Choice<Value>[]],
 ): Promise<Result<Value, Stop>> => {
   const [first] = choices;
   if (choices.length === 1) return ok(first.value);
   if (!terminal.isInteractive) {
-    const more = choices.length > MOST_LISTED ? [`and ${choices.length - MOST_LISTED} more`] : [];
-    const lines = [...choices.slice(0, MOST_LISTED).map(({ flags }) => flags), ...more];
+    const overflowLine = choices.length > MAX_LISTED_CHOICES ? [`and ${choices.length - MAX_LISTED_CHOICES} more`] : [];
+    const lines = [...choices.slice(0, MAX_LISTED_CHOICES).map(({ flags }) => flags), ...overflowLine];
     return problem(
-      `Found more than one ${what}, and there is no terminal to ask. Add one of:\n  ${lines.join('\n  ')}`,
+      `Found more than one ${noun}, and there is no terminal to ask. Add one of:\n  ${lines.join('\n  ')}`,
     );
   }
-  const answer = await select({
-    message: `Which ${what}?`,
+  const selection = await select({
+    message: `Which ${noun}?`,
     options: choices.map(({ label }, index) => ({ value: index, label: visible(label) })),
     maxItems: 12,
     output: process.stderr,
     signal: run.cancelled,
   });
-  return isCancel(answer) ? problem(INTERRUPTED) : ok((choices[answer] ?? first).value);
+  return isCancel(selection) ? problem(INTERRUPTED) : ok((choices[selection] ?? first).value);
 };

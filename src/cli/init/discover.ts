@@ -1,4 +1,4 @@
-// Completes the flags of `init` with what the cluster has. Only reads.
+// Fills in the inputs that the flags of `init` leave out, by reading the cluster. Nothing is written to the cluster.
 
 import type { PermissionsInput } from '../../commands/permissions.ts';
 import { type ConfigRead, readSpec } from '../../config/read.ts';
@@ -20,19 +20,19 @@ import { findDeployment, findRepository, withoutTag } from './find-workload.ts';
 import { preflightInput, type Stop } from './release.ts';
 import { replaceSecrets } from './secret-references.ts';
 
-/** Stands for the commit's tag while the configuration is checked. */
+/** This tag replaces the commit's image tag while the configuration is validated. */
 export const NEXT_TAG = 'next';
 
-const MANIFEST_KIB = 1_024;
+const MAX_MANIFEST_KIB = 1_024;
 
-/** Flags only: a config file that exists is about to be replaced. */
+/** Reads only the flags. An existing config file is ignored, because `init` is about to replace it. */
 export const readValues = ({ workspace }: Cli, { config: _output, ...values }: Values): ConfigRead =>
   readSpec(
     {
       inputs: { ...values, command: 'plan' },
       unknownInputs: [],
       file: null,
-      workspaceFile: (path) => readWorkspaceFile(workspace, path, MANIFEST_KIB),
+      workspaceFile: (path) => readWorkspaceFile(workspace, path, MAX_MANIFEST_KIB),
     },
     CATALOGUE,
   );
@@ -42,88 +42,103 @@ export const inputOf = async (
   values: Values,
   cluster: ConnectedCluster,
 ): Promise<Result<InputWithPaths & PermissionsInput, Stop>> => {
-  const read = readValues(cli, values);
-  if (!('spec' in read)) return problem(misconfigured('issues' in read ? read.issues : []));
-  const input = await preflightInput(cli, read, cluster);
+  const config = readValues(cli, values);
+  if (!('spec' in config)) return problem(misconfigured('issues' in config ? config.issues : []));
+  const input = await preflightInput(cli, config, cluster);
   return ok({ ...input, ...(await withAdaptersOfWorkload(input)) });
 };
 
-const found = ({ terminal }: Cli, what: string, value: string): void =>
-  terminal.err(`${`${what}:`.padEnd(12)}${replaceSecrets(value, 'labels', () => '***')}`);
+const printDiscoveredValue = ({ terminal }: Cli, label: string, value: string): void =>
+  terminal.err(`${`${label}:`.padEnd(12)}${replaceSecrets(value, 'labels', () => '***')}`);
 
-const PROVIDERS = ['prometheus', 'scrape', 'scrape-router', 'store'];
+const METRICS_PROVIDER_INPUTS = ['prometheus', 'scrape', 'scrape-router', 'store'];
 
-const presetOf = (name: string): Values => ({ metrics: `- preset: ${name}` });
+const toPresetInput = (name: string): Values => ({ metrics: `- preset: ${name}` });
 
-/** The default steps start at 5%, which few pods cannot give. */
-const weightsFor = (values: Values, pods: number): Values => {
-  const isGiven = ['weights', 'steps', 'strategy'].some((name) => name in values);
-  if (values['route'] !== 'replicas' || isGiven || pods === 0 || tooCoarse(ALL_TRAFFIC / 20, pods) === null) return {};
-  const least = Math.floor(podShare(1, pods) / 100);
-  return { weights: least < 50 ? `${least}, 50` : '50' };
+/**
+ * The default steps start at 5%. With `route: replicas` and few pods, that weight is unreachable, so higher weights are
+ * suggested.
+ */
+const suggestReplicaWeights = (values: Values, pods: number): Values => {
+  const hasExplicitSteps = ['weights', 'steps', 'strategy'].some((name) => name in values);
+  if (values['route'] !== 'replicas' || hasExplicitSteps || pods === 0 || tooCoarse(ALL_TRAFFIC / 20, pods) === null)
+    return {};
+  const minPercent = Math.floor(podShare(1, pods) / 100);
+  return { weights: minPercent < 50 ? `${minPercent}, 50` : '50' };
 };
 
-const NO_METRICS =
+const NO_METRICS_WARNING =
   'Found no Prometheus, so only pod restarts and readiness are analysed. To analyse errors and latency, run again with --prometheus or --scrape';
 
-/** Prometheus Services, or else the pods' own endpoint if an annotation names it. */
-const providersFor = async (
+/**
+ * Lists the Prometheus Services. If there are none, falls back to scraping the pods, provided that they have the
+ * `prometheus.io/scrape` annotation.
+ */
+const discoverMetricsProviders = async (
   cli: Cli,
   values: Values,
   cluster: ConnectedCluster,
   deployment: KubeObject,
 ): Promise<readonly Values[]> => {
-  if (PROVIDERS.some((name) => name in values)) return [{}];
+  if (METRICS_PROVIDER_INPUTS.some((name) => name in values)) return [{}];
   const addresses = await findPrometheus(cluster, values['namespace'] ?? '', cli.run.cancelled);
   const annotations = asKind('Deployment', deployment).spec?.template.metadata?.annotations;
   if (addresses.length === 0 && annotations?.['prometheus.io/scrape'] === 'true') return [{ scrape: 'auto' }];
   return addresses.map((prometheus) => ({ prometheus }));
 };
 
-/** Of several providers, only those with stable's metrics are offered. */
-const withMetrics = async (
+/** Selects the metrics provider and the preset. If some providers have stable's metrics, only those are offered. */
+const withDiscoveredMetrics = async (
   cli: Cli,
   values: Values,
   cluster: ConnectedCluster,
   deployment: KubeObject,
 ): Promise<Result<Values, Stop>> => {
-  const analyse = async (more: Values) => {
-    const input = await inputOf(cli, { ...values, ...more }, cluster);
+  const probeProvider = async (extraValues: Values) => {
+    const input = await inputOf(cli, { ...values, ...extraValues }, cluster);
     return input.ok ? tryMetrics(input.value) : ({ hasData: false, why: 'The metrics are invalid.' } as const);
   };
-  const metrics = 'metrics' in values ? {} : presetOf('auto');
-  const providers = await providersFor(cli, values, cluster, deployment);
-  const tried = await Promise.all(
-    providers.map(async (provider) => ({ provider, ...(await analyse({ ...provider, ...metrics })) })),
+  const metrics = 'metrics' in values ? {} : toPresetInput('auto');
+  const providers = await discoverMetricsProviders(cli, values, cluster, deployment);
+  const probes = await Promise.all(
+    providers.map(async (provider) => ({ provider, ...(await probeProvider({ ...provider, ...metrics })) })),
   );
-  const usable = tried.some(({ hasData }) => hasData) ? tried.filter(({ hasData }) => hasData) : tried;
-  const [first, ...others] = usable.map((value) => {
+  const candidates = probes.some(({ hasData }) => hasData) ? probes.filter(({ hasData }) => hasData) : probes;
+  const [first, ...others] = candidates.map((value) => {
     const label = value.provider['prometheus'] ?? '';
     return { value, label, flags: `--prometheus ${label}` };
   });
   if (first === undefined) {
-    if (!('metrics' in values)) cli.run.log.warning(NO_METRICS);
+    if (!('metrics' in values)) cli.run.log.warning(NO_METRICS_WARNING);
     return ok(values);
   }
-  const chosen = await choose(cli, 'Prometheus', [first, ...others]);
-  if (!chosen.ok) return chosen;
-  const { provider } = chosen.value;
-  const all: Values = { ...values, ...provider };
-  const name = PROVIDERS.find((one) => one in all) ?? '';
-  found(cli, 'Metrics', name === 'prometheus' ? (all[name] ?? '') : `${name}: ${all[name]}`);
-  if (!chosen.value.hasData)
+  const choice = await choose(cli, 'Prometheus', [first, ...others]);
+  if (!choice.ok) return choice;
+  const { provider } = choice.value;
+  const valuesWithProvider: Values = { ...values, ...provider };
+  const name = METRICS_PROVIDER_INPUTS.find((inputName) => inputName in valuesWithProvider) ?? '';
+  printDiscoveredValue(
+    cli,
+    'Metrics',
+    name === 'prometheus' ? (valuesWithProvider[name] ?? '') : `${name}: ${valuesWithProvider[name]}`,
+  );
+  if (!choice.value.hasData)
     cli.run.log.warning(
-      `${chosen.value.why} Releases are rejected until stable has request metrics. --without-metrics omits them`,
+      `${choice.value.why} Releases are rejected until stable has request metrics. --without-metrics omits them`,
     );
-  if ('metrics' in values) return ok(all);
-  // Metrics from a counter of the app's own are also named after a preset.
-  const guessed = chosen.value.hasData ? chosen.value.preset : null;
-  const preset = guessed !== null && (await analyse({ ...provider, ...presetOf(guessed) })).hasData ? guessed : 'auto';
-  found(cli, 'Preset', preset);
-  return ok({ ...all, ...presetOf(preset) });
+  if ('metrics' in values) return ok(valuesWithProvider);
+  // Metrics derived from the app's own counter are also named after a preset, so the preset is tested before it is
+  // used.
+  const guessedPreset = choice.value.hasData ? choice.value.preset : null;
+  const preset =
+    guessedPreset !== null && (await probeProvider({ ...provider, ...toPresetInput(guessedPreset) })).hasData
+      ? guessedPreset
+      : 'auto';
+  printDiscoveredValue(cli, 'Preset', preset);
+  return ok({ ...valuesWithProvider, ...toPresetInput(preset) });
 };
 
-const imageOf = async (cli: Cli, deployment: KubeObject): Promise<Result<Values, Stop>> => {
+const discoverImageInput = async (cli: Cli, deployment: KubeObject): Promise<Result<Values, Stop>> => {
   const { values } = cli.run.inputs;
   const { image } = values;
   if (image === undefined && ['manifest', 'helm', 'apply'].some((name) => name in values)) return ok({});
@@ -133,28 +148,37 @@ const imageOf = async (cli: Cli, deployment: KubeObject): Promise<Result<Values,
     .replaceAll(/\$\{\{.*?\}\}/g, NEXT_TAG)
     .split(/[\s,]+/)
     .map(withoutTag);
-  found(cli, 'Image', images.join(', '));
-  return ok({ image: images.map((one) => `${one}:${NEXT_TAG}`).join(',') });
+  printDiscoveredValue(cli, 'Image', images.join(', '));
+  return ok({ image: images.map((repository) => `${repository}:${NEXT_TAG}`).join(',') });
 };
 
-/** Every input of the release. */
+/** Returns all inputs of the release, from the flags and from the cluster. */
 export const discover = async (cli: Cli, cluster: ConnectedCluster): Promise<Result<Values, Stop>> => {
   const deployment = await findDeployment(cli, cluster);
   if (!deployment.ok) return deployment;
   const { name, namespace = cluster.defaultNamespace } = deployment.value.metadata;
-  found(cli, 'Deployment', `${namespace}/${name}`);
-  const image = await imageOf(cli, deployment.value);
+  printDiscoveredValue(cli, 'Deployment', `${namespace}/${name}`);
+  const image = await discoverImageInput(cli, deployment.value);
   if (!image.ok) return image;
-  const named: Values = { ...cli.run.inputs.values, deployment: name, namespace, ...image.value };
-  // Metrics are invalid until their provider is found.
-  const { metrics: _metrics, ...withoutMetrics } = named;
+  const targetValues: Values = { ...cli.run.inputs.values, deployment: name, namespace, ...image.value };
+  // `metrics` is left out of route discovery, because it fails validation until a metrics provider is found.
+  const { metrics: _metrics, ...withoutMetrics } = targetValues;
   const input = await inputOf(cli, withoutMetrics, cluster);
   const route = input.ok ? await findRoute(cli, input.value) : input;
   if (!route.ok) return route;
   const { service, isServiceNeeded, routes } = route.value;
-  found(cli, 'Service', service ?? 'none');
-  found(cli, 'Route', routes.join(', '));
-  const routed = { ...named, ...(isServiceNeeded && service !== null && { service }), route: routes.join(', ') };
-  const values = { ...routed, ...weightsFor(routed, asKind('Deployment', deployment.value).spec?.replicas ?? 1) };
-  return cli.options['withoutMetrics'] === true ? ok(values) : withMetrics(cli, values, cluster, deployment.value);
+  printDiscoveredValue(cli, 'Service', service ?? 'none');
+  printDiscoveredValue(cli, 'Route', routes.join(', '));
+  const valuesWithRoute = {
+    ...targetValues,
+    ...(isServiceNeeded && service !== null && { service }),
+    route: routes.join(', '),
+  };
+  const values = {
+    ...valuesWithRoute,
+    ...suggestReplicaWeights(valuesWithRoute, asKind('Deployment', deployment.value).spec?.replicas ?? 1),
+  };
+  return cli.options['withoutMetrics'] === true
+    ? ok(values)
+    : withDiscoveredMetrics(cli, values, cluster, deployment.value);
 };

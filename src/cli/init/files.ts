@@ -1,4 +1,4 @@
-// The config file and the workflow that `init` writes.
+// Builds the config file and the workflow that `init` writes.
 
 import { parse } from 'yaml';
 import type { ConfigFile } from '../../config/file.ts';
@@ -12,56 +12,62 @@ export type Values = Readonly<Record<string, string>>;
 
 export const DEFAULT_ACTION = 'OWNER/canary-rollout@v1';
 
-/** They describe this invocation, and not the release. */
-const LOCAL = ['command', 'kubeconfig', 'context', 'config', 'github-token'];
+/** These inputs describe the CLI invocation instead of the release, so `init` does not write them to files. */
+const INVOCATION_ONLY_INPUTS = ['command', 'kubeconfig', 'context', 'config', 'github-token'];
 
-export const isWritten = (name: string): boolean => !LOCAL.includes(name);
+export const isWritten = (name: string): boolean => !INVOCATION_ONLY_INPUTS.includes(name);
 
-/** A repository secret that stands for a credential in a flag. */
+/** A GitHub repository secret that replaces a credential in a flag's value. */
 export interface SecretReference {
   readonly name: string;
   readonly input: string;
-  /** Says which part of the flag it is, without its value. */
+  /** Names the part of the flag that the secret replaces, without revealing its value. */
   readonly label: string;
 }
 
-const FIRST = ['deployment', 'service', 'route', 'weights', 'interval', 'prometheus', 'metrics'];
+const LEADING_INPUTS = ['deployment', 'service', 'route', 'weights', 'interval', 'prometheus', 'metrics'];
 
-const inputsOf = (values: Values): typeof INPUTS => {
-  const rank = (name: string): number => (FIRST.includes(name) ? FIRST.indexOf(name) : FIRST.length);
-  return INPUTS.filter(({ name }) => name in values && isWritten(name)).sort((a, b) => rank(a.name) - rank(b.name));
+const listInputsToWrite = (values: Values): typeof INPUTS => {
+  const getSortRank = (name: string): number =>
+    LEADING_INPUTS.includes(name) ? LEADING_INPUTS.indexOf(name) : LEADING_INPUTS.length;
+  return INPUTS.filter(({ name }) => name in values && isWritten(name)).sort(
+    (a, b) => getSortRank(a.name) - getSortRank(b.name),
+  );
 };
 
-/** The image changes with each commit, and only a workflow can read secrets. */
-const isForConfig = ({ name, inConfigFile }: (typeof INPUTS)[number], values: Values): boolean => {
+/**
+ * The image and secrets go into the workflow instead of the config file. The image changes with each commit, and only a
+ * workflow can read secrets.
+ */
+const belongsInConfigFile = ({ name, inConfigFile }: (typeof INPUTS)[number], values: Values): boolean => {
   const text = values[name] ?? '';
   const hasSecret = /\$\{\{\s*secrets\./.test(text) || (name === 'prometheus' && holdsCredentials(text));
   return inConfigFile && name !== 'image' && !hasSecret;
 };
 
-/** Flags are validated before this, so their YAML parses. */
+/** Parsing YAML values cannot fail here, because the flags have already been validated. */
 export const configFile = (values: Values): ConfigFile => {
-  const keys = inputsOf(values)
-    .filter((input) => isForConfig(input, values))
+  const entries = listInputsToWrite(values)
+    .filter((input) => belongsInConfigFile(input, values))
     .map(({ name, type }) => {
       const text = values[name] ?? '';
       return [name, type === 'yaml' || type === 'boolean' || /^[1-9]\d*$/.test(text) ? parse(text) : text];
     });
-  return { path: values['config'] ?? CONFIG_PATH, text: yamlOf(Object.fromEntries(keys)) };
+  return { path: values['config'] ?? CONFIG_PATH, text: yamlOf(Object.fromEntries(entries)) };
 };
 
-const secretOf = (name: string): string => name.toUpperCase().replaceAll('-', '_');
+const toRepositorySecretName = (name: string): string => name.toUpperCase().replaceAll('-', '_');
 
-/** The repository secrets that the workflow reads, apart from KUBECONFIG. */
+/** Lists the repository secrets for the secret inputs that the workflow sets, apart from KUBECONFIG. */
 export const secretsOf = (values: Values): readonly string[] =>
-  inputsOf(values)
+  listInputsToWrite(values)
     .filter(({ secret }) => secret)
-    .map(({ name }) => secretOf(name));
+    .map(({ name }) => toRepositorySecretName(name));
 
-/** The inputs that are in the workflow, and so have to be flags on the command line. */
+/** Lists the inputs that go into the workflow instead of the config file. A CLI command needs them as flags. */
 export const workflowInputs = (values: Values): readonly string[] =>
-  inputsOf(values)
-    .filter((input) => !isForConfig(input, values) && !input.secret && input.name !== 'namespace')
+  listInputsToWrite(values)
+    .filter((input) => !belongsInConfigFile(input, values) && !input.secret && input.name !== 'namespace')
     .map(({ name }) => name);
 
 export interface WorkflowOptions {
@@ -70,14 +76,17 @@ export interface WorkflowOptions {
   readonly references: readonly SecretReference[];
 }
 
-const indent = (text: string): string => text.replace(/^(?=.)/gm, ' '.repeat(10));
+const indentStepMapping = (text: string): string => text.replace(/^(?=.)/gm, ' '.repeat(10));
 
-/** Helm's secrets are variables, so that no character in them can change how the line is split. */
-const renderEnv = (references: readonly SecretReference[]): string => {
+/**
+ * Secrets in the `helm` input are passed as environment variables, so that their characters cannot change how the
+ * command line is split.
+ */
+const renderHelmSecretsEnv = (references: readonly SecretReference[]): string => {
   const variables = references
     .filter(({ input }) => input === 'helm')
     .map(({ name }) => [name, expression(`secrets.${name}`)]);
-  return variables.length === 0 ? '' : `        env:\n${indent(yamlOf(Object.fromEntries(variables)))}`;
+  return variables.length === 0 ? '' : `        env:\n${indentStepMapping(yamlOf(Object.fromEntries(variables)))}`;
 };
 
 const listExtraPermissions = (values: Values): readonly string[] => [
@@ -90,10 +99,10 @@ const listExtraPermissions = (values: Values): readonly string[] => [
 
 export const workflowFile = (values: Values, { action, branch, references }: WorkflowOptions): ConfigFile => {
   const { deployment, config } = values;
-  const inputs = inputsOf(values)
-    .filter((input) => !isForConfig(input, values))
-    .map(({ name, secret }) => [name, secret ? expression(`secrets.${secretOf(name)}`) : values[name]]);
-  const given = {
+  const inputs = listInputsToWrite(values)
+    .filter((input) => !belongsInConfigFile(input, values))
+    .map(({ name, secret }) => [name, secret ? expression(`secrets.${toRepositorySecretName(name)}`) : values[name]]);
+  const stepInputs = {
     ...Object.fromEntries(inputs),
     ...(config !== undefined && config !== CONFIG_PATH && { config }),
     kubeconfig: expression('secrets.KUBECONFIG'),
@@ -123,11 +132,11 @@ jobs:
         with:
           persist-credentials: false
       - uses: ${action}
-${renderEnv(references)}        with:
-${indent(yamlOf(given))}`;
+${renderHelmSecretsEnv(references)}        with:
+${indentStepMapping(yamlOf(stepInputs))}`;
   return { path: `.github/workflows/release-${deployment}.yml`, text };
 };
 
-/** Beside the config file: `.github/canary-rbac.yml`. */
+/** The RBAC file goes next to the config file, by default at `.github/canary-rbac.yml`. */
 export const rbacPath = (values: Values): string =>
   (values['config'] ?? CONFIG_PATH).replace(/(\.ya?ml)?$/, '-rbac.yml');

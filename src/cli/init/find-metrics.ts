@@ -10,32 +10,40 @@ import { requestOf } from '../../preflight/workload-request.ts';
 import { PRESET_NAMES } from '../../providers/presets/index.ts';
 import { mergeCaches, readAll } from '../../rollout/reconciler/observe.ts';
 
-/** Where Prometheus is looked for if Services cannot be listed across the cluster. */
-const USUAL_NAMESPACES = ['monitoring', 'prometheus', 'observability', 'istio-system'];
+/** These namespaces are searched for Prometheus if Services cannot be listed cluster-wide. */
+const COMMON_PROMETHEUS_NAMESPACES = ['monitoring', 'prometheus', 'observability', 'istio-system'];
 
-const SERVER = /prometheus|thanos-query/;
-/** Charts name these after Prometheus too. */
-const NOT_A_SERVER = /operator|exporter|alertmanager|adapter|pushgateway|kube-state|grafana|reloader|thanos-discovery/;
+const PROMETHEUS_NAME_PATTERN = /prometheus|thanos-query/;
+/** Helm charts also put "prometheus" in the names of these Services, which are not Prometheus servers. */
+const AUXILIARY_SERVICE_PATTERN =
+  /operator|exporter|alertmanager|adapter|pushgateway|kube-state|grafana|reloader|thanos-discovery/;
 
-const addressOf = (service: KubeObject): string | null => {
+const toPrometheusAddress = (service: KubeObject): string | null => {
   const { name, namespace } = service.metadata;
   const ports = asKind('Service', service).spec?.ports ?? [];
   const port =
-    ports.find((one) => one.port === 9090 || String(one.targetPort) === '9090') ??
-    ports.find((one) => /^(http-)?web$/.test(one.name ?? ''));
-  // Only the end of the name says what the Service is: a Helm release may be called `prometheus-operator`.
-  const isServer = SERVER.test(name) && (name.endsWith('prometheus') || !NOT_A_SERVER.test(name));
+    ports.find((servicePort) => servicePort.port === 9090 || String(servicePort.targetPort) === '9090') ??
+    ports.find((servicePort) => /^(http-)?web$/.test(servicePort.name ?? ''));
+  // A name that ends in `prometheus` is a server whatever its prefix, because the Helm release may be called
+  // `prometheus-operator`.
+  const isServer =
+    PROMETHEUS_NAME_PATTERN.test(name) && (name.endsWith('prometheus') || !AUXILIARY_SERVICE_PATTERN.test(name));
   return isServer && port !== undefined ? `service://${namespace}/${name}:${port.port}` : null;
 };
 
-const isHeadless = (service: KubeObject): boolean => asKind('Service', service).spec?.clusterIP === 'None';
+const isHeadlessService = (service: KubeObject): boolean => asKind('Service', service).spec?.clusterIP === 'None';
 
-/** By name and port. A headless Service, such as `prometheus-operated`, counts only where its namespace has no other. */
+/**
+ * Recognises Prometheus Services by name and port. A headless Service, such as `prometheus-operated`, is used only if
+ * its namespace has no other Prometheus Service.
+ */
 export const prometheusAddresses = (services: readonly KubeObject[]): readonly string[] => {
-  const servers = services.filter((one) => addressOf(one) !== null);
-  const hasOther = ({ metadata }: KubeObject): boolean =>
-    servers.some((one) => one.metadata.namespace === metadata.namespace && !isHeadless(one));
-  return servers.filter((one) => !isHeadless(one) || !hasOther(one)).flatMap((one) => addressOf(one) ?? []);
+  const servers = services.filter((service) => toPrometheusAddress(service) !== null);
+  const hasRegularServiceInNamespace = ({ metadata }: KubeObject): boolean =>
+    servers.some((service) => service.metadata.namespace === metadata.namespace && !isHeadlessService(service));
+  return servers
+    .filter((service) => !isHeadlessService(service) || !hasRegularServiceInNamespace(service))
+    .flatMap((service) => toPrometheusAddress(service) ?? []);
 };
 
 export const findPrometheus = async (
@@ -43,28 +51,30 @@ export const findPrometheus = async (
   namespace: string,
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
-  const all = await cluster.list(listRef(SERVICE, ''), signal);
+  const clusterWideList = await cluster.list(listRef(SERVICE, ''), signal);
   const lists =
-    all.kind === 'ok'
-      ? [all]
+    clusterWideList.kind === 'ok'
+      ? [clusterWideList]
       : await Promise.all(
-          [...new Set([namespace, ...USUAL_NAMESPACES])].map((one) => cluster.list(listRef(SERVICE, one), signal)),
+          [...new Set([namespace, ...COMMON_PROMETHEUS_NAMESPACES])].map((candidateNamespace) =>
+            cluster.list(listRef(SERVICE, candidateNamespace), signal),
+          ),
         );
-  return prometheusAddresses(lists.flatMap((one) => (one.kind === 'ok' ? one.value : [])));
+  return prometheusAddresses(lists.flatMap((list) => (list.kind === 'ok' ? list.value : [])));
 };
 
 export type Analysis =
-  /** `preset`: the name that `preset: auto` gave its metrics, if it is a preset's. */
+  /** `preset` is the preset that `preset: auto` named the metrics after, or null if they are not named after one. */
   { readonly hasData: true; readonly preset: string | null } | { readonly hasData: false; readonly why: string };
 
-/** Runs pre-flight's metric check once, without waiting for scrapes. */
+/** Runs the pre-flight metrics check once, without waiting for new scrapes. */
 export const tryMetrics = async (input: InputWithPaths): Promise<Analysis> => {
   const { cluster, workload, spec, source, presets, now, signal } = input;
   const { target, chosen, seen } = await discoverTarget(input, requestOf(input));
   if (target === null || chosen === null) return { hasData: false, why: 'The Deployment cannot be released as it is.' };
-  const read = await readAll(cluster, [...chosen.router.reads(target), ...workload.reads(target, true)], signal);
-  if (read.kind === 'failed') return { hasData: false, why: `Cannot read ${read.what}.` };
-  const cache = mergeCaches(seen, read.seen);
+  const readResult = await readAll(cluster, [...chosen.router.reads(target), ...workload.reads(target, true)], signal);
+  if (readResult.kind === 'failed') return { hasData: false, why: `Cannot read ${readResult.what}.` };
+  const cache = mergeCaches(seen, readResult.seen);
   const { metrics, findings } = await checkMetrics({ spec, source, presets, workload, now, signal }, target, cache);
   if (hasErrors(findings))
     return { hasData: false, why: findings.find(({ severity }) => severity === 'error')?.message ?? '' };

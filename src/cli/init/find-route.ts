@@ -1,4 +1,4 @@
-// Finds the Service and the route with pre-flight's discovery, and asks where that is ambiguous.
+// Finds the Service and the route with the pre-flight discovery, and prompts the user if there are several.
 import { listRef, type ObjectCache } from '../../kube/objects/objects.ts';
 import { routeOf, withInferredService } from '../../preflight/choose-route.ts';
 import type { InputWithPaths } from '../../preflight/preflight.ts';
@@ -12,39 +12,43 @@ import { type Choice, choose } from './choose.ts';
 import type { Stop } from './release.ts';
 
 export interface FoundRoute {
-  /** null: no Service selects the pods. */
+  /** The name of stable's Service. Null if no Service selects the pods. */
   readonly service: string | null;
-  /** Pre-flight would not find the Service by itself. */
+  /** True if the `service` input must be set, because several Services select the pods. */
   readonly isServiceNeeded: boolean;
   /** The value of the input `route`. */
   readonly routes: readonly string[];
 }
 
-const findService = async (
+const selectStableService = async (
   cli: Cli,
   input: InputWithPaths,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): Promise<Result<string | null, Stop>> => {
-  const request = await withInferredService(input, requestOf(input), seen);
+  const request = await withInferredService(input, requestOf(input), cache);
   if (request.service !== null) return ok(request.service);
   const [first, ...others] = input.workload
-    .services(seen, request)
+    .services(cache, request)
     .map((value) => ({ value, label: value, flags: `--service ${value}` }));
   return first === undefined ? ok(null) : choose(cli, 'Service', [first, ...others]);
 };
 
-/** Each route to the Service. Those of one router can also be split together, which is the first choice. */
-const routeChoices = async (input: InputWithPaths, name: string): Promise<readonly Choice<readonly string[]>[]> => {
+/**
+ * Lists each route to the Service as a choice. Several routes of one router can also be used together, and such groups
+ * come first.
+ */
+const listRouteChoices = async (input: InputWithPaths, name: string): Promise<readonly Choice<readonly string[]>[]> => {
   const { cluster, namespace, paths, signal } = input;
-  const found = await Promise.all(
+  const routesByKind = await Promise.all(
     paths.map(async ({ type, word, router, splits }) => {
-      const listed = word === null ? null : await cluster.list(listRef(type, namespace), signal);
-      const routes = listed?.kind === 'ok' ? listed.value.filter((one) => splits(one, { namespace, name })) : [];
+      const listResult = word === null ? null : await cluster.list(listRef(type, namespace), signal);
+      const routes =
+        listResult?.kind === 'ok' ? listResult.value.filter((route) => splits(route, { namespace, name })) : [];
       return routes.map(({ metadata }) => ({ router, route: `${word}/${metadata.name}` }));
     }),
   );
-  const groups = [...Map.groupBy(found.flat(), ({ router }) => router).values()].map((all) =>
-    all.map(({ route }) => route),
+  const groups = [...Map.groupBy(routesByKind.flat(), ({ router }) => router).values()].map((routerRoutes) =>
+    routerRoutes.map(({ route }) => route),
   );
   return [...groups.filter((routes) => routes.length > 1), ...groups.flat().map((route) => [route])].map((value) => ({
     value,
@@ -55,34 +59,38 @@ const routeChoices = async (input: InputWithPaths, name: string): Promise<readon
 
 export const findRoute = async (cli: Cli, input: InputWithPaths): Promise<Result<FoundRoute, Stop>> => {
   const { cluster, workload, spec, signal } = input;
-  const read = await readAll(cluster, workload.discoveryReads(requestOf(input)), signal);
-  if (read.kind === 'failed') return problem(refused([problemFinding(read.problem, read.what, cluster.server)], null));
-  const service = await findService(cli, input, read.seen);
+  const readResult = await readAll(cluster, workload.discoveryReads(requestOf(input)), signal);
+  if (readResult.kind === 'failed')
+    return problem(refused([problemFinding(readResult.problem, readResult.what, cluster.server)], null));
+  const service = await selectStableService(cli, input, readResult.seen);
   if (!service.ok) return service;
   const request = { ...requestOf(input), service: service.value };
-  const found = { service: service.value, isServiceNeeded: workload.services(read.seen, request).length > 1 };
-  const chosen = await routeOf(input, service.value, request, read.seen);
-  if (chosen.ok) {
-    const routes = chosen.value.routes.map(({ namespace, name }, index) =>
-      [chosen.value.words[index], ...(namespace === input.namespace ? [] : [namespace]), name].join('/'),
+  const serviceInfo = {
+    service: service.value,
+    isServiceNeeded: workload.services(readResult.seen, request).length > 1,
+  };
+  const routeResult = await routeOf(input, service.value, request, readResult.seen);
+  if (routeResult.ok) {
+    const routes = routeResult.value.routes.map(({ namespace, name }, index) =>
+      [routeResult.value.words[index], ...(namespace === input.namespace ? [] : [namespace]), name].join('/'),
     );
-    return ok({ ...found, routes: routes.length === 0 ? [chosen.value.router.name] : routes });
+    return ok({ ...serviceInfo, routes: routes.length === 0 ? [routeResult.value.router.name] : routes });
   }
-  const { rule, code, message } = chosen.problem;
+  const { rule, code, message } = routeResult.problem;
   if (
     spec.route === null &&
     code !== 'forbidden' &&
     (rule === 'route-none-found' || rule === 'route-without-service')
   ) {
-    const isSwitched = spec.fallsBackToSelector === true && service.value !== null;
-    const [route, how] = isSwitched
+    const usesSelectorSwitch = spec.fallsBackToSelector === true && service.value !== null;
+    const [route, explanation] = usesSelectorSwitch
       ? ['selector', "switches the Service's selector"]
       : ['replicas', 'splits traffic by pod count'];
-    cli.run.log.warning(`${message} Using \`route: ${route}\`, which ${how}. --route overrides it`);
-    return ok({ ...found, routes: [route] });
+    cli.run.log.warning(`${message} Using \`route: ${route}\`, which ${explanation}. --route overrides it`);
+    return ok({ ...serviceInfo, routes: [route] });
   }
-  const [first, ...others] = rule === 'route-ambiguous' ? await routeChoices(input, service.value ?? '') : [];
-  if (first === undefined) return problem(refused([chosen.problem], null));
+  const [first, ...others] = rule === 'route-ambiguous' ? await listRouteChoices(input, service.value ?? '') : [];
+  if (first === undefined) return problem(refused([routeResult.problem], null));
   const routes = await choose(cli, 'route', [first, ...others]);
-  return routes.ok ? ok({ ...found, routes: routes.value }) : routes;
+  return routes.ok ? ok({ ...serviceInfo, routes: routes.value }) : routes;
 };

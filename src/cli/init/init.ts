@@ -1,4 +1,5 @@
-// `init`: writes the workflow, the config file and the RBAC file for one Deployment. It only reads from the cluster.
+// The `init` subcommand writes the workflow, the config file and the RBAC file for one Deployment. It does not change
+// the cluster.
 
 import { lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
@@ -18,13 +19,16 @@ import { tokenCommand } from './kubeconfig.ts';
 import { INTERRUPTED, reachCluster, type Stop, stopped } from './release.ts';
 import { type Referenced, referenceSecrets } from './secret-references.ts';
 
-const ACTION = /^(\.\/[\w./-]*|[\w.-]+\/[\w./-]+@[\w./-]+)$/;
+const ACTION_REF_PATTERN = /^(\.\/[\w./-]*|[\w.-]+\/[\w./-]+@[\w./-]+)$/;
 
-const actionOf = ({ options }: Cli): string => String(options['action'] ?? DEFAULT_ACTION);
+const getActionRef = ({ options }: Cli): string => String(options['action'] ?? DEFAULT_ACTION);
 
-/** The default branch of a clone, or the branch of a repository without a remote. */
-const branchOf = (workspace: string): string => {
-  const named = ['refs/remotes/origin/HEAD', 'HEAD'].flatMap((file) => {
+/**
+ * Returns the default branch of the remote `origin`. Without one, returns the current branch if it is `main`, `master`
+ * or `trunk`, and otherwise `main`.
+ */
+const readDefaultGitBranch = (workspace: string): string => {
+  const branches = ['refs/remotes/origin/HEAD', 'HEAD'].flatMap((file) => {
     try {
       const text = readFileSync(join(workspace, '.git', file), 'utf8');
       return /^ref: refs\/(?:remotes\/origin\/(\S+)|heads\/(main|master|trunk)$)/m.exec(text)?.slice(1).join('') ?? [];
@@ -32,67 +36,75 @@ const branchOf = (workspace: string): string => {
       return [];
     }
   });
-  return named[0] ?? 'main';
+  return branches[0] ?? 'main';
 };
 
-const overwriteError = ({ workspace, options }: Cli, paths: readonly string[]): string | null => {
-  const taken = paths.filter((path) => lstatSync(join(workspace, path), { throwIfNoEntry: false }) !== undefined);
-  if (taken.length === 0 || options['force'] === true) return null;
-  return `${taken.join(', ')} already ${taken.length === 1 ? 'exists' : 'exist'}. Add --force to overwrite. For another Deployment, add --config .github/canary/NAME.yml`;
+const findOverwriteError = ({ workspace, options }: Cli, paths: readonly string[]): string | null => {
+  const existingPaths = paths.filter(
+    (path) => lstatSync(join(workspace, path), { throwIfNoEntry: false }) !== undefined,
+  );
+  if (existingPaths.length === 0 || options['force'] === true) return null;
+  return `${existingPaths.join(', ')} already ${existingPaths.length === 1 ? 'exists' : 'exist'}. Add --force to overwrite. For another Deployment, add --config .github/canary/NAME.yml`;
 };
 
-const flagsError = (cli: Cli): string | null => {
+const validateInitFlags = (cli: Cli): string | null => {
   const { values } = cli.run.inputs;
   const { config = CONFIG_PATH } = values;
-  if (!ACTION.test(actionOf(cli))) return '--action must look like my-org/canary-rollout@v1';
+  if (!ACTION_REF_PATTERN.test(getActionRef(cli))) return '--action must look like my-org/canary-rollout@v1';
   if (cli.options['withoutMetrics'] === true && 'metrics' in values)
     return '--without-metrics cannot be combined with --metrics. Remove one of them';
-  const wrong = pathProblem(config);
-  return wrong === null ? overwriteError(cli, [config, rbacPath(values)]) : `--config: ${wrong}`;
+  const pathError = pathProblem(config);
+  return pathError === null ? findOverwriteError(cli, [config, rbacPath(values)]) : `--config: ${pathError}`;
 };
 
-const filesOf = async (cli: Cli): Promise<Result<Referenced & { readonly files: readonly ConfigFile[] }, Stop>> => {
-  const wrong = flagsError(cli);
-  if (wrong !== null) return problem(wrong);
+const generateInitFiles = async (
+  cli: Cli,
+): Promise<Result<Referenced & { readonly files: readonly ConfigFile[] }, Stop>> => {
+  const flagError = validateInitFlags(cli);
+  if (flagError !== null) return problem(flagError);
   const cluster = await reachCluster(cli, readValues(cli, cli.run.inputs.values).settings);
   if (!cluster.ok) return cluster;
-  const found = await discover(cli, cluster.value);
-  if (!found.ok) return found;
-  const input = await inputOf(cli, found.value, cluster.value);
+  const discoveredValues = await discover(cli, cluster.value);
+  if (!discoveredValues.ok) return discoveredValues;
+  const input = await inputOf(cli, discoveredValues.value, cluster.value);
   if (!input.ok) return input;
-  const referenced = referenceSecrets(found.value);
-  if (!referenced.ok) return referenced;
-  const { values, references } = referenced.value;
+  const safeInputs = referenceSecrets(discoveredValues.value);
+  if (!safeInputs.ok) return safeInputs;
+  const { values, references } = safeInputs.value;
   const image = values['image']?.replaceAll(new RegExp(`:${NEXT_TAG}(?=,|$)`, 'g'), `:${expression('github.sha')}`);
   const workflow = workflowFile(
     { ...values, ...(image && { image }) },
-    { action: actionOf(cli), branch: branchOf(cli.workspace), references },
+    { action: getActionRef(cli), branch: readDefaultGitBranch(cli.workspace), references },
   );
   const files = [workflow, configFile(values), { path: rbacPath(values), text: await accountYaml(input.value) }];
   if (cli.run.cancelled.aborted) return problem(INTERRUPTED);
-  const taken = overwriteError(
+  const overwriteError = findOverwriteError(
     cli,
     files.map(({ path }) => path),
   );
-  return taken === null ? ok({ values, references, files }) : problem(taken);
+  return overwriteError === null ? ok({ values, references, files }) : problem(overwriteError);
 };
 
-const quoted = (word: string): string => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+const quoteShellWord = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
-/** A shell reads a repository secret from the variable of the same name. */
-const quoteWithVariables = (text: string): string =>
+/**
+ * Quotes a value for the shell, and replaces each `secrets.NAME` expression with the shell variable of the same name.
+ */
+const quoteWithSecretVariables = (text: string): string =>
   text
     .split(/\$\{\{ secrets\.(\w+) \}\}/)
-    .map((part, index) => (index % 2 === 1 ? `"$${part}"` : part && quoted(part)))
+    .map((part, index) => (index % 2 === 1 ? `"$${part}"` : part && quoteShellWord(part)))
     .join('');
 
-const flagsOf = (values: Values, names: readonly string[]): readonly string[] =>
-  names.flatMap((name) => (values[name] === undefined ? [] : `--${name} ${quoteWithVariables(values[name])}`));
+const formatInputsAsFlags = (values: Values, names: readonly string[]): readonly string[] =>
+  names.flatMap((name) => (values[name] === undefined ? [] : `--${name} ${quoteWithSecretVariables(values[name])}`));
 
-/** From the current directory, which may be below the repository root. */
-const shown = ({ workspace }: Cli, path: string): string => relative(process.cwd(), join(workspace, path));
+/** Paths are shown relative to the current directory, which may be below the repository root. */
+const toPathFromCurrentDirectory = ({ workspace }: Cli, path: string): string =>
+  relative(process.cwd(), join(workspace, path));
 
-const describeReferences = ({ references }: Referenced): string => {
+const describeSecretReferences = ({ references }: Referenced): string => {
   if (references.length === 0) return '';
   const commands = references.map(({ name, input, label }) => `  gh secret set ${name}  # ${label} in --${input}\n`);
   return `
@@ -101,49 +113,54 @@ Set each to the text that the flag had, and export it under the same name for st
 ${commands.join('')}`;
 };
 
-const nextSteps = (cli: Cli, values: Values, workflow: string): string => {
+const formatInitNextSteps = (cli: Cli, values: Values, workflow: string): string => {
   const { namespace = '', kubeconfig = '', image, config } = values;
-  // A kubeconfig that was given as content is a secret.
-  const cluster = flagsOf(values, /^[\w@+:./~ -]{1,200}$/.test(kubeconfig) ? ['kubeconfig', 'context'] : ['context']);
-  const command = (...words: readonly string[]): string => [...words, ...cluster].join(' ');
-  const paths = config === undefined ? {} : { config: shown(cli, config) };
-  const flags = flagsOf({ ...values, ...paths }, ['config', ...workflowInputs(values)]);
+  // `--kubeconfig` is printed only if it looks like a path, because a kubeconfig's contents are a secret.
+  const clusterFlags = formatInputsAsFlags(
+    values,
+    /^[\w@+:./~ -]{1,200}$/.test(kubeconfig) ? ['kubeconfig', 'context'] : ['context'],
+  );
+  const formatCommand = (...words: readonly string[]): string => [...words, ...clusterFlags].join(' ');
+  const paths = config === undefined ? {} : { config: toPathFromCurrentDirectory(cli, config) };
+  const flags = formatInputsAsFlags({ ...values, ...paths }, ['config', ...workflowInputs(values)]);
   const secrets = secretsOf(values);
   const edits = [
-    ...(actionOf(cli).startsWith('OWNER/') ? ['replace OWNER with the account that hosts the action'] : []),
+    ...(getActionRef(cli).startsWith('OWNER/') ? ['replace OWNER with the account that hosts the action'] : []),
     ...(image === undefined ? [] : ["add your job that pushes the image with the commit's SHA as its tag"]),
   ];
   return `
 Next:
   # 1. Create the ServiceAccount and its permissions
-  ${command('kubectl apply -f', quoted(shown(cli, rbacPath(values))))}
+  ${formatCommand('kubectl apply -f', quoteShellWord(toPathFromCurrentDirectory(cli, rbacPath(values))))}
 
   # 2. Check a release as that ServiceAccount. Nothing is changed
-  ${command(`${cli.name} plan -n ${namespace}`, ...flags, `--as ${userOf(namespace)}`)}
+  ${formatCommand(`${cli.name} plan -n ${namespace}`, ...flags, `--as ${userOf(namespace)}`)}
 
   # 3. Store its kubeconfig as a repository secret${secrets.length === 0 ? '' : `. Also set ${secrets.join(', ')}`}
-  ${tokenCommand(command(`kubectl -n ${namespace}`))} |
-    ${command(`${cli.name} kubeconfig -n ${namespace}`)} | gh secret set KUBECONFIG
+  ${tokenCommand(formatCommand(`kubectl -n ${namespace}`))} |
+    ${formatCommand(`${cli.name} kubeconfig -n ${namespace}`)} | gh secret set KUBECONFIG
 
   # 4. ${edits.length === 0 ? 'Commit' : `In ${workflow}, ${edits.join(', and\n  #    ')}. Then commit`} and push`;
 };
 
-const init = async (cli: Cli): Promise<number> => {
-  const made = await filesOf(cli);
-  if (!made.ok) return stopped(cli, made.problem);
-  const { values, files } = made.value;
+const runInitCommand = async (cli: Cli): Promise<number> => {
+  const generation = await generateInitFiles(cli);
+  if (!generation.ok) return stopped(cli, generation.problem);
+  const { values, files } = generation.value;
   cli.terminal.err('');
   for (const { path, text } of files) {
-    const whole = join(cli.workspace, path);
+    const fullPath = join(cli.workspace, path);
     try {
-      mkdirSync(dirname(whole), { recursive: true });
-      writeFileSync(whole, text, { flag: cli.options['force'] === true ? 'w' : 'wx' });
+      mkdirSync(dirname(fullPath), { recursive: true });
+      writeFileSync(fullPath, text, { flag: cli.options['force'] === true ? 'w' : 'wx' });
     } catch (error) {
       return stopped(cli, `Cannot write ${path}: ${errorText(error)}`);
     }
-    cli.terminal.out(`Wrote ${shown(cli, path)}`, 'green');
+    cli.terminal.out(`Wrote ${toPathFromCurrentDirectory(cli, path)}`, 'green');
   }
-  cli.terminal.out(`${describeReferences(made.value)}${nextSteps(cli, values, shown(cli, files[0]?.path ?? ''))}`);
+  cli.terminal.out(
+    `${describeSecretReferences(generation.value)}${formatInitNextSteps(cli, values, toPathFromCurrentDirectory(cli, files[0]?.path ?? ''))}`,
+  );
   return EXIT.ok;
 };
 
@@ -176,5 +193,5 @@ export const INIT: Subcommand = {
       'checkout -n shop --route httproute/checkout --prometheus service://monitoring/prometheus:9090',
     ],
   ],
-  run: init,
+  run: runInitCommand,
 };

@@ -1,4 +1,5 @@
-// `kubeconfig`: wraps a ServiceAccount token into a kubeconfig for CI. kubectl reads the Secret: our client never reads Secret data.
+// The `kubeconfig` subcommand wraps a ServiceAccount token in a kubeconfig for CI. The token comes from kubectl,
+// because this tool's client never reads Secret data.
 import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { stringify } from 'yaml';
@@ -13,7 +14,7 @@ import { stopped } from './release.ts';
 export const tokenCommand = (kubectl: string): string =>
   `${kubectl} get secret ${ACCOUNT} -o go-template='{{.data.token | base64decode}}'`;
 
-const LOCAL =
+const PRIVATE_HOST_PATTERN =
   /^(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1\]|10\.[\d.]+|192\.168\.[\d.]+|172\.(1[6-9]|2\d|3[01])\.[\d.]+)$/;
 
 const printKubeconfig = async (cli: Cli): Promise<number> => {
@@ -22,33 +23,34 @@ const printKubeconfig = async (cli: Cli): Promise<number> => {
   const token = process.stdin.isTTY ? '' : (await text(process.stdin)).trim();
   if (!/^[\w.~+/=-]+$/.test(token))
     return stopped(cli, `Expected a token on standard input. Pipe it from: ${tokenCommand('kubectl -n NAMESPACE')}`);
-  const loaded = loadKubeconfig({ kubeconfig, context, environment, proxyFor: () => null });
-  if (!loaded.ok) return stopped(cli, unconnected(loaded.problem));
-  const { server, config } = loaded.value;
+  const loadResult = loadKubeconfig({ kubeconfig, context, environment, proxyFor: () => null });
+  if (!loadResult.ok) return stopped(cli, unconnected(loadResult.problem));
+  const { server, config } = loadResult.value;
   const { caData, caFile, skipTLSVerify, tlsServerName } = config.getCurrentCluster() ?? {};
-  let authority = caData;
+  let certificateAuthority = caData;
   try {
-    authority ||= caFile ? readFileSync(caFile, 'base64') : undefined;
+    certificateAuthority ||= caFile ? readFileSync(caFile, 'base64') : undefined;
   } catch (error) {
     return stopped(cli, `Cannot read the kubeconfig's certificate-authority file: ${errorText(error)}`);
   }
-  if (LOCAL.test(new URL(server).hostname))
+  if (PRIVATE_HOST_PATTERN.test(new URL(server).hostname))
     log.warning(`GitHub-hosted runners cannot reach ${server}. Use a self-hosted runner or a tunnel`);
   const cluster = {
     server,
-    'certificate-authority-data': authority,
+    'certificate-authority-data': certificateAuthority,
     'tls-server-name': tlsServerName || undefined,
     'insecure-skip-tls-verify': skipTLSVerify || undefined,
   };
-  const current = { cluster: 'cluster', user: ACCOUNT, namespace: namespace ?? loaded.value.namespace };
-  // Not through the terminal, which would mask the CA that the user's own kubeconfig also has.
+  const contextEntry = { cluster: 'cluster', user: ACCOUNT, namespace: namespace ?? loadResult.value.namespace };
+  // The output bypasses the terminal's secret masking, which would hide the CA certificate because it is also in the
+  // user's kubeconfig.
   process.stdout.write(
     stringify(
       {
         ...{ apiVersion: 'v1', kind: 'Config', 'current-context': ACCOUNT },
         clusters: [{ name: 'cluster', cluster }],
         users: [{ name: ACCOUNT, user: { token } }],
-        contexts: [{ name: ACCOUNT, context: current }],
+        contexts: [{ name: ACCOUNT, context: contextEntry }],
       },
       { lineWidth: 0 },
     ),

@@ -1,4 +1,4 @@
-// `rbac`: prints the ServiceAccount and permissions that a configuration needs.
+// The `rbac` subcommand prints the ServiceAccount and the RBAC permissions that a configuration needs.
 import { Option } from 'commander';
 import { configure } from '../../frontend/configure.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
@@ -15,25 +15,32 @@ import { accountYaml } from './account.ts';
 import { type Configured, preflightInput, reachCluster, type Stop, stopped } from './release.ts';
 
 /** The permissions do not depend on the image, but a configuration is invalid without one. */
-const ANY_IMAGE = 'app:next';
+const PLACEHOLDER_IMAGE = 'app:next';
 
-const readConfiguration = ({ run }: Cli): Result<Configured, Stop> => {
-  const given = configure(withValues(run, { command: 'plan' }));
+const readConfigForRbac = ({ run }: Cli): Result<Configured, Stop> => {
+  const userConfig = configure(withValues(run, { command: 'plan' }));
   const { values } = run.inputs;
-  const read =
-    'spec' in given || 'image' in values || 'manifest' in values
-      ? given
-      : configure(withValues(run, { command: 'plan', image: ANY_IMAGE }));
-  return 'spec' in read ? ok(read) : problem(misconfigured('issues' in read ? read.issues : []));
+  const config =
+    'spec' in userConfig || 'image' in values || 'manifest' in values
+      ? userConfig
+      : configure(withValues(run, { command: 'plan', image: PLACEHOLDER_IMAGE }));
+  return 'spec' in config ? ok(config) : problem(misconfigured('issues' in config ? config.issues : []));
 };
 
 const BUILT_IN_GROUPS = ['', 'apps', 'autoscaling', 'policy', 'networking.k8s.io', 'metrics.k8s.io'];
 
-/** `networking.istio.io` and `security.istio.io` are installed together. */
-const projectOf = (group: string): string => (group.endsWith('.k8s.io') ? group : group.split('.').slice(-2).join('.'));
+/**
+ * Maps an API group to its project's domain, because groups such as `networking.istio.io` and `security.istio.io` are
+ * installed together.
+ */
+const getApiGroupProject = (group: string): string =>
+  group.endsWith('.k8s.io') ? group : group.split('.').slice(-2).join('.');
 
-/** A cluster that serves the built-in kinds and those of the route's project, and in which nothing can be read. */
-const offlineCluster = ({ route, namespace, application }: Spec): Result<ConnectedCluster, Stop> => {
+/**
+ * Creates a mock cluster for `--offline`. It serves the built-in kinds and those of the router's project, and denies
+ * every read.
+ */
+const createOfflineCluster = ({ route, namespace, application }: Spec): Result<ConnectedCluster, Stop> => {
   if (route === null || namespace === null)
     return problem('--offline needs --namespace and a route, such as --route httproute/NAME or --route replicas');
   if (
@@ -41,12 +48,21 @@ const offlineCluster = ({ route, namespace, application }: Spec): Result<Connect
     (application.helm !== null || application.apply.length + application.migrations.length > 0)
   )
     return problem('`helm`, `apply` and `migrations` need the cluster to look up their kinds. Remove --offline');
-  const projects = (routerNamed(routers, route)?.kinds ?? []).map((kind) => projectOf(groupOf(kind)));
-  const isServed = (group: string): boolean => BUILT_IN_GROUPS.includes(group) || projects.includes(projectOf(group));
-  const denied = async () => ({ kind: 'forbidden', message: 'offline' }) as const;
+  const projects = (routerNamed(routers, route)?.kinds ?? []).map((kind) => getApiGroupProject(groupOf(kind)));
+  const isGroupServed = (group: string): boolean =>
+    BUILT_IN_GROUPS.includes(group) || projects.includes(getApiGroupProject(group));
+  const denyRequest = async () => ({ kind: 'forbidden', message: 'offline' }) as const;
   return ok({
-    ...{ read: denied, list: denied, send: denied, proxy: denied, podProxy: denied, can: denied, logs: denied },
-    ...{ podRequest: denied, kinds: denied, chosenBy: '', context: null, warnings: [] },
+    ...{
+      read: denyRequest,
+      list: denyRequest,
+      send: denyRequest,
+      proxy: denyRequest,
+      podProxy: denyRequest,
+      can: denyRequest,
+      logs: denyRequest,
+    },
+    ...{ podRequest: denyRequest, kinds: denyRequest, chosenBy: '', context: null, warnings: [] },
     exportKubeconfig: () => {
       throw new Error('Only Helm needs a kubeconfig, and --offline rejects it');
     },
@@ -55,19 +71,19 @@ const offlineCluster = ({ route, namespace, application }: Spec): Result<Connect
     watch: async function* () {},
     discover: async (types) => ({
       kind: 'ok',
-      value: types.map((type) => (isServed(groupOf(type)) ? [type.apiVersion] : [])),
+      value: types.map((type) => (isGroupServed(groupOf(type)) ? [type.apiVersion] : [])),
     }),
     credentialsExpireAt: () => null,
   });
 };
 
 const printRbac = async (cli: Cli): Promise<number> => {
-  const read = readConfiguration(cli);
-  if (!read.ok) return stopped(cli, read.problem);
-  const { spec, settings } = read.value;
-  const cluster = cli.options['offline'] === true ? offlineCluster(spec) : await reachCluster(cli, settings);
+  const config = readConfigForRbac(cli);
+  if (!config.ok) return stopped(cli, config.problem);
+  const { spec, settings } = config.value;
+  const cluster = cli.options['offline'] === true ? createOfflineCluster(spec) : await reachCluster(cli, settings);
   if (!cluster.ok) return stopped(cli, cluster.problem);
-  const yaml = await accountYaml(await preflightInput(cli, read.value, cluster.value));
+  const yaml = await accountYaml(await preflightInput(cli, config.value, cluster.value));
   if (cli.run.cancelled.aborted) return EXIT.interrupted;
   cli.terminal.out(yaml.trimEnd());
   return EXIT.ok;

@@ -1,4 +1,5 @@
-// What `init` and `rbac` share: the connection, and pre-flight's input for a configuration.
+// Helpers that `init` and `rbac` share, to connect to the cluster and to build the pre-flight input for a
+// configuration.
 import { systemClock } from '../../adapters/clock.ts';
 import type { PermissionsInput } from '../../commands/permissions.ts';
 import type { Settings } from '../../config/settings.ts';
@@ -20,28 +21,28 @@ import type { Cli } from '../subcommand.ts';
 
 export const INTERRUPTED = Symbol('interrupted');
 
-/** Why a command stops: a rejection to report, an error message, or Ctrl-C. */
+/** The reason why a subcommand stops early: a rejection to report, an error message, or Ctrl-C. */
 export type Stop = Outcome | string | typeof INTERRUPTED;
 
-/** Prints the reason, and returns the exit code. */
-export const stopped = (cli: Cli, stop: Stop): number => {
-  if (stop === INTERRUPTED || cli.run.cancelled.aborted) {
+/** Prints the reason why the subcommand stopped, and returns the exit code. */
+export const stopped = (cli: Cli, reason: Stop): number => {
+  if (reason === INTERRUPTED || cli.run.cancelled.aborted) {
     cli.terminal.err('Interrupted. Nothing was written');
     return EXIT.interrupted;
   }
-  if (typeof stop === 'string') cli.terminal.err(`Error: ${stop}`, 'red');
-  else printOutcome(cli, { outcome: stop, pods: [] });
+  if (typeof reason === 'string') cli.terminal.err(`Error: ${reason}`, 'red');
+  else printOutcome(cli, { outcome: reason, pods: [] });
   return EXIT.rejected;
 };
 
-/** The cluster of the kubeconfig, once it has answered. */
+/** Connects to the kubeconfig's cluster, and checks that its API server responds. */
 export const reachCluster = async ({ run }: Cli, settings: Settings): Promise<Result<ConnectedCluster, Stop>> => {
   const cluster = connectTo(run, { settings, early: earlyWarnings(run) }, token());
   if (!cluster.ok) return problem(unconnected(cluster.problem));
-  const answer = await cluster.value.discover([DEPLOYMENT], run.cancelled);
-  return answer.kind === 'ok'
+  const response = await cluster.value.discover([DEPLOYMENT], run.cancelled);
+  return response.kind === 'ok'
     ? ok(cluster.value)
-    : problem(refused([problemFinding(answer, 'API discovery', cluster.value.server)], null));
+    : problem(refused([problemFinding(response, 'API discovery', cluster.value.server)], null));
 };
 
 export interface Configured {

@@ -13,46 +13,58 @@ export interface Referenced {
   readonly references: readonly SecretReference[];
 }
 
-const getSyntax = ({ name, type }: InputDefinition): Syntax => {
+const getSecretSyntax = ({ name, type }: InputDefinition): Syntax => {
   if (type === 'url') return 'url';
   return name === 'metrics' || name === 'image' || name === 'followers' || name === 'prune' ? 'labels' : 'text';
 };
 
-/** `replacement` returns the text for a secret with this label. */
-export const replaceSecrets = (text: string, syntax: Syntax, replacement: (label: string) => string): string => {
-  let [replaced, offset] = ['', 0];
+/** `getReplacement` returns the text that replaces the secret with the given label. */
+export const replaceSecrets = (text: string, syntax: Syntax, getReplacement: (label: string) => string): string => {
+  let [result, offset] = ['', 0];
   for (const { start, end, label } of findSecrets(text, syntax)) {
-    replaced += `${text.slice(offset, start)}${replacement(label)}`;
+    result += `${text.slice(offset, start)}${getReplacement(label)}`;
     offset = end;
   }
-  return `${replaced}${text.slice(offset)}`;
+  return `${result}${text.slice(offset)}`;
 };
 
-/** Helm reads variables that start with `HELM_` itself. */
-const nameSecret = (input: string, label: string, taken: readonly SecretReference[]): string => {
+/**
+ * Secrets from the `helm` input get the prefix `CHART_`, because Helm itself reads variables that start with `HELM_`.
+ */
+const buildUniqueSecretName = (
+  input: string,
+  label: string,
+  existingReferences: readonly SecretReference[],
+): string => {
   const words = `${input === 'helm' ? 'chart' : input} ${label}`.replace(/([a-z\d])([A-Z])/g, '$1 $2');
-  const base = (words.toUpperCase().match(/[A-Z\d]+/g) ?? []).join('_');
-  let name = base;
-  for (let count = 2; taken.some((reference) => reference.name === name); count += 1) name = `${base}_${count}`;
+  const baseName = (words.toUpperCase().match(/[A-Z\d]+/g) ?? []).join('_');
+  let name = baseName;
+  for (let count = 2; existingReferences.some((reference) => reference.name === name); count += 1)
+    name = `${baseName}_${count}`;
   return name;
 };
 
-/** The problem is an error message. */
-export const referenceSecrets = (given: Values): Result<Referenced, string> => {
-  const values = { ...given };
+/**
+ * Replaces the credentials in each input with references to repository secrets. Returns an error message if a PEM input
+ * contains more than certificates.
+ */
+export const referenceSecrets = (flagValues: Values): Result<Referenced, string> => {
+  const values = { ...flagValues };
   const references: SecretReference[] = [];
-  for (const input of INPUTS.filter(({ name, secret }) => name in given && isWritten(name) && !secret)) {
-    const text = given[input.name] ?? '';
-    const register = (label: string): string => {
-      const name = nameSecret(input.name, label, references);
+  for (const input of INPUTS.filter(({ name, secret }) => name in flagValues && isWritten(name) && !secret)) {
+    const text = flagValues[input.name] ?? '';
+    const registerSecret = (label: string): string => {
+      const name = buildUniqueSecretName(input.name, label, references);
       references.push({ name, input: input.name, label });
       return name;
     };
     if (input.type === 'pem' && secretsOf({ [input.name]: text }).length > 0)
       return problem(`--${input.name} has more than certificates, and would be committed. Remove any private key`);
-    if (input.name === 'helm') values['helm'] = replaceHelmSecrets(text, register);
+    if (input.name === 'helm') values['helm'] = replaceHelmSecrets(text, registerSecret);
     else if (input.type !== 'pem')
-      values[input.name] = replaceSecrets(text, getSyntax(input), (label) => expression(`secrets.${register(label)}`));
+      values[input.name] = replaceSecrets(text, getSecretSyntax(input), (label) =>
+        expression(`secrets.${registerSecret(label)}`),
+      );
   }
   return ok({ values, references });
 };

@@ -14,152 +14,174 @@ import { type Commit, type CommitStatusRead, contextOf, readStatuses, statusSeen
 import { statusText, withoutSubject } from '../status-text.ts';
 import { type Drawn, type Group, groupOf, type Lists, statusIn } from './groups.ts';
 
-interface Paced<Value> {
-  /** Written at once, in place of whatever waits. */
+interface ThrottledWriter<Value> {
+  /** Writes the value immediately, and discards any pending value. */
   now(value: Value): void;
-  /** Written after the pause, unless something newer has come by then. */
+  /** Writes the value after the pause, unless a newer value has replaced it by then. */
   soon(value: Value): void;
-  /** Until nothing is being written. */
+  /** Resolves when no write is in progress. */
   idle(): Promise<void>;
 }
 
-const paced = <Value>(write: (value: Value) => Promise<void>, pauseMs: Ms): Paced<Value> => {
+const createThrottledWriter = <Value>(write: (value: Value) => Promise<void>, pauseMs: Ms): ThrottledWriter<Value> => {
   const submit = latestOnly(write);
-  let busy = Promise.resolve();
-  let waiting: { value: Value; readonly timer: NodeJS.Timeout } | null = null;
-  const now = (value: Value): void => {
-    clearTimeout(waiting?.timer);
-    waiting = null;
-    busy = submit(value);
-    // Nobody waits for it yet, and what is thrown unheard ends the process.
-    busy.catch(() => undefined);
+  let currentWrite = Promise.resolve();
+  let pendingWrite: { value: Value; readonly timer: NodeJS.Timeout } | null = null;
+  const writeNow = (value: Value): void => {
+    clearTimeout(pendingWrite?.timer);
+    pendingWrite = null;
+    currentWrite = submit(value);
+    // The promise is not awaited yet, and an unhandled rejection would end the process.
+    currentWrite.catch(() => undefined);
   };
   return {
-    now,
+    now: writeNow,
     soon: (value) => {
-      waiting ??= { value, timer: setTimeout(() => waiting !== null && now(waiting.value), pauseMs).unref() };
-      waiting.value = value;
+      pendingWrite ??= {
+        value,
+        timer: setTimeout(() => pendingWrite !== null && writeNow(pendingWrite.value), pauseMs).unref(),
+      };
+      pendingWrite.value = value;
     },
-    idle: () => busy,
+    idle: () => currentWrite,
   };
 };
 
 export interface ClustersOptions extends Omit<WriterOptions, 'commented'>, Lists {
   readonly context: RunContext;
   readonly target: ReportTarget;
-  /** The comment that the cluster would have by itself. */
+  /** The reporter for this cluster's own comment, which is the fallback if the shared report cannot be written. */
   readonly own: Reporter | null;
+  /** Returns true if the outcome should be reported on GitHub. */
   readonly isNews: (outcome: Outcome) => boolean;
   readonly now: () => Ms;
 }
 
 export interface ClustersReporter extends Reporter {
   url(): string | null;
-  /** A reporter for all that is not reported here. */
+  /** Wraps a reporter so that it handles only the releases that are not part of the combined report. */
   unlessShared(reporter: Reporter): Reporter;
 }
 
-interface Part {
+interface GroupMembership {
   readonly group: Group;
   readonly cluster: string;
-  /** The name of its own commit status. */
+  /** The name of this release's own commit status. */
   readonly context: string;
   readonly standing: ControllerStatus;
 }
 
-/** null: it reports by itself. A rollout has saved its own lists; before there is one, this run's inputs apply. */
-const partOf = (situation: Situation, options: ClustersOptions): Part | null => {
-  const { namespace, deployment, cluster } = targetOf(situation, options.target);
+/**
+ * Returns null if the release is not part of a combined report. A rollout uses the `clusters` and `services` saved in
+ * its plan. Before a rollout exists, this run's inputs apply.
+ */
+const findGroupMembership = (subject: Situation, options: ClustersOptions): GroupMembership | null => {
+  const { namespace, deployment, cluster } = targetOf(subject, options.target);
   if (namespace === null || deployment === '' || cluster === undefined) return null;
   const member = { namespace, deployment, cluster };
-  const group = groupOf(member, rolloutOf(situation)?.plan.run ?? options);
-  const standing = group === null ? null : statusOfRelease(situation);
+  const group = groupOf(member, rolloutOf(subject)?.plan.run ?? options);
+  const standing = group === null ? null : statusOfRelease(subject);
   return group === null || standing === null ? null : { group, cluster, context: contextOf(member), standing };
 };
 
 /**
- * For each parallel job. A row costs four requests, and the workflows of a repository have 1000 an hour together: so
- * the progress of a group takes about half of them at most, however large it is.
+ * The time between progress updates is this value times the number of parallel jobs. An update costs four requests, and
+ * a repository's workflows share 1,000 an hour. A group of any size therefore uses at most about half of them.
  */
-const PAUSE_MS: Ms = 30_000;
+const UPDATE_INTERVAL_PER_JOB_MS: Ms = 30_000;
 
-interface Row {
-  readonly turns: Paced<Turn>;
+interface RowWriter {
+  readonly turns: ThrottledWriter<RowUpdate>;
   readonly standing: ControllerStatus;
 }
 
-/** A row for this cluster or service in the shared comment, and the commit status that is as bad as the worst. */
+/**
+ * Creates the reporter for this cluster's or service's row in the shared comment. It also sets the combined commit
+ * status, which shows the worst row.
+ */
 export const createClustersReporter = (options: ClustersOptions): ClustersReporter => {
-  const rows = new Map<string, Row>();
+  const rows = new Map<string, RowWriter>();
   let url: string | null = null;
-  const commented = (found: string | null): void => {
-    url = found;
+  const onCommentWritten = (commentUrl: string | null): void => {
+    url = commentUrl;
   };
-  const show = (situation: Situation, alone: Turn['alone']): void => {
-    const [part, place] = [partOf(situation, options), placeOf(situation, options.context)];
-    if (part === null || place === null) return;
-    const { group, cluster, context, standing } = part;
+  const updateRow = (subject: Situation, writeOwnComment: RowUpdate['alone']): void => {
+    const [membership, place] = [findGroupMembership(subject, options), placeOf(subject, options.context)];
+    if (membership === null || place === null) return;
+    const { group, cluster, context, standing } = membership;
     const key = JSON.stringify([place.sha, group.context, context]);
-    const before = rows.get(key);
+    const previousRow = rows.get(key);
     const turns =
-      before?.turns ?? paced(createWriter({ ...options, commented }, place, group), PAUSE_MS * group.parallel);
+      previousRow?.turns ??
+      createThrottledWriter(
+        createRowWriter({ ...options, commented: onCommentWritten }, place, group),
+        UPDATE_INTERVAL_PER_JOB_MS * group.parallel,
+      );
     rows.set(key, { turns, standing });
-    const line = statusDescription(situation, options.now(), cluster);
-    const word = { context, standing, line, runUrl: place.runUrl, isOnlyIfNew: isLockHeld(situation) };
-    const isLast = situation.kind !== 'running';
-    turns[isLast || standing !== before?.standing ? 'now' : 'soon']({ word, isLast, alone });
+    const line = statusDescription(subject, options.now(), cluster);
+    const statusUpdate = { context, standing, line, runUrl: place.runUrl, isOnlyIfNew: isLockHeld(subject) };
+    const isLast = subject.kind !== 'running';
+    turns[isLast || standing !== previousRow?.standing ? 'now' : 'soon']({
+      word: statusUpdate,
+      isLast,
+      alone: writeOwnComment,
+    });
   };
   return {
     name: 'report of all clusters',
-    report: async (rollout, journal) => show(situationOf(rollout), async () => options.own?.report(rollout, journal)),
-    conclude: async (outcome, ...more) => {
-      if (options.isNews(outcome)) show(outcome, async () => options.own?.conclude(outcome, ...more));
-      // Also for rollouts that the outcome is not about: those of a sweep, or one that this release replaced.
+    report: async (rollout, journal) =>
+      updateRow(situationOf(rollout), async () => options.own?.report(rollout, journal)),
+    conclude: async (outcome, ...rest) => {
+      if (options.isNews(outcome)) updateRow(outcome, async () => options.own?.conclude(outcome, ...rest));
+      // Waits for all rows, including those of other rollouts that this run ended in a sweep or replaced with this
+      // release.
       await Promise.all([...rows.values()].map(({ turns }) => turns.idle()));
     },
     url: () => url,
-    unlessShared: (reporter) => unless((situation) => partOf(situation, options) !== null, reporter),
+    unlessShared: (reporter) =>
+      withoutSharedReports((subject) => findGroupMembership(subject, options) !== null, reporter),
   };
 };
 
-const unless = (isShared: (situation: Situation) => boolean, reporter: Reporter): Reporter => ({
+const withoutSharedReports = (isShared: (subject: Situation) => boolean, reporter: Reporter): Reporter => ({
   ...reporter,
   report: async (rollout, journal) => (isShared(situationOf(rollout)) ? undefined : reporter.report(rollout, journal)),
-  conclude: async (outcome, ...more) => (isShared(outcome) ? undefined : reporter.conclude(outcome, ...more)),
+  conclude: async (outcome, ...rest) => (isShared(outcome) ? undefined : reporter.conclude(outcome, ...rest)),
 });
 
-type Written = Promise<Result<Found | null, GitHubProblem>>;
+type CommentWriteResult = Promise<Result<Found | null, GitHubProblem>>;
 
-/** `isLast`: nothing of this run comes after it. */
-type WriteShared = (text: string, isLast: boolean) => Written;
+/** Writes the shared comment. `isLast` is true for this run's final write. */
+type WriteSharedComment = (text: string, isLast: boolean) => CommentWriteResult;
 
 /**
- * One comment that many jobs write. Those that begin together each find none and make one, so whoever made one looks again:
- * the oldest stays. GitHub may not list what was written a moment ago, so each looks once more before its last word.
+ * Writes one comment that many jobs share. Jobs that start together may each create a comment, so each lists the
+ * comments afterwards and keeps only the oldest. GitHub may not list a new comment immediately, so each job checks
+ * again before its final write.
  */
-const sharedComment = (client: GitHubClient, place: Place, marker: string): WriteShared => {
-  const find = commentFinder(client);
+const createSharedCommentWriter = (client: GitHubClient, place: Place, marker: string): WriteSharedComment => {
+  const findComments = commentFinder(client);
   const { owner, repo } = place;
   let comment: Found | null = null;
-  const oldest = async (): Written => {
-    const found = await find(place, marker);
-    if (!found.ok) return comment === null ? found : ok(comment);
-    const [first = comment, ...later] = found.value.toSorted((one, other) => one.id - other.id);
-    for (const { id } of later)
+  const keepOldestComment = async (): CommentWriteResult => {
+    const comments = await findComments(place, marker);
+    if (!comments.ok) return comment === null ? comments : ok(comment);
+    const [first = comment, ...duplicates] = comments.value.toSorted((a, b) => a.id - b.id);
+    for (const { id } of duplicates)
       await client.call('DELETE /repos/{owner}/{repo}/issues/comments/{comment_id}', { owner, repo, comment_id: id });
     return ok(first);
   };
   return async (text, isLast) => {
     const body = `${marker}\n${text}`;
-    const before = comment === null || isLast ? await oldest() : ok(comment);
-    if (!before.ok) return before;
-    const written = await put(client, place, before.value, body);
-    if (!written.ok) return written;
-    comment = written.value;
-    if (comment?.id === before.value?.id) return written;
-    const kept = await oldest();
-    if (!kept.ok || kept.value?.id === comment?.id) return written;
-    comment = kept.value;
+    const existingComment = comment === null || isLast ? await keepOldestComment() : ok(comment);
+    if (!existingComment.ok) return existingComment;
+    const writeResult = await put(client, place, existingComment.value, body);
+    if (!writeResult.ok) return writeResult;
+    comment = writeResult.value;
+    if (comment?.id === existingComment.value?.id) return writeResult;
+    const oldestComment = await keepOldestComment();
+    if (!oldestComment.ok || oldestComment.value?.id === comment?.id) return writeResult;
+    comment = oldestComment.value;
     return put(client, place, comment, body);
   };
 };
@@ -171,133 +193,151 @@ interface WriterOptions {
   readonly commented: (url: string | null) => void;
 }
 
-interface Turn {
-  readonly word: Word;
-  /** The rollout, or this run's part in it, is over. */
+interface RowUpdate {
+  readonly word: StatusUpdate;
+  /** True if the rollout has ended, or this run has stopped driving it. */
   readonly isLast: boolean;
-  /** Writes the cluster's own comment: a verdict that found no row must stand somewhere. */
+  /** Writes the cluster's own comment, so that the outcome is still reported if its row cannot be written. */
   readonly alone: () => Promise<void>;
 }
 
-type Comment = (context: RunContext, text: string, isLast: boolean) => Promise<void>;
+type WriteGroupComment = (context: RunContext, text: string, isLast: boolean) => Promise<void>;
 
-const createComment = ({ client, comment, warn, commented }: WriterOptions, group: Group): Comment => {
-  const trouble = createTrouble('comment on the pull request', 'pull-requests: write', warn);
-  let write: WriteShared | null = null;
-  let isUnwanted = comment === 'false';
+const createGroupCommentWriter = (
+  { client, comment, warn, commented }: WriterOptions,
+  group: Group,
+): WriteGroupComment => {
+  const errors = createTrouble('comment on the pull request', 'pull-requests: write', warn);
+  let write: WriteSharedComment | null = null;
+  let isCommentSkipped = comment === 'false';
   return async (context, text, isLast) => {
-    if (isUnwanted || trouble.isHopeless()) return;
+    if (isCommentSkipped || errors.isHopeless()) return;
     if (write === null) {
       const place = await findPlace(client, context);
-      if (!place.ok) return trouble.meet(place.problem);
-      isUnwanted = place.value === null;
-      if (place.value === null) return comment === 'true' ? trouble.say(NO_PULL_REQUEST) : undefined;
-      write = sharedComment(client, place.value, group.marker(context.sha ?? ''));
+      if (!place.ok) return errors.meet(place.problem);
+      isCommentSkipped = place.value === null;
+      if (place.value === null) return comment === 'true' ? errors.say(NO_PULL_REQUEST) : undefined;
+      write = createSharedCommentWriter(client, place.value, group.marker(context.sha ?? ''));
     }
-    const written = await write(text, isLast);
-    return written.ok ? commented(written.value?.url ?? null) : trouble.meet(written.problem);
+    const writeResult = await write(text, isLast);
+    return writeResult.ok ? commented(writeResult.value?.url ?? null) : errors.meet(writeResult.problem);
   };
 };
 
-const RESTLESS =
+const STALE_REPORT_WARNING =
   'The combined report may be out of date, because other jobs kept updating while this job wrote it. The commit status of each job is current.';
 
-/** For one row on one commit. */
-const createWriter = (options: WriterOptions, place: RunContext, group: Group): ((turn: Turn) => Promise<void>) => {
+/** Creates the writer for one row of the combined report on one commit. */
+const createRowWriter = (
+  options: WriterOptions,
+  place: RunContext,
+  group: Group,
+): ((update: RowUpdate) => Promise<void>) => {
   const { client, warn } = options;
-  const trouble = createTrouble(`update the report of all ${group.kind}`, 'statuses: write', warn);
-  const write = createComment(options, group);
+  const errors = createTrouble(`update the report of all ${group.kind}`, 'statuses: write', warn);
+  const write = createGroupCommentWriter(options, group);
   let context = place;
-  let written = '';
+  let lastWrittenLine = '';
   return async ({ word, isLast, alone }) => {
-    if (trouble.isHopeless()) return alone();
-    if (word.line === written) return;
+    if (errors.isHopeless()) return alone();
+    if (word.line === lastWrittenLine) return;
     context = await resolveContext(client, context);
     const { repository, sha } = context;
     if (repository === null || sha === null) return;
     const commit = { owner: repository.owner, repo: repository.name, sha };
-    const comment: Board['comment'] = (text) => write(context, withDocsLinks(text, context.actionUrl), isLast);
-    const published = await publish({ client, commit, group, comment }, word);
-    written = published.ok && published.value ? word.line : '';
-    if (published.ok) return isLast && !published.value ? trouble.say(RESTLESS) : undefined;
-    trouble.meet(published.problem);
-    if (isLast || trouble.isHopeless()) await alone();
+    const comment: GroupReportTarget['comment'] = (text) =>
+      write(context, withDocsLinks(text, context.actionUrl), isLast);
+    const publishResult = await publishRowAndCombinedReport({ client, commit, group, comment }, word);
+    lastWrittenLine = publishResult.ok && publishResult.value ? word.line : '';
+    if (publishResult.ok) return isLast && !publishResult.value ? errors.say(STALE_REPORT_WARNING) : undefined;
+    errors.meet(publishResult.problem);
+    if (isLast || errors.isHopeless()) await alone();
   };
 };
 
 /** A commit status to write. */
-interface Word {
+interface StatusUpdate {
   readonly context: string;
   readonly standing: ControllerStatus;
   readonly line: string;
   readonly runUrl: string | null;
-  /** Says only that another run is at work: must not replace what that run writes. */
+  /** True if the status only reports that another run holds the lock. It must not overwrite that run's status. */
   readonly isOnlyIfNew?: boolean;
 }
 
-interface Board {
+interface GroupReportTarget {
   readonly client: GitHubClient;
   readonly commit: Commit;
   readonly group: Group;
-  /** Keeps its trouble to itself: the statuses do not depend on it. */
+  /** Writes the shared comment. It handles its own errors, because the commit statuses do not depend on the comment. */
   readonly comment: (text: string) => Promise<void>;
 }
 
-type Answer<Value> = Promise<Result<Value, GitHubProblem>>;
+type GitHubResult<Value> = Promise<Result<Value, GitHubProblem>>;
 
-const post = async ({ client, commit }: Board, word: Word): Answer<CommitStatusRead> => {
-  const answer = await client.call('POST /repos/{owner}/{repo}/statuses/{sha}', {
+const postCommitStatus = async (
+  { client, commit }: GroupReportTarget,
+  statusUpdate: StatusUpdate,
+): GitHubResult<CommitStatusRead> => {
+  const response = await client.call('POST /repos/{owner}/{repo}/statuses/{sha}', {
     ...commit,
-    context: word.context,
-    state: STANDINGS[word.standing].state,
-    description: statusText(word.line),
-    ...(word.runUrl === null ? {} : { target_url: withStatus(word.runUrl, word.standing) }),
+    context: statusUpdate.context,
+    state: STANDINGS[statusUpdate.standing].state,
+    description: statusText(statusUpdate.line),
+    ...(statusUpdate.runUrl === null ? {} : { target_url: withStatus(statusUpdate.runUrl, statusUpdate.standing) }),
   });
-  return answer.ok ? ok(statusSeen(answer.value)) : answer;
+  return response.ok ? ok(statusSeen(response.value)) : response;
 };
 
-/** It leads to the run of the worst. */
-const wordOfAll = ({ context }: Group, { rows, line }: Drawn, runUrl: string | null): Word => {
+/** The combined commit status links to the workflow run of the worst row. */
+const buildCombinedStatus = ({ context }: Group, { rows, line }: Drawn, runUrl: string | null): StatusUpdate => {
   const standing = worstOf(rows);
   return { context, standing, line, runUrl: rows.find((row) => row.standing === standing)?.runUrl ?? runUrl };
 };
 
-const isSaid = (status: CommitStatusRead | undefined, { standing, line }: Word): boolean =>
+const isStatusUpToDate = (status: CommitStatusRead | undefined, { standing, line }: StatusUpdate): boolean =>
   status?.standing === standing && status.text === withoutSubject(line);
 
-/** A further round is needed only when another job had news during the one before. */
-const ROUNDS = 10;
+/** The combined report is rendered again only if another job updated its status during the previous round. */
+const MAX_RENDER_ROUNDS = 10;
 
 /**
- * GitHub has no conditional write of a comment, so no row is kept there. Each row has a commit status that only its job
- * writes; the comment and the status of all are drawn from those. Whoever drew them reads the rows again, and draws again if
- * they changed: so the last to write has drawn the newest rows. false: they never stood still.
+ * GitHub has no conditional write for comments, so each row is stored in a commit status that only its job writes. The
+ * shared comment and the combined status are rendered from those statuses. After writing, a job reads the rows again
+ * and repeats if they changed, so the last writer always shows the newest rows. Returns false if the rows kept
+ * changing.
  */
-const publish = async (board: Board, word: Word): Answer<boolean> => {
-  const { client, commit, group } = board;
-  if (word.isOnlyIfNew === true) {
-    const before = await readStatuses(client, commit, 'latest');
-    if (!before.ok) return before;
-    if (statusIn(before.value, word.context) !== undefined) return ok(true);
+const publishRowAndCombinedReport = async (
+  target: GroupReportTarget,
+  statusUpdate: StatusUpdate,
+): GitHubResult<boolean> => {
+  const { client, commit, group } = target;
+  if (statusUpdate.isOnlyIfNew === true) {
+    const existingStatuses = await readStatuses(client, commit, 'latest');
+    if (!existingStatuses.ok) return existingStatuses;
+    if (statusIn(existingStatuses.value, statusUpdate.context) !== undefined) return ok(true);
   }
-  const own = await post(board, word);
-  if (!own.ok) return own;
-  // A read may not show yet what was written a moment ago.
-  const written = [own.value];
-  let drawn = '';
-  for (let round = 0; round < ROUNDS; round += 1) {
-    const read = await readStatuses(client, commit, 'latest');
-    if (!read.ok) return read;
-    const statuses = [...written, ...read.value];
+  const ownStatus = await postCommitStatus(target, statusUpdate);
+  if (!ownStatus.ok) return ownStatus;
+  // GitHub may not return a status that was just written, so this job's own statuses are added to each read.
+  const writtenStatuses = [ownStatus.value];
+  let lastRenderedText = '';
+  for (let round = 0; round < MAX_RENDER_ROUNDS; round += 1) {
+    const fetchedStatuses = await readStatuses(client, commit, 'latest');
+    if (!fetchedStatuses.ok) return fetchedStatuses;
+    const statuses = [...writtenStatuses, ...fetchedStatuses.value];
     const report = group.draw(commit.sha, statuses);
     const text = report.comment;
-    if (text === drawn) return ok(true);
-    const all = wordOfAll(group, report, word.runUrl);
-    const isNews = !isSaid(statusIn(statuses, group.context), all);
-    const [posted] = await Promise.all([isNews ? post(board, all) : null, board.comment(text)]);
-    if (posted?.ok === false) return posted;
-    if (posted !== null) written.push(posted.value);
-    drawn = text;
+    if (text === lastRenderedText) return ok(true);
+    const combinedStatus = buildCombinedStatus(group, report, statusUpdate.runUrl);
+    const hasStatusChanged = !isStatusUpToDate(statusIn(statuses, group.context), combinedStatus);
+    const [postResult] = await Promise.all([
+      hasStatusChanged ? postCommitStatus(target, combinedStatus) : null,
+      target.comment(text),
+    ]);
+    if (postResult?.ok === false) return postResult;
+    if (postResult !== null) writtenStatuses.push(postResult.value);
+    lastRenderedText = text;
   }
   return ok(false);
 };
