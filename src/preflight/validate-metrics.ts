@@ -30,7 +30,7 @@ export interface MetricsInput {
   readonly workload: Workload;
   readonly now: Ms;
   readonly signal: AbortSignal;
-  /** To wait for scrapes; without them it is asked once. */
+  /** The clock used to wait for scrapes. Without a clock and a log, the metrics provider is queried only once. */
   readonly clock?: Clock;
   readonly log?: (entry: Entry) => void;
 }
@@ -42,132 +42,162 @@ export type CheckedMetrics = Pick<
   readonly findings: readonly Finding[];
 };
 
-/** Prometheus is not asked more often, and knows nothing newer. */
-const USUAL_PACE_MS: Ms = 5_000;
+/** The default time between metric polls. Querying Prometheus more often would return no newer data. */
+const DEFAULT_METRICS_POLL_MS: Ms = 5_000;
 
-/** Providers that aggregate into buckets publish them minutes late. */
-const RECENT_MS: Ms = 15 * 60_000;
+/** How far back a sample of stable reaches. Providers that aggregate into buckets publish them minutes late. */
+const SAMPLE_LOOKBACK_MS: Ms = 15 * 60_000;
 
-const NOTHING: CheckedMetrics = {
+const EMPTY_METRICS_RESULT: CheckedMetrics = {
   metrics: [],
   calibrations: {},
   scrapeIntervalMs: null,
   counterIntervalMs: null,
-  paceMs: USUAL_PACE_MS,
+  paceMs: DEFAULT_METRICS_POLL_MS,
   findings: [],
 };
 
-/** Presets become metrics, the source answers each query for stable, and stable's history sets what evidence weighs. */
+/**
+ * Resolves presets to metrics, runs each query against stable, and calibrates the canary analysis from stable's
+ * history.
+ */
 export const checkMetrics = async (
   input: MetricsInput,
   target: Target,
   cache: ObjectCache,
 ): Promise<CheckedMetrics> => {
   const { clock, log, signal, workload } = input;
-  if (clock === undefined || log === undefined) return checkOnce(input, target, cache);
-  const check = (now: Ms): Promise<CheckedMetrics> => checkOnce({ ...input, now }, target, cache);
-  return whenScraped(check, { clock, log, signal }, stableSince(workload, cache, target));
+  if (clock === undefined || log === undefined) return validateMetricsOnce(input, target, cache);
+  const validate = (now: Ms): Promise<CheckedMetrics> => validateMetricsOnce({ ...input, now }, target, cache);
+  return whenScraped(validate, { clock, log, signal }, findOldestStablePodTime(workload, cache, target));
 };
 
-const checkOnce = async (input: MetricsInput, target: Target, cache: ObjectCache): Promise<CheckedMetrics> => {
+const validateMetricsOnce = async (
+  input: MetricsInput,
+  target: Target,
+  cache: ObjectCache,
+): Promise<CheckedMetrics> => {
   const { source, spec, signal } = input;
-  if (source === null || spec.metrics.length === 0) return NOTHING;
-  const ask = (metrics: readonly MetricSpec[]): readonly BoundQuery[] => queriesOfStable(input, target, cache, metrics);
-  const resolved = await resolvePresets(
+  if (source === null || spec.metrics.length === 0) return EMPTY_METRICS_RESULT;
+  const bindToStable = (metrics: readonly MetricSpec[]): readonly BoundQuery[] =>
+    buildStableQueries(input, target, cache, metrics);
+  const resolution = await resolvePresets(
     spec.metrics,
-    presetsFor(input, target, cache),
+    withRouteSpecificVariants(input, target, cache),
     target,
     async (metric) => {
-      const { findings } = await source.check(ask([metric]), signal);
+      const { findings } = await source.check(bindToStable([metric]), signal);
       return findings.find(({ severity }) => severity === 'error') ?? true;
     },
-    browsing(source, ask, input),
+    browsing(source, bindToStable, input),
   );
-  if (hasErrors(resolved.findings)) return { ...NOTHING, findings: resolved.findings };
-  const queries = ask(resolved.metrics);
-  const answered = await checkOnStable(input, source, resolved.metrics, ask);
-  const { scrapeIntervalMs, counterIntervalMs = null, paceMs } = answered;
+  if (hasErrors(resolution.findings)) return { ...EMPTY_METRICS_RESULT, findings: resolution.findings };
+  const queries = bindToStable(resolution.metrics);
+  const providerCheck = await checkQueriesAgainstStable(input, source, resolution.metrics, bindToStable);
+  const { scrapeIntervalMs, counterIntervalMs = null, paceMs } = providerCheck;
   const { allow } = spec.surroundings;
-  // A preset's selectors are known to be right.
-  const own = spec.metrics.filter(({ kind }) => kind !== 'preset').map(({ name }) => name);
-  const notices = spec.command === 'plan' ? (answered.notices ?? []) : [];
-  const mild = mildWhereSilent(spec, resolved.metrics);
-  const isAsleep = input.workload.isAsleep?.(cache, target, 'stable') === true;
-  const told = isAsleep ? answered.findings.map(untried) : answered.findings;
+  // Notices are reported only for the user's own metrics, because a preset's selectors are known to be correct.
+  const customMetricNames = spec.metrics.filter(({ kind }) => kind !== 'preset').map(({ name }) => name);
+  const notices = spec.command === 'plan' ? (providerCheck.notices ?? []) : [];
+  const downgradeIfDryRun = createDryRunMetricDowngrader(spec, resolution.metrics);
+  const isScaledToZero = input.workload.isAsleep?.(cache, target, 'stable') === true;
+  const providerFindings = isScaledToZero
+    ? providerCheck.findings.map(downgradeMissingMetricError)
+    : providerCheck.findings;
   const findings = [
-    ...allowing([...resolved.findings, ...told.map(mild)], allow),
-    ...notices.filter(({ where }) => own.some((name) => where === whereOf({ name }))),
+    ...allowing([...resolution.findings, ...providerFindings.map(downgradeIfDryRun)], allow),
+    ...notices.filter(({ where }) => customMetricNames.some((name) => where === whereOf({ name }))),
   ];
   // Per-pod variance matters most at the step with the fewest pods.
   const stablePods = input.workload.observe(cache, target).stable?.replicas ?? 1;
   const canaryPods = Math.max(1, Math.ceil(((spec.steps[0]?.weight ?? 0) / 10_000) * stablePods));
-  const checked = { metrics: resolved.metrics.map(withoutChecks), scrapeIntervalMs, counterIntervalMs, paceMs };
-  if (hasErrors(findings)) return { ...checked, calibrations: {}, findings };
-  const [read, ahead] = await Promise.all([readPast(input, source, queries), source.readAhead?.(queries, signal)]);
-  const probes = probesOf(input, target, cache);
-  const analysed = resolved.metrics
-    .filter(isEvidence)
-    .map((metric) => withSeriesRead(metric, pastOf(read, metric), probes));
-  const past = withoutProbes(read, analysed);
-  const calibrated = calibrateAll(analysed, past, canaryPods, target.sticky !== undefined);
-  const ofSelectors = analysed.flatMap((metric) => selectorFindings(spec, metric, read, own.includes(metric.name)));
-  const workers = analysed
-    .flatMap((metric) => severalWorkers(whereOf(metric), sampleOf(read.history, metric)) ?? [])
+  const result = { metrics: resolution.metrics.map(withoutStableChecks), scrapeIntervalMs, counterIntervalMs, paceMs };
+  if (hasErrors(findings)) return { ...result, calibrations: {}, findings };
+  const [stableSamples, ahead] = await Promise.all([
+    readPast(input, source, queries),
+    source.readAhead?.(queries, signal),
+  ]);
+  const probes = listReleasedContainerProbes(input, target, cache);
+  const comparativeMetrics = resolution.metrics
+    .filter(isComparativeMetric)
+    .map((metric) => withSeriesRead(metric, pastOf(stableSamples, metric), probes));
+  const userSamples = withoutProbes(stableSamples, comparativeMetrics);
+  const calibration = calibrateAll(comparativeMetrics, userSamples, canaryPods, target.sticky !== undefined);
+  const selectorProblems = comparativeMetrics.flatMap((metric) =>
+    checkSelectorsAgainstHistory(spec, metric, stableSamples, customMetricNames.includes(metric.name)),
+  );
+  const workerFindings = comparativeMetrics
+    .flatMap((metric) => severalWorkers(whereOf(metric), sampleOf(stableSamples.history, metric)) ?? [])
     .slice(0, 1);
-  // They count the same requests: one of them says it.
-  const thin = hasErrors(ofSelectors)
+  // All metrics count the same requests, so low traffic is reported only once.
+  const lowTrafficFindings = hasErrors(selectorProblems)
     ? []
-    : analysed.flatMap((metric) => thinFor(spec, metric, past) ?? []).slice(0, 1);
+    : comparativeMetrics.flatMap((metric) => checkLowTraffic(spec, metric, userSamples) ?? []).slice(0, 1);
   return {
-    ...checked,
-    ...calibrated,
-    metrics: checked.metrics.map((metric) => calibrated.metrics.find(({ name }) => name === metric.name) ?? metric),
+    ...result,
+    ...calibration,
+    metrics: result.metrics.map((metric) => calibration.metrics.find(({ name }) => name === metric.name) ?? metric),
     ahead: ahead ?? undefined,
-    findings: [...findings, ...calibrated.findings, ...allowing(ofSelectors.map(mild), allow), ...workers, ...thin],
+    findings: [
+      ...findings,
+      ...calibration.findings,
+      ...allowing(selectorProblems.map(downgradeIfDryRun), allow),
+      ...workerFindings,
+      ...lowTrafficFindings,
+    ],
   };
 };
 
-/** The source's own check, and then the checks that the configuration left to stable's data. */
-const checkOnStable = async (
+/** Runs the metrics provider's own check, then the configuration checks that need stable's data. */
+const checkQueriesAgainstStable = async (
   { spec, now, signal }: MetricsInput,
   source: MetricsProvider,
   metrics: readonly MetricSpec[],
   bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
 ): Promise<SourceCheck> => {
-  const answered = await source.check(bind(metrics), signal);
-  const confirmed = await confirmedChecks(
+  const providerCheck = await source.check(bind(metrics), signal);
+  const confirmedFindings = await confirmSuspectQueries(
     metrics,
-    async (metric) => (await source.sample(bind([metric]), now - RECENT_MS, now, signal))[0],
+    async (metric) => (await source.sample(bind([metric]), now - SAMPLE_LOOKBACK_MS, now, signal))[0],
   );
-  // A suspicious gate is no reason to hold up a rollback.
-  const mild = (one: Finding): Finding => (spec.command === 'rollback' ? { ...one, severity: 'warning' } : one);
-  return { ...answered, findings: [...confirmed.map(mild), ...answered.findings] };
+  // A suspicious threshold must not block `command: rollback`, so it becomes a warning.
+  const downgradeIfRollback = (metricFinding: Finding): Finding =>
+    spec.command === 'rollback' ? { ...metricFinding, severity: 'warning' } : metricFinding;
+  return { ...providerCheck, findings: [...confirmedFindings.map(downgradeIfRollback), ...providerCheck.findings] };
 };
 
-/** Of the containers that are released: a sidecar answers its own probes. */
-const probesOf = ({ workload }: MetricsInput, target: Target, cache: ObjectCache): readonly PodProbe[] => {
+/** Lists the health probes of the released containers only, because a sidecar serves its own probes. */
+const listReleasedContainerProbes = (
+  { workload }: MetricsInput,
+  target: Target,
+  cache: ObjectCache,
+): readonly PodProbe[] => {
   const probes = workload.pods(cache, target, 'stable').slice(0, 1).flatMap(podProbes);
-  const released = target.images.map(({ container }) => container);
-  return probes.filter(({ container }) => released.length === 0 || released.includes(container));
+  const releasedContainers = target.images.map(({ container }) => container);
+  return probes.filter(({ container }) => releasedContainers.length === 0 || releasedContainers.includes(container));
 };
 
-/** With the spellings that the routes tell. */
-const presetsFor = ({ presets }: MetricsInput, target: Target, cache: ObjectCache): readonly Preset[] => {
+/** Adds the query variants that each preset derives from the route objects. */
+const withRouteSpecificVariants = (
+  { presets }: MetricsInput,
+  target: Target,
+  cache: ObjectCache,
+): readonly Preset[] => {
   const routes = target.routes.flatMap((ref) => objectIn(cache, ref) ?? []);
   return presets.map((preset) => {
-    const told = preset.variantsOf?.(routes, target) ?? [];
-    return told.length === 0 ? preset : { ...preset, variants: [...told, ...preset.variants] };
+    const routeVariants = preset.variantsOf?.(routes, target) ?? [];
+    return routeVariants.length === 0 ? preset : { ...preset, variants: [...routeVariants, ...preset.variants] };
   });
 };
 
-const queriesOfStable = (
+const buildStableQueries = (
   { spec, workload }: MetricsInput,
   target: Target,
   cache: ObjectCache,
   metrics: readonly MetricSpec[],
 ): readonly BoundQuery[] => {
-  const shortest = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
-  const options = { windowMs: Math.max(60_000, shortest), arms: ['stable'] } as const;
+  const shortestIntervalMs = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
+  const options = { windowMs: Math.max(60_000, shortestIntervalMs), arms: ['stable'] } as const;
   return bindQueries(metrics, workload, cache, target, options).map((query) => {
     const metric = metrics.find(({ name }) => name === query.metric);
     return query.kind === 'measured' && metric?.kind === 'measured'
@@ -176,49 +206,64 @@ const queriesOfStable = (
   });
 };
 
-const isEvidence = (metric: MetricSpec): metric is EvidenceSpec => metric.kind !== 'measured';
+const isComparativeMetric = (metric: MetricSpec): metric is EvidenceSpec => metric.kind !== 'measured';
 
-/** Stable is scaled to zero and has no series, which must not reject the release. */
-const untried = (one: Finding): Finding =>
-  one.code === 'metric-not-found'
+/**
+ * Downgrades a missing metric to a warning. Stable has no series while it is scaled to zero, and that must not reject
+ * the release.
+ */
+const downgradeMissingMetricError = (metricFinding: Finding): Finding =>
+  metricFinding.code === 'metric-not-found'
     ? {
-        ...one,
+        ...metricFinding,
         severity: 'warning',
         advice: 'Stable is scaled to zero because it has no traffic, so the metric could not be tested.',
       }
-    : one;
+    : metricFinding;
 
-/** Selectors that mislead a verdict do no harm where a metric never decides: people may be trying it out. */
-const mildWhereSilent = ({ judgement }: Spec, metrics: readonly MetricSpec[]): ((one: Finding) => Finding) => {
-  const silent = metrics.filter(({ dryRun }) => dryRun || judgement.mode === 'dry-run').map(whereOf);
-  const misleads = ({ allow }: Finding): boolean => Object.values(METRIC_ALLOWANCES).some((one) => one === allow);
-  return (one) => (misleads(one) && silent.includes(one.where) ? { ...one, severity: 'warning' } : one);
+/**
+ * Returns a function that downgrades misleading-selector errors for dry-run metrics. Those metrics never affect the
+ * verdict, and the user may be experimenting.
+ */
+const createDryRunMetricDowngrader = (
+  { judgement }: Spec,
+  metrics: readonly MetricSpec[],
+): ((metricFinding: Finding) => Finding) => {
+  const dryRunLocations = metrics.filter(({ dryRun }) => dryRun || judgement.mode === 'dry-run').map(whereOf);
+  const isMisleadingSelector = ({ allow }: Finding): boolean =>
+    Object.values(METRIC_ALLOWANCES).some((allowance) => allowance === allow);
+  return (metricFinding) =>
+    isMisleadingSelector(metricFinding) && dryRunLocations.includes(metricFinding.where)
+      ? { ...metricFinding, severity: 'warning' }
+      : metricFinding;
 };
 
-/** What stable's own counts say about the selectors that a user wrote. */
-const selectorFindings = (
+/**
+ * Checks a metric's selectors against stable's data: they must select counters, and must not count stable as failing.
+ */
+const checkSelectorsAgainstHistory = (
   { command }: Spec,
   metric: EvidenceSpec,
   { history, current }: Past,
-  isOwn: boolean,
+  isCustomMetric: boolean,
 ): readonly Finding[] => {
-  const past = sampleOf(history, metric);
-  const key = notCounted(past);
-  if (key !== null) return [noCounter(metric, key)];
-  const failing = isOwn
-    ? failingStable(whereOf(metric), past?.kind === 'counters' ? past : sampleOf(current, metric))
+  const historySample = sampleOf(history, metric);
+  const key = notCounted(historySample);
+  if (key !== null) return [buildCounterIsGaugeFinding(metric, key)];
+  const failureFinding = isCustomMetric
+    ? failingStable(whereOf(metric), historySample?.kind === 'counters' ? historySample : sampleOf(current, metric))
     : null;
-  if (failing === null) return [];
+  if (failureFinding === null) return [];
   // During `command: rollback`, stable may well be failing every request.
-  return [command === 'rollback' ? { ...failing, severity: 'warning' } : failing];
+  return [command === 'rollback' ? { ...failureFinding, severity: 'warning' } : failureFinding];
 };
 
-const thinFor = (spec: Spec, metric: EvidenceSpec, { history }: Past): Finding | null => {
-  const decides = !metric.dryRun && spec.judgement.mode !== 'dry-run' && metric.onNoData !== 'ignore';
-  return decides ? thinTraffic(whereOf(metric), sampleOf(history, metric), spec) : null;
+const checkLowTraffic = (spec: Spec, metric: EvidenceSpec, { history }: Past): Finding | null => {
+  const affectsVerdict = !metric.dryRun && spec.judgement.mode !== 'dry-run' && metric.onNoData !== 'ignore';
+  return affectsVerdict ? thinTraffic(whereOf(metric), sampleOf(history, metric), spec) : null;
 };
 
-const noCounter = (metric: EvidenceSpec, key: string): Finding =>
+const buildCounterIsGaugeFinding = (metric: EvidenceSpec, key: string): Finding =>
   finding(
     'counter-is-gauge',
     whereOf(metric),
@@ -227,96 +272,108 @@ const noCounter = (metric: EvidenceSpec, key: string): Finding =>
     { allow: METRIC_ALLOWANCES.gauge },
   );
 
-interface Waiting {
+interface WaitContext {
   readonly clock: Clock;
   readonly log: (entry: Entry) => void;
   readonly signal: AbortSignal;
 }
 
 /** Providers scrape every 15 to 60s, and a rate needs two scrapes. */
-const YOUNG_MS: Ms = 90_000;
-const SECOND_SCRAPE_MS: Ms = 150_000;
-const PACE_MS: Ms = 5_000;
+const NEW_POD_SCRAPE_WAIT_MS: Ms = 90_000;
+const SECOND_SCRAPE_WAIT_MS: Ms = 150_000;
+const SCRAPE_POLL_MS: Ms = 5_000;
 
 /**
  * Retries while stable's pods are too new to have been scraped, so that back-to-back releases do not need a manual
  * re-run.
  */
-export const whenScraped = async <Checked extends { readonly findings: readonly Finding[] }>(
-  check: (now: Ms) => Promise<Checked>,
-  { clock, log, signal }: Waiting,
-  bornAt: Ms | null,
-): Promise<Checked> => {
+export const whenScraped = async <CheckResult extends { readonly findings: readonly Finding[] }>(
+  validate: (now: Ms) => Promise<CheckResult>,
+  { clock, log, signal }: WaitContext,
+  oldestPodCreatedAt: Ms | null,
+): Promise<CheckResult> => {
   const start = clock.now();
-  let checked = await check(start);
+  let result = await validate(start);
   for (let isLogged = false; !signal.aborted; isLogged = true) {
     const now = clock.now();
-    const until = isOnceScraped(checked.findings) ? start + SECOND_SCRAPE_MS : (bornAt ?? 0) + YOUNG_MS;
-    if (now >= until || !isMissing(checked.findings)) return checked;
-    const text = `Waiting up to ${Math.ceil((until - now) / 1000)}s for the metrics provider to scrape stable's new pods`;
+    const deadline = needsSecondScrape(result.findings)
+      ? start + SECOND_SCRAPE_WAIT_MS
+      : (oldestPodCreatedAt ?? 0) + NEW_POD_SCRAPE_WAIT_MS;
+    if (now >= deadline || !hasOnlyTransientErrors(result.findings)) return result;
+    const text = `Waiting up to ${Math.ceil((deadline - now) / 1000)}s for the metrics provider to scrape stable's new pods`;
     if (!isLogged) log({ at: now, group: 'Prepare', level: 'info', text });
-    await clock.sleepUntil(now + PACE_MS, signal).catch(() => undefined);
-    checked = await check(clock.now());
+    await clock.sleepUntil(now + SCRAPE_POLL_MS, signal).catch(() => undefined);
+    result = await validate(clock.now());
   }
-  return checked;
+  return result;
 };
 
-const errorsIn = (findings: readonly Finding[]): readonly Finding[] =>
+const selectErrors = (findings: readonly Finding[]): readonly Finding[] =>
   findings.filter(({ severity }) => severity === 'error');
 
-/** Nothing else is wrong. */
-const isMissing = (findings: readonly Finding[]): boolean => {
-  const errors = errorsIn(findings);
+/** True if there are errors, and all of them may clear after further scrapes. */
+const hasOnlyTransientErrors = (findings: readonly Finding[]): boolean => {
+  const errors = selectErrors(findings);
   return errors.length > 0 && errors.every(({ passes }) => passes !== undefined);
 };
 
-const isOnceScraped = (findings: readonly Finding[]): boolean =>
-  errorsIn(findings).some(({ passes }) => passes === 'soon');
+const needsSecondScrape = (findings: readonly Finding[]): boolean =>
+  selectErrors(findings).some(({ passes }) => passes === 'soon');
 
-/** When the oldest of stable's pods was made; null: none was read. */
-const stableSince = (workload: Workload, cache: ObjectCache, target: Target): Ms | null => {
+/** Returns the creation time of stable's oldest pod, or null if no pod was read. */
+const findOldestStablePodTime = (workload: Workload, cache: ObjectCache, target: Target): Ms | null => {
   const names = new Set(Object.keys(workload.observe(cache, target).stable?.lives ?? {}));
-  const born = [...cache.lists.values()].flat().flatMap(({ metadata }) => {
-    const at = names.has(metadata.name) ? Date.parse(metadata.creationTimestamp ?? '') : Number.NaN;
-    return Number.isNaN(at) ? [] : [at];
+  const creationTimes = [...cache.lists.values()].flat().flatMap(({ metadata }) => {
+    const createdAt = names.has(metadata.name) ? Date.parse(metadata.creationTimestamp ?? '') : Number.NaN;
+    return Number.isNaN(createdAt) ? [] : [createdAt];
   });
-  return born.length === 0 ? null : Math.min(...born);
+  return creationTimes.length === 0 ? null : Math.min(...creationTimes);
 };
 
-/** Stable's current answer to a metric. */
-type SampleOf = (metric: MeasuredSpec) => Promise<Sample | undefined>;
+/** Returns the current result of a metric's query for stable. */
+type StableSampler = (metric: MeasuredSpec) => Promise<Sample | undefined>;
 
-/** The suspicions about queries and limits that stable's data confirms. Without an answer nothing is confirmed. */
-const confirmedChecks = async (metrics: readonly MetricSpec[], sampleOf: SampleOf): Promise<readonly Finding[]> => {
-  const found = metrics.map((metric) => (metric.kind === 'measured' ? checkMetric(metric, sampleOf) : []));
-  return (await Promise.all(found)).flat();
+/**
+ * Reports the suspicious queries and thresholds that stable's data confirms. Nothing is reported if the provider does
+ * not respond.
+ */
+const confirmSuspectQueries = async (
+  metrics: readonly MetricSpec[],
+  sampleStable: StableSampler,
+): Promise<readonly Finding[]> => {
+  const pendingFindings = metrics.map((metric) =>
+    metric.kind === 'measured' ? confirmSuspectQuery(metric, sampleStable) : [],
+  );
+  return (await Promise.all(pendingFindings)).flat();
 };
 
-const checkMetric = async (metric: MeasuredSpec, sampleOf: SampleOf): Promise<readonly Finding[]> => {
+const confirmSuspectQuery = async (metric: MeasuredSpec, sampleStable: StableSampler): Promise<readonly Finding[]> => {
   const { stableChecks = [] } = metric;
-  const sample = stableChecks.some(({ when }) => 'above' in when) ? await sampleOf(metric) : undefined;
+  const sample = stableChecks.some(({ when }) => 'above' in when) ? await sampleStable(metric) : undefined;
   const findings = stableChecks.map(async (check): Promise<readonly Finding[]> => {
     const { when } = check;
     if ('isEmpty' in when) {
-      const probe = await sampleOf({ ...metric, query: when.isEmpty });
+      const probe = await sampleStable({ ...metric, query: when.isEmpty });
       const isEmpty = probe?.kind === 'no-data' && probe.why === 'empty';
-      return isEmpty ? [findingOf(metric, check, METRIC_ALLOWANCES.unseen, 'No series has this label value.')] : [];
+      return isEmpty
+        ? [buildSuspectQueryFinding(metric, check, METRIC_ALLOWANCES.unseen, 'No series has this label value.')]
+        : [];
     }
     if (sample?.kind !== 'value' || sample.value <= when.above || sample.value > (when.upTo ?? sample.value)) return [];
     const state = `The query returns ${Number(sample.value.toPrecision(4))} for stable.`;
-    return [findingOf(metric, check, METRIC_ALLOWANCES.gate, state)];
+    return [buildSuspectQueryFinding(metric, check, METRIC_ALLOWANCES.gate, state)];
   });
   return (await Promise.all(findings)).flat();
 };
 
-const findingOf = (metric: MeasuredSpec, check: StableCheck, allow: string, state: string): Finding => {
+const buildSuspectQueryFinding = (metric: MeasuredSpec, check: StableCheck, allow: string, state: string): Finding => {
   const { severity, message, advice, when } = check;
   const rule = 'isEmpty' in when ? 'selector-unknown-value' : 'query-unusual-gate';
   return finding(rule, whereOf(metric), `${state} ${message}`, advice, { severity, code: 'invalid-config', allow });
 };
 
-/** They are no part of the plan. */
-const withoutChecks = (metric: MetricSpec): MetricSpec => {
+/** Removes a metric's `stableChecks`, which only pre-flight needs and which are not saved in the plan. */
+const withoutStableChecks = (metric: MetricSpec): MetricSpec => {
   if (metric.kind !== 'measured') return metric;
   const { stableChecks: _, ...rest } = metric;
   return rest;

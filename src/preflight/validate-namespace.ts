@@ -4,17 +4,18 @@ import type { Cluster } from '../ports/cluster.ts';
 import { suggestion } from '../util/nearest.ts';
 
 /**
- * A finding for a missing namespace, with the existing ones if they can be listed. null: it exists, or that is unknown.
+ * Returns a finding if the namespace is missing, naming the existing ones if they can be listed. Returns null if it
+ * exists or cannot be read.
  */
 export const missingNamespace = async (
   cluster: Pick<Cluster, 'read' | 'list'>,
   namespace: string,
   signal: AbortSignal,
 ): Promise<Finding | null> => {
-  const found = await cluster.read(objectRef(NAMESPACE, '', namespace), signal);
-  if (found.kind !== 'missing') return null;
-  const listed = await cluster.list(listRef(NAMESPACE, ''), signal);
-  const names = listed.kind === 'ok' ? listed.value.map(({ metadata }) => metadata.name) : [];
+  const response = await cluster.read(objectRef(NAMESPACE, '', namespace), signal);
+  if (response.kind !== 'missing') return null;
+  const namespaceList = await cluster.list(listRef(NAMESPACE, ''), signal);
+  const names = namespaceList.kind === 'ok' ? namespaceList.value.map(({ metadata }) => metadata.name) : [];
   return finding(
     'namespace-missing',
     `Namespace ${namespace}`,
@@ -28,17 +29,20 @@ export const missingNamespace = async (
   );
 };
 
-/** To a cluster admin, a missing namespace just looks empty. `mayBeFirst`: a manifest could create the Deployment. */
+/**
+ * Checks that the namespace exists if all its lists are empty, because that is how a missing namespace appears to a
+ * cluster admin. `mayBeFirstRelease` is true if a manifest could create the Deployment.
+ */
 export const nothingThere = async (
   cluster: Pick<Cluster, 'read' | 'list'>,
   { lists }: Pick<ObjectCache, 'lists'>,
   namespace: string,
   signal: AbortSignal,
-  mayBeFirst: boolean,
+  mayBeFirstRelease: boolean,
 ): Promise<Finding | null> => {
   const isEmpty = lists.size > 0 && [...lists.values()].every((objects) => objects.length === 0);
-  const missing = isEmpty ? await missingNamespace(cluster, namespace, signal) : null;
-  if (missing === null || !mayBeFirst) return missing;
-  const create = `For a first release, create it in an earlier step: \`kubectl create namespace ${namespace}\`.`;
-  return { ...missing, advice: `${missing.advice} ${create}` };
+  const missingFinding = isEmpty ? await missingNamespace(cluster, namespace, signal) : null;
+  if (missingFinding === null || !mayBeFirstRelease) return missingFinding;
+  const createAdvice = `For a first release, create it in an earlier step: \`kubectl create namespace ${namespace}\`.`;
+  return { ...missingFinding, advice: `${missingFinding.advice} ${createAdvice}` };
 };

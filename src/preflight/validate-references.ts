@@ -13,51 +13,57 @@ import { checkOthers } from './other-resources.ts';
 export interface CheckedTemplate {
   readonly namespace: string;
   readonly template: Json;
-  /** Where the template comes from; null: it is the one that stable had before. */
+  /** The manifest that the pod template comes from, or null if it is stable's previous template. */
   readonly manifest: Manifest | null;
 }
 
-const TYPES = { ConfigMap: CONFIG_MAP, Secret: SECRET } as const;
-/** Beyond it the rest is reported as not checked. */
-const MOST = 100;
+const REFERENCE_KINDS = { ConfigMap: CONFIG_MAP, Secret: SECRET } as const;
+/** References beyond this limit are reported as not checked. */
+const MAX_CHECKED_REFERENCES = 100;
 
-type Answer = { readonly reference: Reference; readonly answer: CallResult<KubeObject> };
+type ReferenceLookup = { readonly reference: Reference; readonly answer: CallResult<KubeObject> };
 
-/** Whether the ConfigMaps and Secrets that a pod template names are there. Of Secrets only the names are asked for. */
+/**
+ * Checks that the ConfigMaps and Secrets that a pod template references exist. For Secrets, only the metadata is
+ * requested.
+ */
 export const checkReferences = async (
   cluster: Cluster,
-  checked: CheckedTemplate,
+  source: CheckedTemplate,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
-  const references = referencesOf(checked.template);
-  const answers = await Promise.all(
-    references.slice(0, MOST).map(async (reference): Promise<Answer> => {
-      const ref = objectRef(TYPES[reference.kind], checked.namespace, reference.name);
+  const references = referencesOf(source.template);
+  const lookups = await Promise.all(
+    references.slice(0, MAX_CHECKED_REFERENCES).map(async (reference): Promise<ReferenceLookup> => {
+      const ref = objectRef(REFERENCE_KINDS[reference.kind], source.namespace, reference.name);
       const readRef = reference.kind === 'Secret' ? { ...ref, nameOnly: true as const } : ref;
       return { reference, answer: await cluster.read(readRef, signal) };
     }),
   );
-  const missing = answers.filter(({ answer }) => answer.kind === 'missing').map(({ reference }) => reference);
-  const unread = answers.filter(({ answer }) => answer.kind !== 'missing' && answer.kind !== 'ok');
+  const missing = lookups.filter(({ answer }) => answer.kind === 'missing').map(({ reference }) => reference);
+  const unreadableLookups = lookups.filter(({ answer }) => answer.kind !== 'missing' && answer.kind !== 'ok');
   return [
-    ...(await missingFindings(cluster, checked, missing, signal)),
-    ...answers.flatMap((one) => keyFindings(one, checked)),
-    // A rollback should be fast, and the previous version's pods had these objects.
-    ...notChecked(
-      checked.manifest === null ? [] : [...unread.map(({ reference }) => reference), ...references.slice(MOST)],
+    ...(await buildMissingReferenceFindings(cluster, source, missing, signal)),
+    ...lookups.flatMap((lookup) => checkConfigMapKeys(lookup, source)),
+    // Unchecked references are not reported for a rollback, which should be fast. The previous version's pods already
+    // ran with these objects.
+    ...reportUncheckedReferences(
+      source.manifest === null
+        ? []
+        : [...unreadableLookups.map(({ reference }) => reference), ...references.slice(MAX_CHECKED_REFERENCES)],
     ),
   ];
 };
 
-const whereOf = ({ manifest }: CheckedTemplate): string => manifest?.file ?? 'the previous version';
+const describeTemplateSource = ({ manifest }: CheckedTemplate): string => manifest?.file ?? 'the previous version';
 
-const codeOf = ({ manifest }: CheckedTemplate): Pick<Finding, 'code'> => ({
+const getReferenceReasonCode = ({ manifest }: CheckedTemplate): Pick<Finding, 'code'> => ({
   code: manifest === null ? 'refused-by-cluster' : 'invalid-config',
 });
 
-const missingFindings = async (
+const buildMissingReferenceFindings = async (
   cluster: Cluster,
-  checked: CheckedTemplate,
+  source: CheckedTemplate,
   missing: readonly Reference[],
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
@@ -65,20 +71,23 @@ const missingFindings = async (
   const names = new Map(
     await Promise.all(
       kinds.map(async (kind) => {
-        const listed = await cluster.list({ ...listRef(TYPES[kind], checked.namespace), nameOnly: true }, signal);
-        return [kind, listed.kind === 'ok' ? listed.value.map(({ metadata }) => metadata.name) : []] as const;
+        const response = await cluster.list(
+          { ...listRef(REFERENCE_KINDS[kind], source.namespace), nameOnly: true },
+          signal,
+        );
+        return [kind, response.kind === 'ok' ? response.value.map(({ metadata }) => metadata.name) : []] as const;
       }),
     ),
   );
   return missing.map((reference) => {
     const { kind, name, where } = reference;
-    if (kind === 'Secret' && syncsSecrets(checked.template)) return mayBeSynced(reference, checked);
+    if (kind === 'Secret' && usesSecretsStoreCsi(source.template)) return buildCsiSecretFinding(reference, source);
     return finding(
       'reference-missing',
-      `${whereOf(checked)}: ${where}`,
-      `${kind} ${checked.namespace}/${name} does not exist, and the new version's pods cannot start without it.`,
-      adviceFor(reference, checked, names.get(kind) ?? []),
-      codeOf(checked),
+      `${describeTemplateSource(source)}: ${where}`,
+      `${kind} ${source.namespace}/${name} does not exist, and the new version's pods cannot start without it.`,
+      formatMissingReferenceAdvice(reference, source, names.get(kind) ?? []),
+      getReferenceReasonCode(source),
     );
   });
 };
@@ -87,82 +96,96 @@ const missingFindings = async (
  * The Secrets Store CSI driver creates a synced Secret only when a pod mounts its volume (secrets-store-csi-driver at 02f84b4,
  * docs/book/src/topics/sync-as-kubernetes-secret.md).
  */
-const syncsSecrets = (template: Json): boolean =>
+const usesSecretsStoreCsi = (template: Json): boolean =>
   listOf(fieldsOf(fieldsOf(template)['spec'])['volumes']).some(
     (volume) => fieldsOf(fieldsOf(volume)['csi'])['driver'] === 'secrets-store.csi.k8s.io',
   );
 
-const mayBeSynced = ({ name, where }: Reference, checked: CheckedTemplate): Finding =>
+const buildCsiSecretFinding = ({ name, where }: Reference, source: CheckedTemplate): Finding =>
   finding(
     'reference-csi-secret',
-    `${whereOf(checked)}: ${where}`,
-    `Secret ${checked.namespace}/${name} does not exist yet. The Secrets Store CSI driver may create it when the first pod starts.`,
+    `${describeTemplateSource(source)}: ${where}`,
+    `Secret ${source.namespace}/${name} does not exist yet. The Secrets Store CSI driver may create it when the first pod starts.`,
     "If it is not in the SecretProviderClass's `secretObjects`, create it before the release.",
-    codeOf(checked),
+    getReferenceReasonCode(source),
   );
 
-const applyFirst = ({ file }: Manifest, { line }: ManifestObject): string =>
+const formatApplyFirstAdvice = ({ file }: Manifest, { line }: ManifestObject): string =>
   `It is defined in ${file} on line ${line}. Apply it before the release, because only the Deployment is taken from that file.`;
 
-/** Admission refuses a pod whose ServiceAccount or PriorityClass is not there yet, and names it. */
-export const withPlaceInFile = (found: Finding, manifest: Manifest | null): Finding => {
-  const said = found.message.toLowerCase();
-  const written = manifest?.others.find(({ kind, name }) =>
-    [` "${name}" not found`, ` with name ${name} was found`].some((end) => said.includes(kind.toLowerCase() + end)),
+/**
+ * Points to the manifest line that defines a missing object. Admission rejects a pod whose ServiceAccount or
+ * PriorityClass does not exist yet, and names that object.
+ */
+export const withPlaceInFile = (admissionFinding: Finding, manifest: Manifest | null): Finding => {
+  const lowerCaseMessage = admissionFinding.message.toLowerCase();
+  const manifestObject = manifest?.others.find(({ kind, name }) =>
+    [` "${name}" not found`, ` with name ${name} was found`].some((suffix) =>
+      lowerCaseMessage.includes(kind.toLowerCase() + suffix),
+    ),
   );
-  return manifest === null || written === undefined ? found : { ...found, advice: applyFirst(manifest, written) };
+  return manifest === null || manifestObject === undefined
+    ? admissionFinding
+    : { ...admissionFinding, advice: formatApplyFirstAdvice(manifest, manifestObject) };
 };
 
-const adviceFor = ({ kind, name }: Reference, { manifest }: CheckedTemplate, names: readonly string[]): string => {
-  const written = manifest?.others.find((other) => other.kind === kind && other.name === name);
-  if (manifest !== null && written !== undefined) return applyFirst(manifest, written);
-  const inFile = manifest?.others.filter((other) => other.kind === kind).map((other) => other.name) ?? [];
-  const near =
-    nearest(name, names) ??
-    [...inFile, ...names].find((other) => isWithin(name, other) || isWithin(other, name)) ??
+const formatMissingReferenceAdvice = (
+  { kind, name }: Reference,
+  { manifest }: CheckedTemplate,
+  names: readonly string[],
+): string => {
+  const manifestObject = manifest?.others.find((other) => other.kind === kind && other.name === name);
+  if (manifest !== null && manifestObject !== undefined) return formatApplyFirstAdvice(manifest, manifestObject);
+  const manifestNames = manifest?.others.filter((other) => other.kind === kind).map((other) => other.name) ?? [];
+  const similarName =
+    findSimilarName(name, names) ??
+    [...manifestNames, ...names].find((other) => isNameSegment(name, other) || isNameSegment(other, name)) ??
     null;
-  const hint = near === null ? '' : ` Did you mean ${near}?`;
+  const hint = similarName === null ? '' : ` Did you mean ${similarName}?`;
   return `Create it before the release, or mark it \`optional: true\`.${hint}`;
 };
 
-/** Kustomize adds a hash or a prefix, Helm the name of the release. */
-const isWithin = (part: string, name: string): boolean => `-${name}-`.includes(`-${part}-`);
+/**
+ * True if `part` appears in `name` between dashes. Kustomize adds a hash or a prefix to names, and Helm adds the
+ * release name.
+ */
+const isNameSegment = (part: string, name: string): boolean => `-${name}-`.includes(`-${part}-`);
 
-const nearest = (name: string, names: readonly string[]): string | null => {
-  const [best] = names
-    .map((other) => ({ other, steps: distance(name, other) }))
-    .sort((one, other) => one.steps - other.steps);
+const findSimilarName = (name: string, names: readonly string[]): string | null => {
+  const [best] = names.map((other) => ({ other, steps: distance(name, other) })).sort((a, b) => a.steps - b.steps);
   return best === undefined || best.steps > Math.max(1, Math.floor(name.length / 3)) ? null : best.other;
 };
 
-/** Of ConfigMaps only: the keys of a Secret are not read. */
-const keyFindings = ({ reference, answer }: Answer, checked: CheckedTemplate): readonly Finding[] => {
+/** Reports referenced keys that a ConfigMap lacks. Secrets are skipped, because their keys are never read. */
+const checkConfigMapKeys = ({ reference, answer }: ReferenceLookup, source: CheckedTemplate): readonly Finding[] => {
   if (answer.kind !== 'ok' || reference.kind === 'Secret') return [];
   const { data, binaryData } = asKind('ConfigMap', answer.value);
-  const known = Object.keys({ ...data, ...binaryData });
-  const lacking = reference.keys.filter((key) => !known.includes(key));
-  if (lacking.length === 0) return [];
-  const near = nearest(lacking[0] ?? '', known);
+  const existingKeys = Object.keys({ ...data, ...binaryData });
+  const missingKeys = reference.keys.filter((key) => !existingKeys.includes(key));
+  if (missingKeys.length === 0) return [];
+  const similarName = findSimilarName(missingKeys[0] ?? '', existingKeys);
   return [
     finding(
       'reference-key-missing',
-      `${whereOf(checked)}: ${reference.where}`,
-      `ConfigMap ${checked.namespace}/${reference.name} has no key ${lacking.join(', ')}, and the new version's pods cannot start without it.`,
-      near === null ? `Available keys: ${known.slice(0, 10).join(', ') || 'none'}.` : `Did you mean ${near}?`,
-      codeOf(checked),
+      `${describeTemplateSource(source)}: ${reference.where}`,
+      `ConfigMap ${source.namespace}/${reference.name} has no key ${missingKeys.join(', ')}, and the new version's pods cannot start without it.`,
+      similarName === null
+        ? `Available keys: ${existingKeys.slice(0, 10).join(', ') || 'none'}.`
+        : `Did you mean ${similarName}?`,
+      getReferenceReasonCode(source),
     ),
   ];
 };
 
-const notChecked = (references: readonly Reference[]): readonly Finding[] => {
+const reportUncheckedReferences = (references: readonly Reference[]): readonly Finding[] => {
   if (references.length === 0) return [];
   const names = references.slice(0, 10).map(({ kind, name }) => `${kind} ${name}`);
-  const more = references.length > names.length ? `, and ${references.length - names.length} more` : '';
+  const omittedText = references.length > names.length ? `, and ${references.length - names.length} more` : '';
   return [
     finding(
       'reference-unchecked',
       'cluster',
-      `Could not check that these objects exist, because they cannot be read: ${names.join(', ')}${more}.`,
+      `Could not check that these objects exist, because they cannot be read: ${names.join(', ')}${omittedText}.`,
       'Grant `get` on them. For Secrets, only the metadata is requested.',
     ),
   ];
@@ -175,19 +198,25 @@ export interface TemplateInput {
   readonly signal: AbortSignal;
 }
 
-/** What a whole pod template needs beside it, and, of a manifest, what else is in it. */
+/**
+ * Checks the objects that a pod template references. For a manifest, also checks for pod start problems and for objects
+ * that are not released.
+ */
 export const checkTemplate = async (
   { cluster, spec: { manifest }, namespace, signal }: TemplateInput,
   template: Json,
 ): Promise<readonly Finding[]> => {
-  const [references, others] = await Promise.all([
+  const [referenceFindings, otherObjectFindings] = await Promise.all([
     checkReferences(cluster, { namespace, template, manifest }, signal),
     manifest === null ? [] : checkOthers(cluster, namespace, manifest, signal),
   ]);
-  return [...(manifest === null ? [] : podStartWarnings(manifest)), ...references, ...others];
+  return [...(manifest === null ? [] : podStartWarnings(manifest)), ...referenceFindings, ...otherObjectFindings];
 };
 
-/** For releases with `manifest`. Optional, because unreadable references are reported. */
+/**
+ * The RBAC permissions for releases with `manifest`. They are optional, because unreadable references only produce a
+ * finding.
+ */
 export const REFERENCE_PERMISSIONS: readonly Permission[] = [
   {
     group: '',

@@ -7,110 +7,115 @@ import type { Spec } from '../rollout/model/spec.ts';
 import { nearest, someOf } from '../util/nearest.ts';
 import type { Preflight } from './preflight.ts';
 
-interface Input {
+interface WorkflowCheckInput {
   readonly spec: Pick<Spec, 'command' | 'workflows' | 'surroundings'>;
-  /** Absent: there is no token to ask with. */
+  /** The GitHub workflows client. Unset if there is no token. */
   readonly workflows?: Workflows;
 }
 
-interface Checked {
+interface WorkflowCheckResult {
   readonly planned: readonly PlannedWorkflow[];
   readonly findings: readonly Finding[];
 }
 
-/** Adds the checks of the workflows in `checks`, so that their errors are reported with all others. */
-export const withWorkflows = async (input: Input, preflight: Promise<Preflight>): Promise<Preflight> => {
-  const [checked, { planned, findings: found }] = await Promise.all([preflight, checkWorkflows(input)]);
-  const findings = withoutAcknowledged(found, input.spec.surroundings.allow);
-  if (checked.kind === 'rejected') return { ...checked, findings: [...checked.findings, ...findings] };
-  if (checked.kind !== 'ready') return checked;
-  const all = [...checked.findings, ...findings];
-  if (hasErrors(findings)) return { kind: 'rejected', findings: all };
-  const plan = planned.length === 0 ? checked.plan : { ...checked.plan, workflows: planned };
-  return { ...checked, plan, findings: all };
+/**
+ * Validates the workflows in `checks` during pre-flight, so that their errors are reported together with all others.
+ */
+export const withWorkflows = async (input: WorkflowCheckInput, preflight: Promise<Preflight>): Promise<Preflight> => {
+  const [result, { planned, findings: workflowFindings }] = await Promise.all([preflight, checkWorkflows(input)]);
+  const findings = withoutAcknowledged(workflowFindings, input.spec.surroundings.allow);
+  if (result.kind === 'rejected') return { ...result, findings: [...result.findings, ...findings] };
+  if (result.kind !== 'ready') return result;
+  const allFindings = [...result.findings, ...findings];
+  if (hasErrors(findings)) return { kind: 'rejected', findings: allFindings };
+  const plan = planned.length === 0 ? result.plan : { ...result.plan, workflows: planned };
+  return { ...result, plan, findings: allFindings };
 };
 
-/** What a rollout hands over. */
-const OWN: readonly string[] = INPUT_NAMES;
+/** The inputs that a rollout passes to a dispatched workflow. */
+const PROVIDED_INPUT_NAMES: readonly string[] = INPUT_NAMES;
 
-const pathOf = (file: string): string => `.github/workflows/${file}`;
+const getWorkflowPath = (file: string): string => `.github/workflows/${file}`;
 
-/** As far as it can be known without starting one. */
-export const checkWorkflows = async ({ spec, workflows: github }: Input): Promise<Checked> => {
+/** Validates the workflows in `checks` as far as possible without dispatching them. */
+export const checkWorkflows = async ({ spec, workflows: github }: WorkflowCheckInput): Promise<WorkflowCheckResult> => {
   const { workflows: checks = [], command } = spec;
   const [first] = checks;
   if (first === undefined) return { planned: [], findings: [] };
-  if (github === undefined) return settled(command, [], [NO_TOKEN]);
-  const [lack, ...found] = await Promise.all([
+  if (github === undefined) return skipBrokenWorkflowsOnRollback(command, [], [NO_TOKEN_FINDING]);
+  const [permissionProblem, ...lookups] = await Promise.all([
     github.lack(first.file),
     ...checks.map(async (check) => ({ check, found: await github.find(check.file) })),
   ]);
-  const planned = found.flatMap(({ check, found: one }): readonly PlannedWorkflow[] =>
-    one.kind === 'missing' || one.ref === null ? [] : [{ ...check, ref: one.ref }],
+  const planned = lookups.flatMap(({ check, found: lookup }): readonly PlannedWorkflow[] =>
+    lookup.kind === 'missing' || lookup.ref === null ? [] : [{ ...check, ref: lookup.ref }],
   );
-  const findings = found.flatMap(({ check, found: one }) => [
-    ...findingsOf(check, one),
-    ...(command === 'plan' && one.kind === 'there' ? hintsOf(check, one.file, github) : []),
+  const findings = lookups.flatMap(({ check, found: lookup }) => [
+    ...checkWorkflowLookup(check, lookup),
+    ...(command === 'plan' && lookup.kind === 'there' ? suggestWorkflowImprovements(check, lookup.file, github) : []),
   ]);
-  return settled(command, planned, [...(lack === null ? [] : [noPermission(lack)]), ...findings]);
+  return skipBrokenWorkflowsOnRollback(command, planned, [
+    ...(permissionProblem === null ? [] : [buildWorkflowPermissionFinding(permissionProblem)]),
+    ...findings,
+  ]);
 };
 
 /** `command: rollback` skips a workflow that cannot run instead of failing. */
-const settled = (
+const skipBrokenWorkflowsOnRollback = (
   command: Spec['command'],
   planned: readonly PlannedWorkflow[],
   findings: readonly Finding[],
-): Checked => {
+): WorkflowCheckResult => {
   if (command !== 'rollback') return { planned, findings };
-  const isHopeless = findings.some(({ severity, where }) => severity === 'error' && where === 'checks');
-  const broken = new Set(findings.flatMap(({ severity, where }) => (severity === 'error' ? [where] : [])));
+  const areAllBlocked = findings.some(({ severity, where }) => severity === 'error' && where === 'checks');
+  const brokenPaths = new Set(findings.flatMap(({ severity, where }) => (severity === 'error' ? [where] : [])));
   return {
-    planned: isHopeless ? [] : planned.filter(({ file }) => !broken.has(pathOf(file))),
-    findings: findings.map((one) => ({ ...one, severity: 'warning' })),
+    planned: areAllBlocked ? [] : planned.filter(({ file }) => !brokenPaths.has(getWorkflowPath(file))),
+    findings: findings.map((workflowFinding) => ({ ...workflowFinding, severity: 'warning' })),
   };
 };
 
-const NO_TOKEN = finding(
+const NO_TOKEN_FINDING = finding(
   'workflow-no-token',
   'checks',
   'Starting a workflow requires a token, but `github-token` is empty.',
   "Remove `github-token` to use the job's own token.",
 );
 
-const noPermission = (why: string): Finding =>
+const buildWorkflowPermissionFinding = (reason: string): Finding =>
   finding(
     'workflow-permission',
     'checks',
-    `The job's token is not allowed to start workflows: ${why}`,
+    `The job's token is not allowed to start workflows: ${reason}`,
     "Add `actions: write` to the job's existing `permissions`.",
   );
 
-const findingsOf = ({ file }: WorkflowCheck, found: WorkflowFound): readonly Finding[] => {
-  const where = pathOf(file);
-  switch (found.kind) {
+const checkWorkflowLookup = ({ file }: WorkflowCheck, lookup: WorkflowFound): readonly Finding[] => {
+  const where = getWorkflowPath(file);
+  switch (lookup.kind) {
     case 'missing':
       return [
         finding(
           'workflow-missing',
           where,
-          `The workflow is not on the default branch, so GitHub cannot dispatch it.${suggestionFor(file, found.others)}`,
+          `The workflow is not on the default branch, so GitHub cannot dispatch it.${formatWorkflowSuggestion(file, lookup.others)}`,
           'Merge it into the default branch first, or use an existing workflow.',
         ),
       ];
     case 'unknown':
-      return found.ref === null
+      return lookup.ref === null
         ? [
             finding(
               'workflow-ref-unknown',
               where,
-              `Could not determine which branch the workflow would run on: ${found.why}`,
+              `Could not determine which branch the workflow would run on: ${lookup.why}`,
               'Re-run the job.',
             ),
           ]
-        : [finding('workflow-unchecked', where, `Could not check whether the workflow can be started: ${found.why}`)];
+        : [finding('workflow-unchecked', where, `Could not check whether the workflow can be started: ${lookup.why}`)];
     case 'there':
       return [
-        ...(found.isDisabled
+        ...(lookup.isDisabled
           ? [
               finding(
                 'workflow-disabled',
@@ -120,7 +125,7 @@ const findingsOf = ({ file }: WorkflowCheck, found: WorkflowFound): readonly Fin
               ),
             ]
           : []),
-        ...(found.file === null
+        ...(lookup.file === null
           ? [
               finding(
                 'workflow-unchecked',
@@ -129,18 +134,18 @@ const findingsOf = ({ file }: WorkflowCheck, found: WorkflowFound): readonly Fin
                 "Add `contents: read` to the job's `permissions`.",
               ),
             ]
-          : ofFile(found.file, found.ref, where)),
+          : checkDispatchTrigger(lookup.file, lookup.ref, where)),
       ];
   }
 };
 
-const suggestionFor = (file: string, others: readonly string[]): string => {
-  const near = nearest(file, others);
-  if (near !== null) return ` Did you mean \`${near}\`?`;
-  return others.length === 0 ? '' : ` Available workflows: ${someOf(others)}.`;
+const formatWorkflowSuggestion = (file: string, existingFiles: readonly string[]): string => {
+  const nearestName = nearest(file, existingFiles);
+  if (nearestName !== null) return ` Did you mean \`${nearestName}\`?`;
+  return existingFiles.length === 0 ? '' : ` Available workflows: ${someOf(existingFiles)}.`;
 };
 
-const ofFile = ({ inputs }: WorkflowFile, ref: string, where: string): readonly Finding[] => {
+const checkDispatchTrigger = ({ inputs }: WorkflowFile, ref: string, where: string): readonly Finding[] => {
   if (inputs === null)
     return [
       finding(
@@ -150,34 +155,44 @@ const ofFile = ({ inputs }: WorkflowFile, ref: string, where: string): readonly 
         'Add `workflow_dispatch:` under `on:`.',
       ),
     ];
-  const foreign = inputs.filter(({ name, isNeeded }) => isNeeded && !OWN.includes(name)).map(({ name }) => name);
-  if (foreign.length === 0) return [];
-  const message = `The workflow requires inputs that a rollout does not provide: ${foreign.join(', ')}. A rollout provides ${OWN.join(', ')}.`;
+  const unprovidedInputs = inputs
+    .filter(({ name, isNeeded }) => isNeeded && !PROVIDED_INPUT_NAMES.includes(name))
+    .map(({ name }) => name);
+  if (unprovidedInputs.length === 0) return [];
+  const message = `The workflow requires inputs that a rollout does not provide: ${unprovidedInputs.join(', ')}. A rollout provides ${PROVIDED_INPUT_NAMES.join(', ')}.`;
   return [finding('workflow-required-inputs', where, message, 'Give them a `default`, or remove `required: true`.')];
 };
 
-/** What would make a plan better, and keeps nothing from running. */
-const hintsOf = ({ file }: WorkflowCheck, read: WorkflowFile | null, github: Workflows): readonly Finding[] => {
-  if (read === null || read.inputs === null) return [];
-  const names = read.inputs.map(({ name }) => name);
-  const isBlind = !names.some((name) => OWN.includes(name));
-  const isLost = github.needsRunName && !(names.includes('check-id') && /inputs\.check-id\b/.test(read.runName));
+/**
+ * Returns hints for `command: plan` about a workflow's inputs and `run-name`. None of them prevents the workflow from
+ * starting.
+ */
+const suggestWorkflowImprovements = (
+  { file }: WorkflowCheck,
+  workflowFile: WorkflowFile | null,
+  github: Workflows,
+): readonly Finding[] => {
+  if (workflowFile === null || workflowFile.inputs === null) return [];
+  const names = workflowFile.inputs.map(({ name }) => name);
+  const hasNoRolloutInputs = !names.some((name) => PROVIDED_INPUT_NAMES.includes(name));
+  const isRunUnidentifiable =
+    github.needsRunName && !(names.includes('check-id') && /inputs\.check-id\b/.test(workflowFile.runName));
   return [
-    ...(isBlind
+    ...(hasNoRolloutInputs
       ? [
           finding(
             'workflow-no-inputs',
-            pathOf(file),
+            getWorkflowPath(file),
             'The workflow has no input that identifies the canary or its weight.',
-            `Declare the \`inputs\` that it needs: ${OWN.join(', ')}.`,
+            `Declare the \`inputs\` that it needs: ${PROVIDED_INPUT_NAMES.join(', ')}.`,
           ),
         ]
       : []),
-    ...(isLost
+    ...(isRunUnidentifiable
       ? [
           finding(
             'workflow-run-name',
-            pathOf(file),
+            getWorkflowPath(file),
             'GitHub Enterprise Server 3.19 and earlier do not return the ID of a dispatched run, so the run can only be found by name.',
             'Declare the `check-id` input, and include it in `run-name`.',
           ),

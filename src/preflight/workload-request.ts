@@ -9,15 +9,15 @@ import type { Spec } from '../rollout/model/spec.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import type { Json } from '../util/units.ts';
 
-interface Input {
+interface WorkloadRequestInput {
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;
   readonly run: Run;
 }
 
-/** What the user asked for, as a workload needs it. */
-export const requestOf = ({ spec, namespace, rolloutId, run }: Input): WorkloadRequest => ({
+/** Converts the user's configuration into the request that a workload adapter resolves. */
+export const requestOf = ({ spec, namespace, rolloutId, run }: WorkloadRequestInput): WorkloadRequest => ({
   rolloutId,
   namespace,
   deployment: spec.deployment,
@@ -25,9 +25,9 @@ export const requestOf = ({ spec, namespace, rolloutId, run }: Input): WorkloadR
   copy: spec.surroundings.copy,
   left: [],
   service: spec.service,
-  version: versionOf(spec),
+  version: getRequestedVersion(spec),
   ...(spec.preview === undefined ? {} : { preview: spec.preview }),
-  ...(selectsByService(spec) ? { metricsByService: true } : {}),
+  ...(usesServicePlaceholder(spec) ? { metricsByService: true } : {}),
   unit: spec.route?.kind === 'replicas' ? 'pods' : 'requests',
   annotations: {
     ...(run.url === null ? {} : { 'canary-rollout.github.io/run': run.url }),
@@ -35,25 +35,25 @@ export const requestOf = ({ spec, namespace, rolloutId, run }: Input): WorkloadR
   },
 });
 
-const selectsByService = ({ metrics }: Spec): boolean =>
+const usesServicePlaceholder = ({ metrics }: Spec): boolean =>
   placeholdersIn(JSON.stringify(metrics)).some(({ name }) => name === 'service');
 
-const versionOf = ({ command, manifest, images, skipsAnalysis }: Spec): RequestedVersion => {
+const getRequestedVersion = ({ command, manifest, images, skipsAnalysis }: Spec): RequestedVersion => {
   if (command === 'rollback' && manifest === null)
     return { kind: 'previous', ...(skipsAnalysis && { isUrgent: true }) };
   return manifest === null ? { kind: 'images', images } : { kind: 'manifest', manifest, template: null };
 };
 
-interface Completed {
+interface ManifestDryRunResult {
   readonly request: WorkloadRequest;
-  /** There is no such Deployment yet, and this makes it; null: there is one. */
+  /** The request that creates the Deployment, or null if it already exists. */
   readonly creation: Request | null;
   readonly findings: readonly Finding[];
 }
 
 /**
- * The version of a manifest as the API server would have it: what it leaves out is filled in, and webhooks have had their
- * say. Without that, a template could never be seen to be the one that runs. A version of another kind stays as it is.
+ * Dry-runs the manifest to get its pod template as the API server would store it, with defaults and webhook changes.
+ * Otherwise the template would never equal the running one. Requests without a manifest are returned unchanged.
  */
 export const completeManifest = async (
   {
@@ -63,20 +63,20 @@ export const completeManifest = async (
   }: { readonly cluster: Cluster; readonly workload: Workload; readonly signal: AbortSignal },
   request: WorkloadRequest,
   cache: ObjectCache,
-): Promise<Completed> => {
+): Promise<ManifestDryRunResult> => {
   const { version } = request;
   const { write, findings } = workload.offer(cache, request);
   if (version.kind !== 'manifest' || write === null) return { request, creation: null, findings };
   const creation = write.verb === 'create' ? write : null;
   if (hasErrors(findings)) return { request, creation, findings };
-  const answer = await cluster.send(write, { dryRun: true, signal });
-  if (answer.kind !== 'ok') {
+  const response = await cluster.send(write, { dryRun: true, signal });
+  if (response.kind !== 'ok') {
     const { file, places } = version.manifest;
-    const found = problemFinding(answer, `${file}:${places.template.line}`, cluster.server);
-    const refused = { ...found, message: `${refText(write.ref)}: ${found.message}` };
-    return { request, creation, findings: [...findings, refused] };
+    const apiFinding = problemFinding(response, `${file}:${places.template.line}`, cluster.server);
+    const rejection = { ...apiFinding, message: `${refText(write.ref)}: ${apiFinding.message}` };
+    return { request, creation, findings: [...findings, rejection] };
   }
-  // It comes from the API server, so it is JSON.
-  const template = (asKind('Deployment', answer.value).spec?.template ?? {}) as Json;
+  // The template comes from the API server, so it is valid JSON.
+  const template = (asKind('Deployment', response.value).spec?.template ?? {}) as Json;
   return { request: { ...request, version: { ...version, template } }, creation, findings };
 };

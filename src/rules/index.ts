@@ -20,7 +20,10 @@ import { strategy } from './workload/strategy.ts';
 import { verticalAutoscaler } from './workload/vertical-autoscaler.ts';
 import { volumes } from './workload/volumes.ts';
 
-/** Every check that is looked for, in the order of the table. One file each, one line here. */
+/**
+ * All pre-flight cluster checks, in the order in which their findings are reported. To add a check, create its file and
+ * list it here.
+ */
 export const CLUSTER_RULES: readonly ClusterRule[] = [
   manifest,
   strategy,

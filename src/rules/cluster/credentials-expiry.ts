@@ -6,59 +6,64 @@ import type { Plan } from '../../rollout/model/plan.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 
-const ADVICE =
+const CREDENTIALS_EXPIRY_ADVICE =
   'Use longer-lived credentials (`kubectl create token NAME --duration=…` for a ServiceAccount) or credentials that refresh (an `exec` plugin or a `tokenFile` in the kubeconfig), or shorten the rollout.';
 
 /**
- * Credentials that expire during the rollout make a rollback impossible. `endsAt`: epoch ms; null if they refresh or
- * have no known expiry. The time that pods may take to become ready is added as a reserve.
+ * Reports cluster credentials that expire during the rollout, which makes a rollback impossible. `expiresAt` is in
+ * epoch ms, or null if they refresh or have no known expiry. The time that pods may take to become ready is added as a
+ * margin.
  */
-export const credentialsEnd = (endsAt: Ms | null, now: Ms, plan: Plan): readonly Finding[] => {
-  if (endsAt === null) return [];
-  const left = Math.max(0, endsAt - now);
-  const needed = shortestDuration(plan) + plan.timings.readyMs;
-  const ends = `The cluster credentials expire in ${inMinutes(left)}`;
-  if (left < needed) {
-    const message = `${ends}, but the rollout needs about ${inMinutes(needed)}. It could be neither finished nor rolled back after that.`;
-    return [finding('kubeconfig-expiry', 'kubeconfig', message, ADVICE)];
+export const credentialsEnd = (expiresAt: Ms | null, now: Ms, plan: Plan): readonly Finding[] => {
+  if (expiresAt === null) return [];
+  const remainingMs = Math.max(0, expiresAt - now);
+  const requiredMs = shortestDuration(plan) + plan.timings.readyMs;
+  const expiryText = `The cluster credentials expire in ${formatRoundedDuration(remainingMs)}`;
+  if (remainingMs < requiredMs) {
+    const message = `${expiryText}, but the rollout needs about ${formatRoundedDuration(requiredMs)}. It could be neither finished nor rolled back after that.`;
+    return [finding('kubeconfig-expiry', 'kubeconfig', message, CREDENTIALS_EXPIRY_ADVICE)];
   }
   const { timeoutMs } = plan.timings;
-  if (left >= timeoutMs) return [];
-  const message = `${ends}, and the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
-  return [finding('kubeconfig-expiry', 'kubeconfig', message, ADVICE, { severity: 'warning' })];
+  if (remainingMs >= timeoutMs) return [];
+  const message = `${expiryText}, and the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
+  return [finding('kubeconfig-expiry', 'kubeconfig', message, CREDENTIALS_EXPIRY_ADVICE, { severity: 'warning' })];
 };
 
 /**
- * The same for the metrics provider's credentials, whose expiry would roll back a good version for lack of data. An
- * estimated expiry only warns, and a header token is rejected only if expiry is certain. `hasPods`: counters are also
- * scraped from the pods.
+ * Reports metrics provider credentials that expire during the rollout, which would roll back a good version for lack of
+ * data. An estimated expiry is only a warning. A header token is rejected only if it is certain to expire while the
+ * analysis needs it. `scrapesPods` is true if counters are also scraped directly from the pods.
  */
 export const sourceCredentialsEnd = (
   { source, now }: { readonly source: Pick<MetricsProvider, 'credentialEnds'> | null; readonly now: Ms },
   plan: Plan | null,
-  hasPods: boolean,
+  scrapesPods: boolean,
 ): readonly Finding[] => {
   if (plan === null) return [];
   const { readyMs, timeoutMs } = plan.timings;
-  const deciding =
-    plan.judgement.mode === 'decide' ? plan.metrics.filter((one) => !one.dryRun && one.onNoData !== 'ignore') : [];
-  const isMissed = deciding.some(({ kind }) => kind === 'measured' || !hasPods);
+  const decidingMetrics =
+    plan.judgement.mode === 'decide'
+      ? plan.metrics.filter((metric) => !metric.dryRun && metric.onNoData !== 'ignore')
+      : [];
+  const dependsOnProvider = decidingMetrics.some(({ kind }) => kind === 'measured' || !scrapesPods);
   return (source?.credentialEnds?.() ?? []).flatMap(({ where, at, isKnown, from, advice }): readonly Finding[] => {
-    const left = Math.max(0, at - now);
-    const needed = shortestDuration(plan) + (from === 'login' ? readyMs : 0);
-    const when = isKnown ? `expire in ${inMinutes(left)}` : 'usually expire one hour after they are issued';
-    const ends = `The metrics credentials cannot be refreshed and ${when}`;
-    if (left < needed && isKnown && (from === 'login' || isMissed)) {
-      const message = `${ends}. The rollout needs about ${inMinutes(needed)}, so the canary analysis could not finish.`;
+    const remainingMs = Math.max(0, at - now);
+    const requiredMs = shortestDuration(plan) + (from === 'login' ? readyMs : 0);
+    const timingText = isKnown
+      ? `expire in ${formatRoundedDuration(remainingMs)}`
+      : 'usually expire one hour after they are issued';
+    const expiryText = `The metrics credentials cannot be refreshed and ${timingText}`;
+    if (remainingMs < requiredMs && isKnown && (from === 'login' || dependsOnProvider)) {
+      const message = `${expiryText}. The rollout needs about ${formatRoundedDuration(requiredMs)}, so the canary analysis could not finish.`;
       return [finding('provider-credentials-expiry', where, message, advice)];
     }
-    const message = `${ends}. The rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
-    if (isKnown && left >= timeoutMs) return [];
-    const found = finding('provider-credentials-expiry', where, message, advice, { severity: 'warning' });
-    return [left < needed && isMissed ? predictingRollback(found, 'no-series') : found];
+    const message = `${expiryText}. The rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
+    if (isKnown && remainingMs >= timeoutMs) return [];
+    const warning = finding('provider-credentials-expiry', where, message, advice, { severity: 'warning' });
+    return [remainingMs < requiredMs && dependsOnProvider ? predictingRollback(warning, 'no-series') : warning];
   });
 };
 
-/** Rounds long durations to whole minutes. */
-const inMinutes = (duration: Ms): string =>
+/** Formats a duration rounded to seconds, or to whole minutes from 10 minutes up. */
+const formatRoundedDuration = (duration: Ms): string =>
   formatDuration(duration < 600_000 ? Math.round(duration / 1_000) * 1_000 : Math.round(duration / 60_000) * 60_000);

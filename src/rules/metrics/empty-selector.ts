@@ -1,4 +1,4 @@
-// Whether a selector without series can ever match.
+// Determines whether a PromQL selector that has no series can ever match.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { Matcher } from '../../promql/matcher.ts';
@@ -10,24 +10,30 @@ export type Presence = 'now' | 'past' | 'never' | 'unknown';
 export type LabelTest = Pick<Matcher, 'text' | 'label' | 'matches'>;
 
 /**
- * What a source tells of all series of a metric, whosever they are: those of stable alone would say nothing about what only
- * a failure brings.
+ * Queries a metrics provider about a metric's series from all workloads. Stable's series alone would not show the
+ * labels and values that appear only with failures.
  */
 export interface SeriesIndex {
-  /** When any series satisfied these matchers: `past` is not long ago. `unknown`: not now, and the past is not known. */
+  /**
+   * Returns when any series satisfied these matchers. `past` means recently. `unknown` means not at present, with no
+   * history available.
+   */
   has(metric: string, matchers: readonly LabelTest[]): Promise<Presence>;
-  /** Labels as some of the series have them that satisfy the matchers, each with one of its values. */
+  /** Returns the labels of some series that satisfy the matchers, each with one example value. */
   labels(metric: string, matchers: readonly LabelTest[]): Promise<ReadonlyMap<string, string>>;
-  /** Of the series that satisfy the matchers, most frequent first; null: not all of them are known. */
+  /**
+   * Returns a label's values among the series that satisfy the matchers, most frequent first. Returns null if the list
+   * would be incomplete.
+   */
   values(metric: string, label: string, matchers: readonly LabelTest[]): Promise<readonly string[] | null>;
 }
 
-/** A selector without series of stable, beside others that have some. */
+/** A selector that matches no series of stable, together with the metric's other selectors that do. */
 export interface Empty {
   readonly metric: string;
-  /** What it is to the user: `failures`, or one selector of a `query`. */
+  /** The selector's name in messages: `failures`, or one selector of a `query`. */
   readonly what: string;
-  /** While nothing matches: `nothing counts as a failure`. */
+  /** The consequence while the selector matches nothing, such as "no request counts as a failure". */
   readonly effect: string;
   readonly selector: Selector;
   readonly others: readonly Selector[];
@@ -50,248 +56,329 @@ export interface Diagnosis {
 export const NOTHING: Diagnosis = { findings: [], notices: [] };
 
 /**
- * Whether a selector can ever match. A missing series counts as zero, which is correct before the first failure but
- * hides every failure if the selector is wrong.
+ * Checks whether a selector without series can ever match. A missing series counts as zero, which is correct before the
+ * first failure but hides every failure if the selector is wrong.
  */
-export const checkEmptySelector = async (seriesIndex: SeriesIndex, about: Empty): Promise<Diagnosis> => {
-  const { selector, others } = about;
+export const checkEmptySelector = async (seriesIndex: SeriesIndex, emptySelector: Empty): Promise<Diagnosis> => {
+  const { selector, others } = emptySelector;
   const { metric } = selector;
   if (metric === null) return NOTHING;
-  const siblings = others.filter((one) => one.metric === metric);
-  const required = requiredOf(selector);
-  const there = new Set(siblings.flatMap((one) => requiredOf(one).map(({ label }) => label)));
-  const labels = required.filter(({ label }) => !there.has(label));
-  // What others are found by too says whose series they are: of stable there may be none yet.
-  const known = others.flatMap(({ matchers }) => matchers);
-  const own = required.filter((one) => !known.some((other) => isAlike(one, other)));
-  const presence = await seriesIndex.has(metric, [...own, ...labels.filter((one) => !own.includes(one)).map(anyOf)]);
-  const ownLabels = labels.filter((one) => own.includes(one));
-  const foreign = await onlyOfOthers(seriesIndex, about, metric, siblings, own);
-  if (foreign.length > 0) return { ...NOTHING, findings: foreign };
+  const siblings = others.filter((other) => other.metric === metric);
+  const requiredMatchers = listMatchersRequiringLabel(selector);
+  const siblingLabels = new Set(
+    siblings.flatMap((other) => listMatchersRequiringLabel(other).map(({ label }) => label)),
+  );
+  const newLabelMatchers = requiredMatchers.filter(({ label }) => !siblingLabels.has(label));
+  // Matchers that the other selectors share identify the workload. They are left out, because stable may have no such
+  // series yet.
+  const otherMatchers = others.flatMap(({ matchers }) => matchers);
+  const distinctMatchers = requiredMatchers.filter(
+    (candidate) => !otherMatchers.some((other) => hasSameOperatorAndValue(candidate, other)),
+  );
+  const presence = await seriesIndex.has(metric, [
+    ...distinctMatchers,
+    ...newLabelMatchers.filter((candidate) => !distinctMatchers.includes(candidate)).map(buildLabelExistsMatcher),
+  ]);
+  const distinctLabelMatchers = newLabelMatchers.filter((candidate) => distinctMatchers.includes(candidate));
+  const otherAppFindings = await checkLabelsOnlyOtherAppsUse(
+    seriesIndex,
+    emptySelector,
+    metric,
+    siblings,
+    distinctMatchers,
+  );
+  if (otherAppFindings.length > 0) return { ...NOTHING, findings: otherAppFindings };
   if (presence === 'now') return NOTHING;
-  if (presence === 'past') return goneLabels(seriesIndex, about, metric, ownLabels);
-  if (siblings.length === 0 && !isPresent(await seriesIndex.has(metric, [])))
-    return { ...NOTHING, findings: [await noMetric(seriesIndex, about, metric)] };
-  const found = await Promise.all(
-    [...new Set([...labels, ...own])].map(async (matcher): Promise<Diagnosis> => {
-      const rest = required.filter((one) => one !== matcher);
-      const isOfStable = siblings.length > 0 || isPresent(await seriesIndex.has(metric, rest));
+  if (presence === 'past') return checkRemovedLabels(seriesIndex, emptySelector, metric, distinctLabelMatchers);
+  if (siblings.length === 0 && !hasSeriesExisted(await seriesIndex.has(metric, [])))
+    return { ...NOTHING, findings: [await buildUnknownMetricFinding(seriesIndex, emptySelector, metric)] };
+  const diagnoses = await Promise.all(
+    [...new Set([...newLabelMatchers, ...distinctMatchers])].map(async (matcher): Promise<Diagnosis> => {
+      const remainingMatchers = requiredMatchers.filter((candidate) => candidate !== matcher);
+      const isOfStable = siblings.length > 0 || hasSeriesExisted(await seriesIndex.has(metric, remainingMatchers));
       const unmatched = { metric, matcher, isOfStable };
-      const has = labels.includes(matcher) ? await seriesIndex.has(metric, [anyOf(matcher)]) : 'now';
-      if (!isPresent(has) && (isOfStable || others.length > 0))
-        return { ...NOTHING, findings: [await noLabel(seriesIndex, about, unmatched, has)] };
-      const value = isPresent(has) && own.includes(matcher) ? await noValue(seriesIndex, about, unmatched) : NOTHING;
-      // Nothing tells whose pods or Service a matcher names: these may have had no failure yet.
-      return others.length > 0 ? value : { ...value, findings: value.findings.filter(isError) };
+      const labelPresence = newLabelMatchers.includes(matcher)
+        ? await seriesIndex.has(metric, [buildLabelExistsMatcher(matcher)])
+        : 'now';
+      if (!hasSeriesExisted(labelPresence) && (isOfStable || others.length > 0))
+        return {
+          ...NOTHING,
+          findings: [await buildUnknownLabelFinding(seriesIndex, emptySelector, unmatched, labelPresence)],
+        };
+      const valueDiagnosis =
+        hasSeriesExisted(labelPresence) && distinctMatchers.includes(matcher)
+          ? await checkUnknownLabelValue(seriesIndex, emptySelector, unmatched)
+          : NOTHING;
+      // Without other selectors, a matcher may name pods or a Service that have had no failure yet, so only errors are
+      // kept.
+      return others.length > 0
+        ? valueDiagnosis
+        : { ...valueDiagnosis, findings: valueDiagnosis.findings.filter(isError) };
     }),
   );
-  return joined(found);
+  return joined(diagnoses);
 };
 
 /** A matcher that no series satisfies. */
-interface Unmatched {
+interface UnmatchedMatcher {
   readonly metric: string;
   readonly matcher: Matcher;
-  /** There are series that satisfy all the others. What only other apps have says little: they may use other labels. */
+  /**
+   * True if some series satisfy all the other matchers. Series of other apps prove little, because those apps may use
+   * different labels.
+   */
   readonly isOfStable: boolean;
 }
 
-const isPresent = (presence: Presence): boolean => presence === 'now' || presence === 'past';
+const hasSeriesExisted = (presence: Presence): boolean => presence === 'now' || presence === 'past';
 
 /**
  * Detects labels that only other apps use, so that stable's failures would never match. If other apps have the label on
  * successful requests too, stable's requests would already show it.
  */
-const onlyOfOthers = async (
+const checkLabelsOnlyOtherAppsUse = async (
   seriesIndex: SeriesIndex,
-  about: Empty,
+  emptySelector: Empty,
   metric: string,
   siblings: readonly Selector[],
-  own: readonly Matcher[],
+  distinctMatchers: readonly Matcher[],
 ): Promise<readonly Finding[]> => {
-  const found = await Promise.all(
-    own.map(async (matcher): Promise<readonly Finding[]> => {
+  const findingLists = await Promise.all(
+    distinctMatchers.map(async (matcher): Promise<readonly Finding[]> => {
       const { label } = matcher;
-      const isOfAll =
-        siblings.length > 0 && isPresent(await seriesIndex.has(metric, [anyOf(matcher), opposite(matcher)]));
-      if (!isOfAll) return [];
-      const ofStable = await Promise.all(
+      const isOnOtherRequestsToo =
+        siblings.length > 0 &&
+        hasSeriesExisted(await seriesIndex.has(metric, [buildLabelExistsMatcher(matcher), negateMatcher(matcher)]));
+      if (!isOnOtherRequestsToo) return [];
+      const stableLabelData = await Promise.all(
         siblings.map(async ({ matchers }) => {
-          const has = await seriesIndex.has(metric, [...matchers, anyOf(matcher)]);
-          return { has, values: (has === 'now' ? await seriesIndex.values(metric, label, matchers) : null) ?? [] };
+          const labelPresence = await seriesIndex.has(metric, [...matchers, buildLabelExistsMatcher(matcher)]);
+          return {
+            has: labelPresence,
+            values: (labelPresence === 'now' ? await seriesIndex.values(metric, label, matchers) : null) ?? [],
+          };
         }),
       );
-      if (ofStable.every(({ has }) => has === 'never')) {
+      if (stableLabelData.every(({ has }) => has === 'never')) {
         if (comesWithFailure(matcher)) return [];
-        const there = await theyHave(seriesIndex, about, metric);
-        const message = `can never match: in ${shown(metric)}, only other apps' series have the label ${shown(label)}, and stable's do not.${there}`;
-        return [selectorFinding('label', about, 'error', message, "Use a label that stable's series have.")];
+        const availableLabelsText = await describeAvailableLabels(seriesIndex, emptySelector, metric);
+        const message = `can never match: in ${shown(metric)}, only other apps' series have the label ${shown(label)}, and stable's do not.${availableLabelsText}`;
+        return [
+          buildSelectorFinding('label', emptySelector, 'error', message, "Use a label that stable's series have."),
+        ];
       }
-      // Only where it is clear what was meant: the pods before these may have had any value.
-      const corrections = ofStable.flatMap(({ values }) => {
-        const prospect = prospectOf(matcher, values);
-        const isClear = prospect.kind === 'never' && prospect.instead !== null;
-        return isClear ? [neverHas(about, metric, matcher, values, prospect.instead)] : [];
+      // A wrong value is reported only if the correction is obvious, because stable's earlier pods may have had any
+      // value.
+      const corrections = stableLabelData.flatMap(({ values }) => {
+        const prediction = prospectOf(matcher, values);
+        const hasClearCorrection = prediction.kind === 'never' && prediction.instead !== null;
+        return hasClearCorrection
+          ? [buildImpossibleValueFinding(emptySelector, metric, matcher, values, prediction.instead)]
+          : [];
       });
       return corrections.slice(0, 1);
     }),
   );
-  return found.flat();
+  return findingLists.flat();
 };
 
-/** Series that had the label although they did not match: not only failures have it, so all would have it now. */
-const goneLabels = async (
+/**
+ * Reports labels that no series has any more. If non-matching series had the label too, it was not specific to
+ * failures, so current series should still have it.
+ */
+const checkRemovedLabels = async (
   seriesIndex: SeriesIndex,
-  about: Empty,
+  emptySelector: Empty,
   metric: string,
-  required: readonly Matcher[],
+  requiredMatchers: readonly Matcher[],
 ): Promise<Diagnosis> => {
-  const gone = await Promise.all(
-    required.map(async (matcher) => {
-      if ((await seriesIndex.has(metric, [anyOf(matcher)])) !== 'past') return [];
-      const had = await seriesIndex.has(metric, [anyOf(matcher), opposite(matcher)]);
-      return had === 'past' ? [await noLabel(seriesIndex, about, { metric, matcher, isOfStable: true }, had)] : [];
+  const findingLists = await Promise.all(
+    requiredMatchers.map(async (matcher) => {
+      if ((await seriesIndex.has(metric, [buildLabelExistsMatcher(matcher)])) !== 'past') return [];
+      const nonMatchingPresence = await seriesIndex.has(metric, [
+        buildLabelExistsMatcher(matcher),
+        negateMatcher(matcher),
+      ]);
+      return nonMatchingPresence === 'past'
+        ? [
+            await buildUnknownLabelFinding(
+              seriesIndex,
+              emptySelector,
+              { metric, matcher, isOfStable: true },
+              nonMatchingPresence,
+            ),
+          ]
+        : [];
     }),
   );
-  return { ...NOTHING, findings: gone.flat() };
+  return { ...NOTHING, findings: findingLists.flat() };
 };
 
 export const isError = ({ severity }: Finding): boolean => severity === 'error';
 
-export const joined = (found: readonly Diagnosis[]): Diagnosis => ({
-  findings: found.flatMap(({ findings }) => findings),
-  notices: found.flatMap(({ notices }) => notices),
+export const joined = (diagnoses: readonly Diagnosis[]): Diagnosis => ({
+  findings: diagnoses.flatMap(({ findings }) => findings),
+  notices: diagnoses.flatMap(({ notices }) => notices),
 });
 
-const UNKNOWN = {
+const RULE_BY_UNKNOWN_PART = {
   metric: 'selector-unknown-metric',
   label: 'selector-unknown-label',
   value: 'selector-unknown-value',
 } as const;
 
-const selectorFinding = (
-  unknown: keyof typeof UNKNOWN,
+const buildSelectorFinding = (
+  unknownPart: keyof typeof RULE_BY_UNKNOWN_PART,
   { metric, what }: Empty,
   severity: Finding['severity'],
   message: string,
   advice: string | null,
 ): Finding =>
-  finding(UNKNOWN[unknown], whereOf({ metric }), `${what} ${message}`, advice, {
+  finding(RULE_BY_UNKNOWN_PART[unknownPart], whereOf({ metric }), `${what} ${message}`, advice, {
     severity,
     ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
   });
 
-/** A series without a label has it empty: a matcher that takes this asks for no label. */
-const requiredOf = ({ matchers }: Selector): readonly Matcher[] => matchers.filter(({ matches }) => !matches(''));
+/**
+ * Lists the matchers that require their label to exist. Prometheus treats a missing label as empty, so a matcher that
+ * accepts the empty string requires none.
+ */
+const listMatchersRequiringLabel = ({ matchers }: Selector): readonly Matcher[] =>
+  matchers.filter(({ matches }) => !matches(''));
 
-/** Two metrics may have a pod's name under different labels. */
-const isAlike = (one: Matcher, other: Matcher): boolean => one.operator === other.operator && one.value === other.value;
+/** Ignores the label name, because two metrics may store a pod's name under different labels. */
+const hasSameOperatorAndValue = (a: Matcher, b: Matcher): boolean => a.operator === b.operator && a.value === b.value;
 
-/** That the label is there, whatever it says. */
-const anyOf = ({ label }: Matcher): LabelTest => ({
+/** Builds a matcher that requires the label to exist, with any value. */
+const buildLabelExistsMatcher = ({ label }: Matcher): LabelTest => ({
   text: `${/^[a-zA-Z_]\w*$/.test(label) ? label : JSON.stringify(label)}!=""`,
   label,
   matches: (value) => value !== '',
 });
 
-const OPPOSITES: Readonly<Record<string, string>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
+const NEGATED_OPERATORS: Readonly<Record<string, string>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
 
-/** Of the matcher as it is written, whose value may have any quotes. */
-const opposite = ({ text, label, operator, matches }: Matcher): LabelTest => {
-  const at = text.indexOf(operator, text.indexOf(label) + label.length);
-  const opposed = `${text.slice(0, at)}${OPPOSITES[operator]}${text.slice(at + operator.length)}`;
-  return { text: opposed, label, matches: (value) => !matches(value) };
+/** Negates a matcher by replacing the operator in its source text, which preserves the quoting of its value. */
+const negateMatcher = ({ text, label, operator, matches }: Matcher): LabelTest => {
+  const operatorIndex = text.indexOf(operator, text.indexOf(label) + label.length);
+  const negatedText = `${text.slice(0, operatorIndex)}${NEGATED_OPERATORS[operator]}${text.slice(operatorIndex + operator.length)}`;
+  return { text: negatedText, label, matches: (value) => !matches(value) };
 };
 
-const TOTAL = '_total';
+const TOTAL_SUFFIX = '_total';
 
-const noMetric = async (seriesIndex: SeriesIndex, about: Empty, metric: string): Promise<Finding> => {
+const buildUnknownMetricFinding = async (
+  seriesIndex: SeriesIndex,
+  emptySelector: Empty,
+  metric: string,
+): Promise<Finding> => {
   // OpenMetrics adds the suffix to counters, and some providers drop it.
-  const other = metric.endsWith(TOTAL) ? metric.slice(0, -TOTAL.length) : `${metric}${TOTAL}`;
-  const isOther = (await seriesIndex.has(other, [])) === 'now';
-  return selectorFinding(
+  const alternativeName = metric.endsWith(TOTAL_SUFFIX)
+    ? metric.slice(0, -TOTAL_SUFFIX.length)
+    : `${metric}${TOTAL_SUFFIX}`;
+  const hasAlternative = (await seriesIndex.has(alternativeName, [])) === 'now';
+  return buildSelectorFinding(
     'metric',
-    about,
+    emptySelector,
     'warning',
-    `matches nothing yet: metric ${shown(metric)} does not exist. Until it does, ${about.effect}.`,
-    isOther
-      ? `Metric ${shown(other)} exists. Check which name is correct.`
+    `matches nothing yet: metric ${shown(metric)} does not exist. Until it does, ${emptySelector.effect}.`,
+    hasAlternative
+      ? `Metric ${shown(alternativeName)} exists. Check which name is correct.`
       : 'Check the name. A counter that only appears with the first error looks the same as a typo.',
   );
 };
 
-const noLabel = async (
+const buildUnknownLabelFinding = async (
   seriesIndex: SeriesIndex,
-  about: Empty,
-  { metric, matcher, isOfStable }: Unmatched,
-  has: Presence,
+  emptySelector: Empty,
+  { metric, matcher, isOfStable }: UnmatchedMatcher,
+  labelPresence: Presence,
 ): Promise<Finding> => {
   const { label } = matcher;
   const isForFailures = comesWithFailure(matcher);
-  if (has === 'never' && (isForFailures || !isOfStable)) {
-    const why = isForFailures ? ', which only appears with the first error' : '';
-    const message = `matches nothing yet: no series of ${shown(metric)} has the label ${shown(label)}${why}. Until one does, ${about.effect}.`;
-    return selectorFinding('label', about, 'warning', message, isForFailures ? null : 'Check the label name.');
+  if (labelPresence === 'never' && (isForFailures || !isOfStable)) {
+    const explanation = isForFailures ? ', which only appears with the first error' : '';
+    const message = `matches nothing yet: no series of ${shown(metric)} has the label ${shown(label)}${explanation}. Until one does, ${emptySelector.effect}.`;
+    return buildSelectorFinding(
+      'label',
+      emptySelector,
+      'warning',
+      message,
+      isForFailures ? null : 'Check the label name.',
+    );
   }
-  const there = await theyHave(seriesIndex, about, metric);
-  return selectorFinding(
+  const availableLabelsText = await describeAvailableLabels(seriesIndex, emptySelector, metric);
+  return buildSelectorFinding(
     'label',
-    about,
-    has === 'never' ? 'error' : 'warning',
-    `can never match: no series of ${shown(metric)} has the label ${shown(label)}${has === 'past' ? ' any more' : ''}.${there}`,
+    emptySelector,
+    labelPresence === 'never' ? 'error' : 'warning',
+    `can never match: no series of ${shown(metric)} has the label ${shown(label)}${labelPresence === 'past' ? ' any more' : ''}.${availableLabelsText}`,
     'Use a label that the series have.',
   );
 };
 
-/** What to ask for instead: the labels of stable's own series, if it has any, those of statuses first. */
-const theyHave = async (seriesIndex: SeriesIndex, { others }: Empty, metric: string): Promise<string> => {
-  const matchers = others.find((one) => one.metric === metric)?.matchers ?? [];
+/**
+ * Lists the labels that the user could select instead, with status labels first. Uses stable's own series if there are
+ * any.
+ */
+const describeAvailableLabels = async (
+  seriesIndex: SeriesIndex,
+  { others }: Empty,
+  metric: string,
+): Promise<string> => {
+  const matchers = others.find((other) => other.metric === metric)?.matchers ?? [];
   const labels = [...(await seriesIndex.labels(metric, matchers))]
-    .filter(([one]) => one !== '__name__')
-    .sort(([, one], [, other]) => Number(isStatus(other)) - Number(isStatus(one)));
-  const described = await Promise.all(
-    labels.slice(0, MOST_SHOWN).map(async ([one, value]) => {
-      const values = isStatus(value) ? await seriesIndex.values(metric, one, matchers) : null;
-      return values === null ? shown(one) : `${shown(one)} (${listed(values)})`;
+    .filter(([label]) => label !== '__name__')
+    .sort(([, a], [, b]) => Number(isStatus(b)) - Number(isStatus(a)));
+  const descriptions = await Promise.all(
+    labels.slice(0, MOST_SHOWN).map(async ([label, value]) => {
+      const values = isStatus(value) ? await seriesIndex.values(metric, label, matchers) : null;
+      return values === null ? shown(label) : `${shown(label)} (${listed(values)})`;
     }),
   );
-  const more = labels.length > described.length ? ' and others' : '';
-  return described.length === 0 ? '' : ` Available labels: ${described.join(', ')}${more}.`;
+  const omittedText = labels.length > descriptions.length ? ' and others' : '';
+  return descriptions.length === 0 ? '' : ` Available labels: ${descriptions.join(', ')}${omittedText}.`;
 };
 
-const noValue = async (
+const checkUnknownLabelValue = async (
   seriesIndex: SeriesIndex,
-  about: Empty,
-  { metric, matcher, isOfStable }: Unmatched,
+  emptySelector: Empty,
+  { metric, matcher, isOfStable }: UnmatchedMatcher,
 ): Promise<Diagnosis> => {
   if ((await seriesIndex.has(metric, [matcher])) !== 'never') return NOTHING;
   const values = await seriesIndex.values(metric, matcher.label, []);
-  const prospect = values === null ? ({ kind: 'open' } as const) : prospectOf(matcher, values);
-  if (prospect.kind === 'never' && isOfStable)
-    return { ...NOTHING, findings: [neverHas(about, metric, matcher, values ?? [], prospect.instead)] };
-  const there = whatItIs(matcher, values);
-  const message = `matches nothing yet: no series of ${shown(metric)} has ${codeOf(matcher.text)}; ${there}. Until one does, ${about.effect}.`;
-  return prospect.kind === 'will'
-    ? { ...NOTHING, notices: [selectorFinding('value', about, 'warning', message, null)] }
-    : { ...NOTHING, findings: [selectorFinding('value', about, 'warning', message, 'Check the label value.')] };
+  const prediction = values === null ? ({ kind: 'open' } as const) : prospectOf(matcher, values);
+  if (prediction.kind === 'never' && isOfStable)
+    return {
+      ...NOTHING,
+      findings: [buildImpossibleValueFinding(emptySelector, metric, matcher, values ?? [], prediction.instead)],
+    };
+  const valuesText = describeLabelValues(matcher, values);
+  const message = `matches nothing yet: no series of ${shown(metric)} has ${codeOf(matcher.text)}; ${valuesText}. Until one does, ${emptySelector.effect}.`;
+  return prediction.kind === 'will'
+    ? { ...NOTHING, notices: [buildSelectorFinding('value', emptySelector, 'warning', message, null)] }
+    : {
+        ...NOTHING,
+        findings: [buildSelectorFinding('value', emptySelector, 'warning', message, 'Check the label value.')],
+      };
 };
 
-const neverHas = (
-  about: Empty,
+const buildImpossibleValueFinding = (
+  emptySelector: Empty,
   metric: string,
   matcher: Matcher,
   values: readonly string[],
-  instead: string | null,
+  suggestion: string | null,
 ): Finding => {
-  const message = `can never match: in ${shown(metric)}, ${whatItIs(matcher, values)}, and never ${codeOf(matcher.text)}.`;
-  return selectorFinding(
+  const message = `can never match: in ${shown(metric)}, ${describeLabelValues(matcher, values)}, and never ${codeOf(matcher.text)}.`;
+  return buildSelectorFinding(
     'value',
-    about,
+    emptySelector,
     'error',
     message,
-    instead === null ? 'Use a value that the label can have.' : `Use ${codeOf(instead)}.`,
+    suggestion === null ? 'Use a value that the label can have.' : `Use ${codeOf(suggestion)}.`,
   );
 };
 
-const whatItIs = ({ label }: Matcher, values: readonly string[] | null): string =>
+const describeLabelValues = ({ label }: Matcher, values: readonly string[] | null): string =>
   `${shown(label)} is ${values === null || values.length === 0 ? 'something else' : listed(values)}`;

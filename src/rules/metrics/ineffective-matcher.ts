@@ -1,4 +1,4 @@
-// Negative matchers that exclude nothing.
+// Detects negative PromQL label matchers that exclude nothing.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { Matcher } from '../../promql/matcher.ts';
@@ -7,18 +7,19 @@ import { excludesFailures, isStatus, prospectOf, SUCCESS_SPELLINGS } from '../..
 import { codeOf, listed, shown } from './shown.ts';
 
 /**
- * `code!~"5.."` takes every series that has no such label, or spells its failures otherwise: a share of successes is then
- * always whole. `found`: what the selector matches of stable.
+ * Reports a matcher such as `code!~"5.."` that excludes no failures, because the label is missing or has different
+ * values. The success rate would then always be 100%. `stableSeries` holds stable's series that the selector matches.
  */
 export const keepsFailures = (
   where: string,
   selector: string,
-  found: readonly LabelledSeries[],
+  stableSeries: readonly LabelledSeries[],
 ): readonly Finding[] => {
-  const read = readSelector(selector);
-  const matchers = read.ok && found.length > 0 ? read.value.matchers.filter(excludesFailures) : [];
-  const problems = matchers.flatMap((matcher) => problemOf(matcher, found) ?? []);
-  // One query may be written for apps with either of two labels.
+  const parsedSelector = readSelector(selector);
+  const matchers =
+    parsedSelector.ok && stableSeries.length > 0 ? parsedSelector.value.matchers.filter(excludesFailures) : [];
+  const problems = matchers.flatMap((matcher) => explainIneffectiveMatcher(matcher, stableSeries) ?? []);
+  // One effective matcher is enough, because a query may be written for apps that use either of two status labels.
   if (problems.length < matchers.length) return [];
   return problems.map(({ text, why, advice }) =>
     finding(
@@ -31,50 +32,52 @@ export const keepsFailures = (
   );
 };
 
-const problemOf = (matcher: Matcher, found: readonly LabelledSeries[]) => {
+const explainIneffectiveMatcher = (matcher: Matcher, stableSeries: readonly LabelledSeries[]) => {
   const { text, label, matches } = matcher;
-  const values = [...new Set(found.flatMap(({ labels }) => labels[label] ?? []))];
+  const values = [...new Set(stableSeries.flatMap(({ labels }) => labels[label] ?? []))];
   if (values.length === 0) {
-    const names = found.flatMap(({ labels }) =>
-      Object.keys(labels).filter((one) => one !== 'le' && isStatus(labels[one] ?? '')),
+    const names = stableSeries.flatMap(({ labels }) =>
+      Object.keys(labels).filter((name) => name !== 'le' && isStatus(labels[name] ?? '')),
     );
     const advice =
       names.length === 0 ? 'Use a metric with a status label.' : `The status is in: ${listed([...new Set(names)])}.`;
     return { text, why: `no series of stable has the label ${shown(label)}`, advice };
   }
-  const prospect = prospectOf({ ...matcher, matches: (value) => !matches(value) }, values);
-  if (prospect.kind !== 'never' || prospect.instead === null) return null;
+  const prediction = prospectOf({ ...matcher, matches: (value) => !matches(value) }, values);
+  if (prediction.kind !== 'never' || prediction.instead === null) return null;
   return {
     text,
     why: `${shown(label)} is ${listed(values)}`,
-    advice: `Use ${codeOf(prospect.instead.replace('=~', '!~'))}.`,
+    advice: `Use ${codeOf(prediction.instead.replace('=~', '!~'))}.`,
   };
 };
 
 /**
- * `status!="OK"` takes every request where a success is `200`. Only for a query that is above its `max` on stable: another may
- * mean all requests by it.
+ * Reports a matcher such as `status!="OK"` that matches every request, because successes are labelled `200`. Call this
+ * only for a query that exceeds its `max` on stable, because other queries may intend to match all requests.
  */
 export const keepsSuccesses = (
   where: string,
   selector: string,
-  found: readonly LabelledSeries[],
+  stableSeries: readonly LabelledSeries[],
 ): readonly Finding[] => {
-  const read = readSelector(selector);
-  return (read.ok ? read.value.matchers : []).flatMap(({ text, label, operator, matches }): readonly Finding[] => {
-    const values = [...new Set(found.flatMap(({ labels }) => labels[label] ?? []))];
-    const spelled = SUCCESS_SPELLINGS.find((spelling) => spelling.some((one) => values.includes(one)));
-    const isAgainstSuccesses = operator.startsWith('!') && !SUCCESS_SPELLINGS.flat().every(matches);
-    if (!isAgainstSuccesses || spelled === undefined || !spelled.every(matches)) return [];
-    const instead = spelled.length === 1 ? `${label}!="${spelled[0]}"` : `${label}=~"5.."`;
-    return [
-      finding(
-        'selector-keeps-successes',
-        where,
-        `${codeOf(text)} excludes no successes, so every request counts as a failure: ${shown(label)} is ${listed(values)}.`,
-        `Use ${codeOf(instead)}.`,
-        { allow: METRIC_ALLOWANCES.unseen },
-      ),
-    ];
-  });
+  const parsedSelector = readSelector(selector);
+  return (parsedSelector.ok ? parsedSelector.value.matchers : []).flatMap(
+    ({ text, label, operator, matches }): readonly Finding[] => {
+      const values = [...new Set(stableSeries.flatMap(({ labels }) => labels[label] ?? []))];
+      const successValues = SUCCESS_SPELLINGS.find((spelling) => spelling.some((value) => values.includes(value)));
+      const isMeantToExcludeSuccesses = operator.startsWith('!') && !SUCCESS_SPELLINGS.flat().every(matches);
+      if (!isMeantToExcludeSuccesses || successValues === undefined || !successValues.every(matches)) return [];
+      const suggestion = successValues.length === 1 ? `${label}!="${successValues[0]}"` : `${label}=~"5.."`;
+      return [
+        finding(
+          'selector-keeps-successes',
+          where,
+          `${codeOf(text)} excludes no successes, so every request counts as a failure: ${shown(label)} is ${listed(values)}.`,
+          `Use ${codeOf(suggestion)}.`,
+          { allow: METRIC_ALLOWANCES.unseen },
+        ),
+      ];
+    },
+  );
 };

@@ -6,32 +6,33 @@ import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { whereOf } from './shown.ts';
 
 /**
- * A quantile that lies in the bucket `+Inf` is given as the bound before it, however slow the requests were:
+ * Reports a `max` that a quantile can never exceed. For a quantile in the `+Inf` bucket, Prometheus returns the highest
+ * finite bound, however slow the requests were:
  * https://prometheus.io/docs/prometheus/latest/querying/functions/#histogram_quantile
  */
 export const beyondLastBucket = (
   query: BoundQuery,
-  raw: readonly LabelledSeries[],
-  isAlone: boolean,
+  bucketSeries: readonly LabelledSeries[],
+  isOnlyMetric: boolean,
 ): readonly Finding[] => {
   if (query.kind !== 'measured') return [];
   const [max, factor] = [query.limits?.max ?? null, quantileFactor(query.query)];
-  const last = raw
+  const highestBound = bucketSeries
     .map(({ labels }) => Number(labels['le']))
     .filter(Number.isFinite)
-    .reduce((most, bound) => Math.max(most, bound), 0);
-  if (max === null || factor === null || last === 0 || max < last * factor) return [];
-  const most = Number((last * factor).toPrecision(6));
+    .reduce((highest, bound) => Math.max(highest, bound), 0);
+  if (max === null || factor === null || highestBound === 0 || max < highestBound * factor) return [];
+  const maxQuantile = Number((highestBound * factor).toPrecision(6));
   return [
     finding(
       'histogram-max-unreachable',
       whereOf(query),
-      `\`max: ${max}\` of ${whereOf(query)} can never be exceeded. The highest bucket of stable's histogram is ${most}, so no quantile can be higher.`,
-      `Check that the threshold uses the query's unit and is below ${most}, or add buckets to the histogram.`,
+      `\`max: ${max}\` of ${whereOf(query)} can never be exceeded. The highest bucket of stable's histogram is ${maxQuantile}, so no quantile can be higher.`,
+      `Check that the threshold uses the query's unit and is below ${maxQuantile}, or add buckets to the histogram.`,
       {
-        // If other metrics can fail the canary, this must not reject a working workflow.
-        severity: isAlone ? 'error' : 'warning',
-        // The new version may bring them.
+        // If other metrics can fail the canary, this is only a warning, so that a working workflow is not rejected.
+        severity: isOnlyMetric ? 'error' : 'warning',
+        // The error can be allowed, because the new version may add higher buckets.
         allow: METRIC_ALLOWANCES.unseen,
       },
     ),

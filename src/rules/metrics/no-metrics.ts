@@ -1,7 +1,7 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
 
-/** Warns in every plan and rollout that only readiness is checked. */
+/** Warns that the canary is only checked for readiness if neither `metrics` nor `load` is configured. */
 export const noMetrics = (
   spec: Pick<Spec, 'metrics' | 'load' | 'smoke' | 'workflows' | 'jobs' | 'skipsAnalysis'>,
 ): readonly Finding[] =>

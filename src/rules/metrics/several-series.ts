@@ -2,8 +2,8 @@ import { constantOf } from '../../promql/arithmetic.ts';
 import { isCall, isOperator, parseQuery, partsOf } from '../../promql/expression.ts';
 
 /**
- * How a query of several series gives one number. A sum round all of it mostly gives a wrong one: percentiles and shares do not
- * add up, and a sum of memory grows with the pods, of which the canary has fewer.
+ * Suggests how to reduce a query with several series to one number. An outer `sum` is usually wrong: percentiles and
+ * ratios do not add up, and total memory grows with the pod count, which is lower for the canary.
  */
 export const towardsOneNumber = (query: string): string => {
   const parts = partsOf(parseQuery(query));

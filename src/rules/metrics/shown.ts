@@ -1,27 +1,27 @@
-// Metric names, labels and values in messages: shortened, and safe inside Markdown.
+// Formats metric names, labels and values for messages, shortened and safe inside Markdown.
 export const MOST_SHOWN = 8;
-const LONGEST_SHOWN = 60;
+const MAX_SHOWN_LENGTH = 60;
 export const MOST_EXAMPLES = 3;
 export const LONGEST_EXAMPLE = 200;
 
-const cut = (text: string, most = LONGEST_SHOWN): string =>
-  text.length <= most ? text : `${text.slice(0, most - 1)}…`;
+const truncateText = (text: string, maxLength = MAX_SHOWN_LENGTH): string =>
+  text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`;
 
-/** A metric name or label value, which is untrusted. */
+/** Shortens a metric name or label value, and quotes it if necessary, because the text is untrusted. */
 export const shown = (text: string): string =>
-  /^[\w.:/-]+$/.test(text) ? cut(text) : JSON.stringify(cut(text.replaceAll('`', "'")));
+  /^[\w.:/-]+$/.test(text) ? truncateText(text) : JSON.stringify(truncateText(text.replaceAll('`', "'")));
 
-/** Between backticks, which it cannot end. */
-export const codeOf = (text: string): string => `\`${cut(text.replaceAll('`', "'"))}\``;
+/** Formats text as a Markdown code span. Backticks in the text are replaced, so that they cannot end the span. */
+export const codeOf = (text: string): string => `\`${truncateText(text.replaceAll('`', "'"))}\``;
 
 export const listed = (values: readonly string[]): string => {
-  const some = values.slice(0, MOST_SHOWN).map(shown);
-  return values.length > some.length ? `${some.join(', ')} and others` : some.join(', ');
+  const shownValues = values.slice(0, MOST_SHOWN).map(shown);
+  return values.length > shownValues.length ? `${shownValues.join(', ')} and others` : shownValues.join(', ');
 };
 
-/** The `where` of a finding about a metric. */
+/** Formats the `where` field of a finding about a metric. */
 export const whereOf = ({ metric }: { readonly metric: string }): string => `metric "${metric}"`;
 
-/** An example series: `{code="200", pod="a"}`. */
+/** Formats the labels of an example series, such as `{code="200", pod="a"}`. */
 export const labelsText = (labels: readonly (readonly [name: string, value: string])[]): string =>
-  cut(`{${labels.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(', ')}}`, LONGEST_EXAMPLE);
+  truncateText(`{${labels.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(', ')}}`, LONGEST_EXAMPLE);
