@@ -31,90 +31,112 @@ import { podRequester } from './pod-request.ts';
 import { jsonOf, problemOf, type RequestJson, statusIn } from './responses.ts';
 import { type Call, type ClusterOptions, createSender, get, open, type Sender, type Session } from './sender.ts';
 
-// The `Cluster` port over HTTP.
+// Implements the `Cluster` port with HTTP requests to the Kubernetes API server.
 
 const PAGE_SIZE = 500;
 const FIELD_MANAGER = 'canary-rollout';
-const LONGEST_LOG_BYTES = 64 * 1024;
-const LARGEST_POD_ANSWER_BYTES = 2 * 1024 * 1024;
-const METRICS_TEXT = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
+const MAX_LOG_BYTES = 64 * 1024;
+const MAX_POD_RESPONSE_BYTES = 2 * 1024 * 1024;
+const PROMETHEUS_TEXT_ACCEPT = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
 
 export interface ConnectedCluster extends Cluster {
-  /** The server and where it was configured, for the log. */
+  /** A line for the log that names the API server and where it was configured. */
   readonly chosenBy: string;
   /** The name of the kubeconfig context in use. */
   readonly context: string | null;
-  /** Why another may have been meant. */
+  /** Warnings that the user may have meant a different cluster or context. */
   readonly warnings: readonly Finding[];
-  /** The cluster and the current credentials of this connection, for Helm. */
+  /** Returns a kubeconfig for Helm with this connection's cluster and current credentials. */
   readonly exportKubeconfig: () => string;
 }
 
-/** A client of the API server that the kubeconfig names. Sends nothing yet; its calls never reject. */
+/**
+ * Creates a client for the API server in the kubeconfig, without sending a request. The client's methods return errors
+ * instead of rejecting.
+ */
 export const connect = (options: ClusterOptions): Result<ConnectedCluster, Problem> => {
-  const created = createSender(options);
-  if (!created.ok) return created;
-  const sender = created.value;
-  const requestJson: RequestJson = (call, signal) => callJson(sender, call, signal);
+  const senderResult = createSender(options);
+  if (!senderResult.ok) return senderResult;
+  const sender = senderResult.value;
+  const requestJson: RequestJson = (call, signal) => sendJsonRequest(sender, call, signal);
   return ok({
     defaultNamespace: sender.session().loaded.namespace,
     server: sender.session().loaded.server,
-    chosenBy: chosenBy(sender.session().loaded),
+    chosenBy: describeClusterSource(sender.session().loaded),
     context: sender.session().loaded.context,
     warnings: sender.session().loaded.warnings,
     exportKubeconfig: () => {
-      const fresh = loadKubeconfig(options);
-      return (fresh.ok ? fresh.value : sender.session().loaded).exported();
+      const reloadResult = loadKubeconfig(options);
+      return (reloadResult.ok ? reloadResult.value : sender.session().loaded).exported();
     },
     read: async (ref, signal) =>
-      nameOf(asObject(await requestJson(get(objectPath(ref), acceptFor(ref)), signal), ref), ref),
-    list: (ref, signal) => listAll(requestJson, ref, signal),
+      stripResultToNameIfRequested(
+        toKubeObjectResult(await requestJson(get(objectPath(ref), buildAcceptHeader(ref)), signal), ref),
+        ref,
+      ),
+    list: (ref, signal) => listAllObjects(requestJson, ref, signal),
     watch: (ref, signal) => watchObjects(sender.session(), options, ref, signal),
     send: async (request, { dryRun, signal }) => {
-      const call = writeCall(request, dryRun);
-      return asObject(await requestJson(call, signal), request.ref);
+      const call = buildWriteCall(request, dryRun);
+      return toKubeObjectResult(await requestJson(call, signal), request.ref);
     },
     proxy: (service, path, signal, headers = []) =>
-      getProxied(sender, { ...get(servicePath(service, path), '*/*'), headers }, signal),
+      fetchThroughApiProxy(sender, { ...get(servicePath(service, path), '*/*'), headers }, signal),
     podProxy: async (pod, path, signal) => {
-      const whole = podPath(pod, path);
-      if (whole === null) return { kind: 'invalid', message: 'the request path points outside the pod', causes: [] };
-      const call: Call = { ...get(whole, METRICS_TEXT), isOnce: true, largestBytes: LARGEST_POD_ANSWER_BYTES };
-      return getProxied(sender, call, signal);
+      const proxyPath = podPath(pod, path);
+      if (proxyPath === null)
+        return { kind: 'invalid', message: 'the request path points outside the pod', causes: [] };
+      const call: Call = {
+        ...get(proxyPath, PROMETHEUS_TEXT_ACCEPT),
+        isOnce: true,
+        largestBytes: MAX_POD_RESPONSE_BYTES,
+      };
+      return fetchThroughApiProxy(sender, call, signal);
     },
     podRequest: podRequester(sender, options),
-    can: (questions, signal) => can(requestJson, questions, signal),
-    discover: (types, signal) => discover(requestJson, types, signal),
+    can: (questions, signal) => runAccessReviews(requestJson, questions, signal),
+    discover: (types, signal) => discoverServedVersions(requestJson, types, signal),
     kinds: async (apiVersions, signal) => {
-      const found = await all(apiVersions.map((version) => kindsOf(requestJson, version, signal)));
-      return found.kind === 'ok' ? { kind: 'ok', value: found.value.flat() } : found;
+      const kindsResult = await collectCallResults(
+        apiVersions.map((version) => fetchServedKinds(requestJson, version, signal)),
+      );
+      return kindsResult.kind === 'ok' ? { kind: 'ok', value: kindsResult.value.flat() } : kindsResult;
     },
     logs: (pod, container, lines, previous, signal, seconds) => {
-      const span = seconds === undefined ? {} : { sinceSeconds: seconds, limitBytes: LARGEST_POD_ANSWER_BYTES };
-      const query = { container, tailLines: lines, previous: String(previous), limitBytes: LONGEST_LOG_BYTES, ...span };
-      return getText(sender, get(logPath(pod, query), '*/*'), signal);
+      const sinceOptions = seconds === undefined ? {} : { sinceSeconds: seconds, limitBytes: MAX_POD_RESPONSE_BYTES };
+      const query = {
+        container,
+        tailLines: lines,
+        previous: String(previous),
+        limitBytes: MAX_LOG_BYTES,
+        ...sinceOptions,
+      };
+      return fetchResponseText(sender, get(logPath(pod, query), '*/*'), signal);
     },
     credentialsExpireAt: () => sender.session().expiresAt,
   });
 };
 
-const chosenBy = ({ server, context, origin }: LoadedKubeconfig): string =>
+const describeClusterSource = ({ server, context, origin }: LoadedKubeconfig): string =>
   `cluster ${server}, from ${origin}${shown(context) === '' ? '' : ` (context${shown(context)})`}`;
 
-const callJson = async (sender: Sender, call: Call, signal: AbortSignal): ReturnType<RequestJson> => {
+const sendJsonRequest = async (sender: Sender, call: Call, signal: AbortSignal): ReturnType<RequestJson> => {
   const outcome = await sender.send(call, signal);
   if (outcome.kind === 'answer') return jsonOf(call, outcome.answer, sender.session().redact);
   const { transient, ...problem } = outcome;
   return { ...problem, ...(!transient && { isLasting: true }) };
 };
 
-/** Items of a list come without kind and apiVersion: both are put back. An object without a name is a Status: a delete's. */
-const asObject = (
+/**
+ * Fills in `kind` and `apiVersion`, which list items lack. A delete may return a Status instead of the object, and its
+ * name is then empty.
+ */
+const toKubeObjectResult = (
   result: CallResult<Readonly<Record<string, unknown>>>,
   type: { readonly apiVersion: string; readonly kind: string },
-): CallResult<KubeObject> => (result.kind === 'ok' ? { kind: 'ok', value: toObject(result.value, type) } : result);
+): CallResult<KubeObject> => (result.kind === 'ok' ? { kind: 'ok', value: toKubeObject(result.value, type) } : result);
 
-const toObject = (
+const toKubeObject = (
   fields: Readonly<Record<string, unknown>>,
   type: { readonly apiVersion: string; readonly kind: string },
 ): KubeObject => ({
@@ -127,31 +149,37 @@ const toObject = (
 const toMetadata = (value: unknown): Metadata =>
   typeof value === 'object' && value !== null ? { name: '', ...value } : { name: '' };
 
-/** Without the content: https://kubernetes.io/docs/reference/using-api/api-concepts/#metadata-only-fetches */
-const METADATA = { one: 'PartialObjectMetadata', many: 'PartialObjectMetadataList' } as const;
-const acceptFor = (ref: ReadRef): string =>
+/**
+ * Requesting these kinds makes the API server return only an object's metadata:
+ * https://kubernetes.io/docs/reference/using-api/api-concepts/#metadata-only-fetches
+ */
+const METADATA_ONLY_KINDS = { one: 'PartialObjectMetadata', many: 'PartialObjectMetadataList' } as const;
+const buildAcceptHeader = (ref: ReadRef): string =>
   ref.nameOnly === true
-    ? `application/json;as=${isListRef(ref) ? METADATA.many : METADATA.one};g=meta.k8s.io;v=v1`
+    ? `application/json;as=${isListRef(ref) ? METADATA_ONLY_KINDS.many : METADATA_ONLY_KINDS.one};g=meta.k8s.io;v=v1`
     : 'application/json';
 
-/** Annotations can hold the content too: the last configuration that kubectl applied. */
-const named = (object: KubeObject, { nameOnly, apiVersion, kind }: ReadRef): KubeObject =>
+/**
+ * A name-only read also drops the annotations, because kubectl's last-applied-configuration can contain a Secret's
+ * data.
+ */
+const stripToNameIfRequested = (object: KubeObject, { nameOnly, apiVersion, kind }: ReadRef): KubeObject =>
   nameOnly === true ? { apiVersion, kind, metadata: { name: object.metadata.name } } : object;
 
-const nameOf = (result: CallResult<KubeObject>, ref: ReadRef): CallResult<KubeObject> =>
-  result.kind === 'ok' ? { kind: 'ok', value: named(result.value, ref) } : result;
+const stripResultToNameIfRequested = (result: CallResult<KubeObject>, ref: ReadRef): CallResult<KubeObject> =>
+  result.kind === 'ok' ? { kind: 'ok', value: stripToNameIfRequested(result.value, ref) } : result;
 
-/** A continue token that is too old makes the list begin again, once. */
-const listAll = async (
+/** If the continue token expires during pagination, the list is restarted once. */
+const listAllObjects = async (
   requestJson: RequestJson,
   ref: ListRef,
   signal: AbortSignal,
 ): Promise<CallResult<readonly KubeObject[]>> => {
-  const first = await listPages(requestJson, ref, signal);
-  return first.kind === 'conflict' ? listPages(requestJson, ref, signal) : first;
+  const firstAttempt = await fetchAllListPages(requestJson, ref, signal);
+  return firstAttempt.kind === 'conflict' ? fetchAllListPages(requestJson, ref, signal) : firstAttempt;
 };
 
-const listPages = async (
+const fetchAllListPages = async (
   requestJson: RequestJson,
   ref: ListRef,
   signal: AbortSignal,
@@ -160,24 +188,25 @@ const listPages = async (
   let token: string | null = null;
   do {
     const page: CallResult<Readonly<Record<string, unknown>>> = await requestJson(
-      get(listPath(ref, { limit: PAGE_SIZE, continue: token }), acceptFor(ref)),
+      get(listPath(ref, { limit: PAGE_SIZE, continue: token }), buildAcceptHeader(ref)),
       signal,
     );
     if (page.kind !== 'ok') return page;
     const { items, metadata } = page.value;
-    if (Array.isArray(items)) objects.push(...items.map((item) => named(toObject(item, ref), ref)));
-    token = continueToken(metadata);
+    if (Array.isArray(items))
+      objects.push(...items.map((item) => stripToNameIfRequested(toKubeObject(item, ref), ref)));
+    token = readContinueToken(metadata);
   } while (token !== null);
   return { kind: 'ok', value: objects };
 };
 
-const continueToken = (metadata: unknown): string | null =>
+const readContinueToken = (metadata: unknown): string | null =>
   typeof metadata === 'object' && metadata !== null && 'continue' in metadata && typeof metadata.continue === 'string'
     ? metadata.continue || null
     : null;
 
-const writeCall = (request: Request, dryRun: boolean): Call => {
-  const common = { contentType: request.contentType, accept: 'application/json' };
+const buildWriteCall = (request: Request, dryRun: boolean): Call => {
+  const mediaTypes = { contentType: request.contentType, accept: 'application/json' };
   const query = {
     fieldManager: request.manager ?? FIELD_MANAGER,
     force: request.isForced ? 'true' : null,
@@ -187,32 +216,35 @@ const writeCall = (request: Request, dryRun: boolean): Call => {
   const body = asGoWrites(request.body);
   switch (request.verb) {
     case 'create':
-      return { ...common, method: 'POST', path: createPath(request.ref, query), body };
+      return { ...mediaTypes, method: 'POST', path: createPath(request.ref, query), body };
     case 'patch':
-      return { ...common, method: 'PATCH', path: objectPath(request.ref, query, request.subresource), body };
+      return { ...mediaTypes, method: 'PATCH', path: objectPath(request.ref, query, request.subresource), body };
     case 'update':
-      return { ...common, method: 'PUT', path: objectPath(request.ref, query), body };
+      return { ...mediaTypes, method: 'PUT', path: objectPath(request.ref, query), body };
     case 'delete':
       return {
-        ...common,
+        ...mediaTypes,
         method: 'DELETE',
         contentType: 'application/json',
         path: objectPath(request.ref),
-        body: JSON.stringify(deleteOptions(request.body, dryRun)),
+        body: JSON.stringify(buildDeleteOptions(request.body, dryRun)),
       };
   }
 };
 
-/** The API server ignores the query of a DELETE that has a body, `dryRun` too: it must stand in the body. */
-const deleteOptions = (body: Json, dryRun: boolean): Json => ({
+/** `dryRun` must be in the body, because the API server ignores the query string of a DELETE that has a body. */
+const buildDeleteOptions = (body: Json, dryRun: boolean): Json => ({
   kind: 'DeleteOptions',
   apiVersion: 'v1',
   ...(typeof body === 'object' && body !== null && !Array.isArray(body) ? body : {}),
   ...(dryRun ? { dryRun: ['All'] } : {}),
 });
 
-/** The own answer of the Service or pod, whatever its status; a Status object is the API server's, which did not get through. */
-const getProxied = async (
+/**
+ * Returns the response of the Service or pod, whatever its HTTP status. A 401 or a Status object comes from the API
+ * server itself, and is returned as an error.
+ */
+const fetchThroughApiProxy = async (
   sender: Sender,
   call: Call,
   signal: AbortSignal,
@@ -221,23 +253,23 @@ const getProxied = async (
   if (outcome.kind === 'unreachable')
     return { kind: 'unreachable', message: outcome.message, ...(outcome.isTooLarge && { isTooLarge: true }) };
   const { answer } = outcome;
-  const isOwn = answer.status === 401 || statusIn(answer.body) !== null;
-  return isOwn ? problemOf(call, answer, sender.session().redact) : { kind: 'ok', value: answer };
+  const isFromApiServer = answer.status === 401 || statusIn(answer.body) !== null;
+  return isFromApiServer ? problemOf(call, answer, sender.session().redact) : { kind: 'ok', value: answer };
 };
 
-const getText = async (sender: Sender, call: Call, signal: AbortSignal): Promise<CallResult<string>> => {
+const fetchResponseText = async (sender: Sender, call: Call, signal: AbortSignal): Promise<CallResult<string>> => {
   const outcome = await sender.send(call, signal);
   if (outcome.kind === 'unreachable') return { kind: 'unreachable', message: outcome.message };
   const { answer } = outcome;
   return answer.status === 200 ? { kind: 'ok', value: answer.body } : problemOf(call, answer, sender.session().redact);
 };
 
-/** The server ends a watch after this long; a load balancer that cuts idle connections does it earlier. */
-const WATCH_SECONDS = 240;
+/** The API server ends a watch after this long. A load balancer that cuts idle connections may end it earlier. */
+const WATCH_TIMEOUT_SECONDS = 240;
 
 /**
- * Begins with an ADDED of every object there is. Ends when the signal fires, the server ends it or refuses it, or the
- * connection breaks: the caller lists again, and must not do so without a pause.
+ * Watches objects, starting with an ADDED event for each existing one. The watch ends if the signal aborts, the API
+ * server closes or rejects it, or the connection breaks. The caller must then wait before it lists again.
  */
 export async function* watchObjects(
   session: Session,
@@ -245,81 +277,87 @@ export async function* watchObjects(
   ref: ListRef,
   signal: AbortSignal,
 ): AsyncGenerator<WatchEvent> {
-  const path = listPath(ref, { watch: '1', timeoutSeconds: WATCH_SECONDS });
+  const path = listPath(ref, { watch: '1', timeoutSeconds: WATCH_TIMEOUT_SECONDS });
   options.onRequest?.('api');
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout((WATCH_SECONDS + 30) * 1000)]);
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout((WATCH_TIMEOUT_SECONDS + 30) * 1000)]);
   try {
     const response = await open(session.loaded, get(path), options.userAgent, deadline);
     if (response.statusCode !== 200) {
       response.destroy();
       return;
     }
-    for await (const line of linesOf(response)) {
-      const event = eventIn(line, ref);
+    for await (const line of readResponseLines(response)) {
+      const event = parseWatchEvent(line, ref);
       if (event === null) return;
       yield event;
     }
   } catch {
-    // A connection that could not be opened, or that broke, is the end of the watch like any other.
+    // A connection error ends the watch in the same way as a normal close.
   }
 }
 
-/** Leaving the loop early closes the connection. */
-async function* linesOf(response: IncomingMessage): AsyncGenerator<string> {
-  let rest = '';
+/** If the caller stops iterating over the lines, the connection is closed. */
+async function* readResponseLines(response: IncomingMessage): AsyncGenerator<string> {
+  let partialLine = '';
   response.setEncoding('utf8');
   for await (const chunk of response) {
-    const lines = (rest + chunk).split('\n');
-    rest = lines.pop() ?? '';
+    const lines = (partialLine + chunk).split('\n');
+    partialLine = lines.pop() ?? '';
     yield* lines.filter((line) => line !== '');
   }
 }
 
-const TYPES: ReadonlySet<unknown> = new Set(['ADDED', 'MODIFIED', 'DELETED']);
+const WATCH_EVENT_TYPES: ReadonlySet<unknown> = new Set(['ADDED', 'MODIFIED', 'DELETED']);
 
-/** null: an ERROR event (the history is gone) or something that is no event, after which nothing useful follows. */
-const eventIn = (line: string, ref: ListRef): WatchEvent | null => {
+/**
+ * Returns null for an ERROR event, such as an expired resourceVersion, or for a line that is not a watch event. No
+ * useful events follow either.
+ */
+const parseWatchEvent = (line: string, ref: ListRef): WatchEvent | null => {
   const event = parseJson(line);
-  return isEvent(event)
+  return isWatchEvent(event)
     ? { type: event.type, object: { ...event.object, apiVersion: ref.apiVersion, kind: ref.kind } }
     : null;
 };
 
-const isEvent = (value: unknown): value is { type: WatchEvent['type']; object: KubeObject } =>
+const isWatchEvent = (value: unknown): value is { type: WatchEvent['type']; object: KubeObject } =>
   typeof value === 'object' &&
   value !== null &&
   'type' in value &&
-  TYPES.has(value.type) &&
+  WATCH_EVENT_TYPES.has(value.type) &&
   'object' in value &&
   typeof value.object === 'object' &&
   value.object !== null &&
   'metadata' in value.object;
 
-/** Enough to be quick, few enough that a small API server does not throttle. */
-const PARALLEL_REVIEWS = 8;
-/** An APIGroupList: every group with its versions, without their resources. */
-const ALL_GROUPS = '/apis';
+/** Access reviews are batched to be fast without being throttled by a small API server. */
+const MAX_PARALLEL_ACCESS_REVIEWS = 8;
+/** This path returns an APIGroupList, which has every API group and its versions, but not their resources. */
+const API_GROUP_LIST_PATH = '/apis';
 
-const listOf = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isFields) : []);
+const asRecordArray = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isFields) : []);
 
-/** One SelfSubjectAccessReview per question; the first problem ends it. A resource may name a subresource: `pods/log`. */
-const can = async (
+/**
+ * Sends one SelfSubjectAccessReview for each permission, and stops at the first error. A resource may include a
+ * subresource, such as `pods/log`.
+ */
+const runAccessReviews = async (
   requestJson: RequestJson,
   questions: readonly AccessQuestion[],
   signal: AbortSignal,
 ): Promise<CallResult<readonly boolean[]>> => {
-  const answers: boolean[] = [];
-  for (let start = 0; start < questions.length; start += PARALLEL_REVIEWS) {
-    const batch = questions.slice(start, start + PARALLEL_REVIEWS);
-    for (const result of await Promise.all(batch.map((question) => review(requestJson, question, signal)))) {
+  const decisions: boolean[] = [];
+  for (let start = 0; start < questions.length; start += MAX_PARALLEL_ACCESS_REVIEWS) {
+    const batch = questions.slice(start, start + MAX_PARALLEL_ACCESS_REVIEWS);
+    for (const result of await Promise.all(batch.map((question) => runAccessReview(requestJson, question, signal)))) {
       if (result.kind !== 'ok') return result;
-      answers.push(result.value);
+      decisions.push(result.value);
     }
   }
-  return { kind: 'ok', value: answers };
+  return { kind: 'ok', value: decisions };
 };
 
-const review = async (
+const runAccessReview = async (
   requestJson: RequestJson,
   question: AccessQuestion,
   signal: AbortSignal,
@@ -354,81 +392,98 @@ const review = async (
   return { kind: 'ok', value: isFields(status) && status['allowed'] === true };
 };
 
-type Type = Pick<ResourceKind, 'apiVersion' | 'plural'>;
+type ResourceType = Pick<ResourceKind, 'apiVersion' | 'plural'>;
 
-const groupIn = (apiVersion: string): string => groupOf({ apiVersion });
+const parseApiGroup = (apiVersion: string): string => groupOf({ apiVersion });
 
-/** Versions of each kind's group that serve its plural, the server's preferred one first. */
-const discover = async (
+/** For each resource, lists the versions of its API group that serve it, with the server's preferred version first. */
+const discoverServedVersions = async (
   requestJson: RequestJson,
-  types: readonly Type[],
+  types: readonly ResourceType[],
   signal: AbortSignal,
 ): Promise<CallResult<readonly (readonly string[])[]>> => {
-  const groups = [...new Set(types.map(({ apiVersion }) => groupIn(apiVersion)))];
-  const found = await groupVersions(requestJson, groups, signal);
-  if (found.kind !== 'ok') return found;
-  const kinds = await all(found.value.map((version) => kindsOf(requestJson, version, signal)));
+  const groups = [...new Set(types.map(({ apiVersion }) => parseApiGroup(apiVersion)))];
+  const versionsResult = await fetchGroupVersions(requestJson, groups, signal);
+  if (versionsResult.kind !== 'ok') return versionsResult;
+  const kinds = await collectCallResults(
+    versionsResult.value.map((version) => fetchServedKinds(requestJson, version, signal)),
+  );
   if (kinds.kind !== 'ok') return kinds;
-  const versionsOf = ({ apiVersion, plural }: Type): readonly string[] =>
-    found.value.filter(
+  const listVersionsServingType = ({ apiVersion, plural }: ResourceType): readonly string[] =>
+    versionsResult.value.filter(
       (version, index) =>
-        groupIn(version) === groupIn(apiVersion) && kinds.value[index]?.some((one) => one.plural === plural) === true,
+        parseApiGroup(version) === parseApiGroup(apiVersion) &&
+        kinds.value[index]?.some((servedKind) => servedKind.plural === plural) === true,
     );
-  return { kind: 'ok', value: types.map(versionsOf) };
+  return { kind: 'ok', value: types.map(listVersionsServingType) };
 };
 
-/** The first problem ends it. */
-const all = async <Value>(calls: readonly Promise<CallResult<Value>>[]): Promise<CallResult<readonly Value[]>> => {
+/** Waits for all API calls, and returns either all their values or the first error. */
+const collectCallResults = async <Value>(
+  calls: readonly Promise<CallResult<Value>>[],
+): Promise<CallResult<readonly Value[]>> => {
   const values: Value[] = [];
-  for (const answer of await Promise.all(calls)) {
-    if (answer.kind !== 'ok') return answer;
-    values.push(answer.value);
+  for (const result of await Promise.all(calls)) {
+    if (result.kind !== 'ok') return result;
+    values.push(result.value);
   }
   return { kind: 'ok', value: values };
 };
 
-/** The versions of these groups. The list of all groups is one request; a single group is asked for by its name. */
-const groupVersions = async (
+/**
+ * Fetches the versions of these API groups. Several groups are read from the list of all groups in one request, and a
+ * single group is read by name.
+ */
+const fetchGroupVersions = async (
   requestJson: RequestJson,
   groups: readonly string[],
   signal: AbortSignal,
 ): Promise<CallResult<readonly string[]>> => {
-  const named = groups.filter((group) => group !== '');
-  const reviewOnce = async (path: string): Promise<CallResult<Fields>> => {
-    const answer = await requestJson(get(path), signal);
-    return answer.kind === 'missing' ? { kind: 'ok', value: {} } : answer;
+  const namedGroups = groups.filter((group) => group !== '');
+  const fetchDiscoveryDocument = async (path: string): Promise<CallResult<Fields>> => {
+    const result = await requestJson(get(path), signal);
+    return result.kind === 'missing' ? { kind: 'ok', value: {} } : result;
   };
-  const answers = await all([
+  const documents = await collectCallResults([
     groups.includes('')
-      ? reviewOnce(discoveryPath(''))
+      ? fetchDiscoveryDocument(discoveryPath(''))
       : Promise.resolve<CallResult<Fields>>({ kind: 'ok', value: {} }),
-    ...(named.length > 1 ? [reviewOnce(ALL_GROUPS)] : named.map((group) => reviewOnce(discoveryPath(group)))),
+    ...(namedGroups.length > 1
+      ? [fetchDiscoveryDocument(API_GROUP_LIST_PATH)]
+      : namedGroups.map((group) => fetchDiscoveryDocument(discoveryPath(group)))),
   ]);
-  if (answers.kind !== 'ok') return answers;
-  const [core = {}, ...others] = answers.value;
-  const listed = others.flatMap((one) => [one, ...listOf(one['groups'])]);
-  const versions = named.flatMap((group) => listed.flatMap((one) => versionsIn(group, one)));
-  return { kind: 'ok', value: [...new Set([...versionsIn('', core), ...versions])] };
+  if (documents.kind !== 'ok') return documents;
+  const [core = {}, ...others] = documents.value;
+  const groupDocuments = others.flatMap((document) => [document, ...asRecordArray(document['groups'])]);
+  const versions = namedGroups.flatMap((group) =>
+    groupDocuments.flatMap((document) => readGroupVersions(group, document)),
+  );
+  return { kind: 'ok', value: [...new Set([...readGroupVersions('', core), ...versions])] };
 };
 
-/** APIVersions of the core group, APIGroup of others. */
-const versionsIn = (group: string, found: Fields): readonly string[] => {
-  if (group === '') return Array.isArray(found['versions']) ? found['versions'].map(String) : [];
-  const preferred = isFields(found['preferredVersion']) ? found['preferredVersion'] : {};
-  const all = [preferred, ...listOf(found['versions'])].map((version) => String(version['groupVersion'] ?? ''));
-  return [...new Set(all)].filter((version) => version.startsWith(`${group}/`));
+/**
+ * Reads the versions from a discovery document, which is an APIVersions for the core group and an APIGroup for any
+ * other group.
+ */
+const readGroupVersions = (group: string, document: Fields): readonly string[] => {
+  if (group === '') return Array.isArray(document['versions']) ? document['versions'].map(String) : [];
+  const preferred = isFields(document['preferredVersion']) ? document['preferredVersion'] : {};
+  const versions = [preferred, ...asRecordArray(document['versions'])].map((version) =>
+    String(version['groupVersion'] ?? ''),
+  );
+  return [...new Set(versions)].filter((version) => version.startsWith(`${group}/`));
 };
 
-/** A group may be listed whose version is gone by the time it is asked for. */
-const kindsOf = async (
+/** A 404 counts as no kinds, because an API version can be removed between listing the groups and querying it. */
+const fetchServedKinds = async (
   requestJson: RequestJson,
   version: string,
   signal: AbortSignal,
 ): Promise<CallResult<readonly ServedKind[]>> => {
-  const found = await requestJson(get(versionPath(version)), signal);
-  if (found.kind === 'missing') return { kind: 'ok', value: [] };
-  if (found.kind !== 'ok') return found;
-  const kinds = listOf(found.value['resources'])
+  const result = await requestJson(get(versionPath(version)), signal);
+  if (result.kind === 'missing') return { kind: 'ok', value: [] };
+  if (result.kind !== 'ok') return result;
+  const kinds = asRecordArray(result.value['resources'])
     .filter(({ name }) => !String(name).includes('/'))
     .map(({ name, kind, namespaced }) => ({
       apiVersion: version,

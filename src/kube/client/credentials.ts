@@ -8,24 +8,24 @@ import { type LoadedKubeconfig, OWN_PROVIDER } from '../kubeconfig/load.ts';
 import { decodedText } from '../kubeconfig/text.ts';
 import type { OwnCredential } from '../kubeconfig/user.ts';
 
-/** A plugin that says nothing for this long hangs, or waits for a person. */
+/** A credential plugin that runs for this long is assumed to be hung or waiting for user input. */
 const PLUGIN_TIMEOUT_MS = 30_000;
-/** Renewed this long before the end, so that no call is sent with a credential that ends on its way. */
+/** A credential is renewed this long before it expires, so that it cannot expire while a request is in flight. */
 const RENEW_EARLY_MS = 60_000;
-const TOKEN_FILE_READ_EVERY_MS = 30_000;
-/** What is left of a credential that is still sent while a new one is fetched. */
-const SPARE_MS = 5_000;
-const RENEW_AGAIN_MS = 10_000;
+const TOKEN_FILE_READ_INTERVAL_MS = 30_000;
+/** While a renewal is running, the old credential is still used if it is valid for at least this long. */
+const MIN_REMAINING_VALIDITY_MS = 5_000;
+const RENEW_RETRY_MS = 10_000;
 
 export interface Credential {
   readonly token: string | null;
   readonly cert: string | null;
   readonly key: string | null;
-  /** Epoch ms; null: until the server refuses it. */
+  /** The expiry time in epoch milliseconds. Null if the credential is used until the API server rejects it. */
   readonly expiresAt: number | null;
 }
 
-/** Says in words fit for the user why no credential could be had. */
+/** An error in obtaining a credential, with a message that is suitable for the user. */
 export class CredentialError extends Error {
   readonly isOfPlugin: boolean;
   constructor(message: string, isOfPlugin = true) {
@@ -36,51 +36,60 @@ export class CredentialError extends Error {
 }
 
 /**
- * Token files, which client-node does not read, and exec plugins, which it asks again only after their credential has
- * ended. A new credential is fetched a minute before the end of the old one, which is used meanwhile: no call waits for a
- * plugin, and a plugin that fails once does no harm while the old credential lasts. `now`: epoch ms.
+ * Creates a function that returns the current credential from a token file or an exec plugin. @kubernetes/client-node
+ * does not read token files, and reruns a plugin only after its credential has expired.
+ *
+ * Renewal starts a minute before expiry, and the old credential is used meanwhile. Requests therefore do not wait for a
+ * plugin, and a failed renewal is harmless while the old credential is valid. `now` returns epoch milliseconds.
  */
 export const credentialReader = (
-  own: OwnCredential,
+  source: OwnCredential,
   environment: Environment,
   now: () => number = Date.now,
-  first: Credential | null = null,
+  initialCredential: Credential | null = null,
 ): (() => Promise<Credential>) => {
   let current: { readonly credential: Credential; readonly renewAt: number } | null = null;
-  let reading: Promise<Credential> | null = null;
-  const keep = (credential: Credential): Credential => {
-    const renewAt = own.kind === 'exec' ? (credential.expiresAt ?? Number.POSITIVE_INFINITY) - RENEW_EARLY_MS : 0;
-    current = { credential, renewAt: Math.max(renewAt, now() + TOKEN_FILE_READ_EVERY_MS) };
+  let pendingRenewal: Promise<Credential> | null = null;
+  const cacheCredential = (credential: Credential): Credential => {
+    const renewAt = source.kind === 'exec' ? (credential.expiresAt ?? Number.POSITIVE_INFINITY) - RENEW_EARLY_MS : 0;
+    current = { credential, renewAt: Math.max(renewAt, now() + TOKEN_FILE_READ_INTERVAL_MS) };
     return credential;
   };
-  if (first !== null) keep(first);
-  const read = async (): Promise<Credential> =>
-    keep(own.kind === 'exec' ? await runPlugin(own, environment) : readTokenFile(own));
-  const renew = (): Promise<Credential> => {
-    reading ??= read().finally(() => {
-      reading = null;
+  if (initialCredential !== null) cacheCredential(initialCredential);
+  const fetchCredential = async (): Promise<Credential> =>
+    cacheCredential(source.kind === 'exec' ? await runCredentialPlugin(source, environment) : readTokenFile(source));
+  const renewCredential = (): Promise<Credential> => {
+    pendingRenewal ??= fetchCredential().finally(() => {
+      pendingRenewal = null;
     });
-    return reading;
+    return pendingRenewal;
   };
   return async () => {
-    const known = current;
-    if (known !== null && now() < known.renewAt) return known.credential;
-    if (known === null || now() > (known.credential.expiresAt ?? Number.POSITIVE_INFINITY) - SPARE_MS) return renew();
-    const renewed = renew().catch(() => {
-      current = { ...known, renewAt: now() + RENEW_AGAIN_MS };
-      return known.credential;
+    const cached = current;
+    if (cached !== null && now() < cached.renewAt) return cached.credential;
+    if (
+      cached === null ||
+      now() > (cached.credential.expiresAt ?? Number.POSITIVE_INFINITY) - MIN_REMAINING_VALIDITY_MS
+    )
+      return renewCredential();
+    const renewal = renewCredential().catch(() => {
+      current = { ...cached, renewAt: now() + RENEW_RETRY_MS };
+      return cached.credential;
     });
-    // A file is there at once; a plugin is not waited for.
-    return own.kind === 'exec' ? known.credential : renewed;
+    // Reading a token file is fast, so it is awaited. An exec plugin renews in the background.
+    return source.kind === 'exec' ? cached.credential : renewal;
   };
 };
 
-/** Lets client-node apply our credentials with everything else that it applies. */
-export const useCredential = (loaded: LoadedKubeconfig, credential: () => Promise<Credential>): void => {
-  loaded.config.addAuthenticator({
+/**
+ * Registers the credential as an authenticator, so that @kubernetes/client-node applies it together with its other
+ * request options.
+ */
+export const useCredential = (kubeconfig: LoadedKubeconfig, getCredential: () => Promise<Credential>): void => {
+  kubeconfig.config.addAuthenticator({
     isAuthProvider: (user) => user.authProvider?.name === OWN_PROVIDER,
     applyAuthentication: async (_user, options: RequestOptions) => {
-      const { token, cert, key } = await credential();
+      const { token, cert, key } = await getCredential();
       if (token !== null) options.headers = { ...options.headers, Authorization: `Bearer ${token}` };
       if (cert !== null) options.cert = cert;
       if (key !== null) options.key = key;
@@ -88,14 +97,14 @@ export const useCredential = (loaded: LoadedKubeconfig, credential: () => Promis
   });
 };
 
-/** Its path is not quoted: people put the token itself there. */
+/** The error does not quote the `tokenFile` path, because users sometimes put the token itself there. */
 const readTokenFile = ({ path, spare }: OwnCredential & { readonly kind: 'token-file' }): Credential => {
-  const token = contentOf(path) || spare;
+  const token = readFileTextOrEmpty(path) || spare;
   if (token === null) throw new CredentialError("the kubeconfig's tokenFile cannot be read, or is empty", false);
   return { token, cert: null, key: null, expiresAt: null };
 };
 
-const contentOf = (path: string): string => {
+const readFileTextOrEmpty = (path: string): string => {
   try {
     const bytes = readFileSync(path);
     return (decodedText(bytes) ?? bytes.toString('utf8')).trim();
@@ -104,88 +113,102 @@ const contentOf = (path: string): string => {
   }
 };
 
-type Exec = OwnCredential & { readonly kind: 'exec' };
+type ExecPlugin = OwnCredential & { readonly kind: 'exec' };
 
 /**
- * https://kubernetes.io/docs/reference/access-authn-authz/authentication/#input-and-output-formats. The variable comes last
- * and the cluster only when asked for: client-go v0.36.3, plugin/pkg/client/auth/exec/exec.go, `refreshCredsLocked`.
+ * Builds an exec plugin's environment. `KUBERNETES_EXEC_INFO` overrides any variable of that name, and includes the
+ * cluster only if the plugin requests it (client-go v0.36.3, plugin/pkg/client/auth/exec/exec.go,
+ * `refreshCredsLocked`). The format is specified in
+ * https://kubernetes.io/docs/reference/access-authn-authz/authentication/#input-and-output-formats
  */
-const pluginEnvironment = (exec: Exec, environment: Environment, interactive: boolean): NodeJS.ProcessEnv => {
+const buildPluginEnvironment = (
+  exec: ExecPlugin,
+  environment: Environment,
+  interactive: boolean,
+): NodeJS.ProcessEnv => {
   const spec = { interactive, ...(exec.cluster === null ? {} : { cluster: exec.cluster }) };
   const info = { apiVersion: exec.apiVersion, kind: 'ExecCredential', spec };
   return { ...environment, ...exec.env, KUBERNETES_EXEC_INFO: JSON.stringify(info) };
 };
 
-const runPlugin = async (exec: Exec, environment: Environment): Promise<Credential> =>
-  credentialIn(await outputOf(exec, pluginEnvironment(exec, environment, false)), exec);
+const runCredentialPlugin = async (exec: ExecPlugin, environment: Environment): Promise<Credential> =>
+  parseExecCredential(await capturePluginOutput(exec, buildPluginEnvironment(exec, environment, false)), exec);
 
 /**
- * Runs the plugin with the terminal and without a time limit, so that it can ask for a code or wait for a browser login.
- * It blocks, which is safe before the first request. null: it failed, and the first request reports why.
+ * Runs the credential plugin on the terminal without a time limit, so that it can prompt for a code or wait for a
+ * browser login. The call blocks, which is safe before the first API request. Returns null if the plugin fails, and the
+ * first request then reports the cause.
  */
-export const loginAtTerminal = (exec: Exec, environment: Environment): Credential | null => {
+export const loginAtTerminal = (exec: ExecPlugin, environment: Environment): Credential | null => {
   const interactive = exec.refusesInput !== true;
   const { status, stdout } = spawnSync(exec.command, [...exec.args], {
-    env: pluginEnvironment(exec, environment, interactive),
+    env: buildPluginEnvironment(exec, environment, interactive),
     stdio: [interactive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
     encoding: 'utf8',
   });
   try {
-    return status === 0 ? credentialIn(stdout, exec) : null;
+    return status === 0 ? parseExecCredential(stdout, exec) : null;
   } catch {
     return null;
   }
 };
 
-const credentialIn = (output: string, exec: Exec): Credential => {
+const parseExecCredential = (output: string, exec: ExecPlugin): Credential => {
   try {
     const { status } = JSON.parse(output);
-    const end = Date.parse(String(status.expirationTimestamp ?? ''));
-    const text = (value: unknown): string | null => (typeof value === 'string' && value !== '' ? value : null);
+    const expiryMs = Date.parse(String(status.expirationTimestamp ?? ''));
+    const asNonEmptyString = (value: unknown): string | null =>
+      typeof value === 'string' && value !== '' ? value : null;
     return {
-      token: text(status.token),
-      cert: text(status.clientCertificateData),
-      key: text(status.clientKeyData),
-      expiresAt: Number.isNaN(end) ? null : end,
+      token: asNonEmptyString(status.token),
+      cert: asNonEmptyString(status.clientCertificateData),
+      key: asNonEmptyString(status.clientKeyData),
+      expiresAt: Number.isNaN(expiryMs) ? null : expiryMs,
     };
   } catch {
-    throw new CredentialError(`${pluginName(exec)} did not print an ExecCredential`);
+    throw new CredentialError(`${describeCredentialPlugin(exec)} did not print an ExecCredential`);
   }
 };
 
-const outputOf = (exec: Exec, env: NodeJS.ProcessEnv): Promise<string> =>
+const capturePluginOutput = (exec: ExecPlugin, env: NodeJS.ProcessEnv): Promise<string> =>
   new Promise((resolve, reject) => {
     const plugin = spawn(exec.command, [...exec.args], { env, timeout: PLUGIN_TIMEOUT_MS, windowsHide: true });
     let output = '';
-    let complaint = '';
+    let stderrTail = '';
     plugin.stdin.end();
     plugin.stdout.setEncoding('utf8').on('data', (chunk: string) => {
       output += chunk;
     });
     plugin.stderr.setEncoding('utf8').on('data', (chunk: string) => {
-      complaint = (complaint + chunk).slice(-4096);
+      stderrTail = (stderrTail + chunk).slice(-4096);
     });
     plugin.on('error', () =>
       reject(
-        new CredentialError(`${pluginName(exec)} cannot be started${inWords(exec.installHint) || howToGet(exec)}`),
+        new CredentialError(
+          `${describeCredentialPlugin(exec)} cannot be started${formatRedactedDetail(exec.installHint) || formatInstallHint(exec)}`,
+        ),
       ),
     );
-    const end = (code: number | null, signal: NodeJS.Signals | null): void => {
-      const ending = signal ?? `exit code ${code}`;
-      const person = exec.needsPerson ? '; it requires an interactive terminal (interactiveMode: Always)' : '';
+    const onPluginExit = (code: number | null, signal: NodeJS.Signals | null): void => {
+      const exitReason = signal ?? `exit code ${code}`;
+      const interactiveHint = exec.needsPerson ? '; it requires an interactive terminal (interactiveMode: Always)' : '';
       if (code === 0) resolve(output);
       else
-        reject(new CredentialError(`${pluginName(exec)} failed (${ending}${person})${inWords(lastLine(complaint))}`));
+        reject(
+          new CredentialError(
+            `${describeCredentialPlugin(exec)} failed (${exitReason}${interactiveHint})${formatRedactedDetail(getLastLine(stderrTail))}`,
+          ),
+        );
     };
-    plugin.on('close', end);
-    // What it has started may hold its output open for ever.
+    plugin.on('close', onPluginExit);
+    // A child process of a killed plugin may keep its output open forever, so `close` might never fire.
     plugin.on('exit', (code, signal) => {
-      if (signal !== null) end(code, signal);
+      if (signal !== null) onPluginExit(code, signal);
     });
   });
 
-/** The steps are those of docs/reference/rbac.md, "EKS, GKE and AKS". */
-const BROUGHT_BY: ReadonlyMap<string, string> = new Map([
+/** These install hints match the section "EKS, GKE and AKS" in docs/reference/rbac.md. */
+const INSTALL_HINTS: ReadonlyMap<string, string> = new Map([
   [
     'kubelogin',
     'for AKS, use `azure/use-kubelogin`, and `azure/aks-set-context` with `use-kubelogin` for a non-interactive kubeconfig',
@@ -197,34 +220,37 @@ const BROUGHT_BY: ReadonlyMap<string, string> = new Map([
   ],
 ]);
 
-const howToGet = (exec: Exec): string => {
-  const known = BROUGHT_BY.get(fileName(exec));
-  return `: install it in an earlier step${known === undefined ? '' : `; ${known}`}`;
+const formatInstallHint = (exec: ExecPlugin): string => {
+  const hint = INSTALL_HINTS.get(getPluginFileName(exec));
+  return `: install it in an earlier step${hint === undefined ? '' : `; ${hint}`}`;
 };
 
-const fileName = ({ command }: Exec): string => command.split(/[\\/]/).at(-1) ?? '';
+const getPluginFileName = ({ command }: ExecPlugin): string => command.split(/[\\/]/).at(-1) ?? '';
 
-/** The file's name without its folder, which may be a piece of anything. */
-const pluginName = (exec: Exec): string => {
-  const name = fileName(exec);
+/** Names the plugin by its file name only, because the rest of the command could contain any text. */
+const describeCredentialPlugin = (exec: ExecPlugin): string => {
+  const name = getPluginFileName(exec);
   return /^[\w.+ -]{1,64}$/.test(name) ? `the credential plugin ${name}` : 'the credential plugin';
 };
 
-/** Plugins say there what to do. */
-const lastLine = (text: string): string => text.trim().split('\n').at(-1) ?? '';
+/** Credential plugins usually print their advice on the last line of stderr. */
+const getLastLine = (text: string): string => text.trim().split('\n').at(-1) ?? '';
 
-/** Whatever is long enough to be a token is left out, and not the page that says how to install a plugin. */
-const TOKEN = /(https:\/\/[a-z./-]+)(?![\w+=./-])|[\w+/=.-]{32,}/g;
-const inWords = (text: string): string => {
+/**
+ * Matches any string long enough to be a token, so that it can be masked. Plain URLs are captured separately and kept,
+ * because they link to install instructions.
+ */
+const URL_OR_TOKEN = /(https:\/\/[a-z./-]+)(?![\w+=./-])|[\w+/=.-]{32,}/g;
+const formatRedactedDetail = (text: string): string => {
   const line = text.replaceAll(/\s+/g, ' ').trim();
-  return line === '' ? '' : `: ${line.replaceAll(TOKEN, (_, page?: string) => page ?? '***').slice(0, 200)}`;
+  return line === '' ? '' : `: ${line.replaceAll(URL_OR_TOKEN, (_, url?: string) => url ?? '***').slice(0, 200)}`;
 };
 
-/** When a PEM client certificate ends, epoch ms; null when it cannot be read. */
+/** Returns the expiry time of a PEM client certificate in epoch milliseconds, or null if it cannot be parsed. */
 export const certificateExpiresAt = (pem: string | Buffer): number | null => {
   try {
-    const end = Date.parse(new X509Certificate(pem).validTo);
-    return Number.isNaN(end) ? null : end;
+    const expiryMs = Date.parse(new X509Certificate(pem).validTo);
+    return Number.isNaN(expiryMs) ? null : expiryMs;
   } catch {
     return null;
   }

@@ -3,20 +3,32 @@ import type { Cluster, WatchEvent } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
 import { type KubeObject, listRef, type ObjectRef } from '../objects/objects.ts';
 
-/** Where there is no watch: 15 requests a minute are what a held step has left of its 60. */
-const POLL_MS: Ms = 4_000;
-/** How long it is polled before a watch is tried again. */
-const WATCH_AGAIN_MS: Ms = 60_000;
-/** A watch begins with the object. One that is held back on its way (a buffering proxy) is no use. */
-const FIRST_EVENT_MS: Ms = 1_000;
-/** A connection can die unnoticed: after such a silence, longer than between two saves, a read tells what was missed. */
-const SILENCE_MS: Ms = 12_000;
-/** What a read shows may be on its way. */
-const GRACE_MS: Ms = 1_000;
-/** A watch that ended sooner is not opened again at once. */
-const SHORT_LIFE_MS: Ms = 10_000;
+/**
+ * The poll interval if a watch is unavailable. This makes 15 requests a minute, which is the unused part of a held
+ * step's budget of 60.
+ */
+const POLL_INTERVAL_MS: Ms = 4_000;
+/** After a watch fails, the object is polled for this long before a watch is tried again. */
+const WATCH_RETRY_MS: Ms = 60_000;
+/**
+ * A watch starts with an event for the existing object. If that takes longer than this, a proxy may be buffering the
+ * watch.
+ */
+const FIRST_EVENT_TIMEOUT_MS: Ms = 1_000;
+/**
+ * A watch connection can die unnoticed. After this long without an event, which exceeds the interval between state
+ * saves, the object is read to check for missed changes.
+ */
+const WATCH_IDLE_TIMEOUT_MS: Ms = 12_000;
+/**
+ * If a read shows a newer version than the watch, the event may still be in flight, so the watch gets this much extra
+ * time.
+ */
+const EVENT_GRACE_MS: Ms = 1_000;
+/** A watch that ends sooner than this counts as failed, and is not reopened immediately. */
+const MIN_HEALTHY_WATCH_MS: Ms = 10_000;
 
-interface Following {
+interface FollowObjectOptions {
   readonly cluster: Cluster;
   readonly ref: ObjectRef;
   readonly clock: Clock;
@@ -24,91 +36,102 @@ interface Following {
 }
 
 /**
- * One object, each time that it may have changed: by a watch of its name (for which rights by `resourceNames` do:
- * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#referring-to-resources), by reading it every four seconds
- * while the watch is refused or fails. null: it does not exist. Ends when the signal fires.
+ * Yields an object each time it may have changed, or null if it does not exist, until the signal aborts. While the
+ * watch is forbidden or failing, the object is polled every four seconds.
+ *
+ * The object is watched by name, so an RBAC rule limited by `resourceNames` is enough:
+ * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#referring-to-resources
  */
-export async function* follow(following: Following): AsyncGenerator<KubeObject | null> {
-  while (!following.signal.aborted) {
-    const isTrusted = yield* watched(following);
-    if (!isTrusted) yield* polled(following);
+export async function* follow(options: FollowObjectOptions): AsyncGenerator<KubeObject | null> {
+  while (!options.signal.aborted) {
+    const wasHealthy = yield* watchUntilClosed(options);
+    if (!wasHealthy) yield* pollUntilWatchRetry(options);
   }
 }
 
-/** Gives back whether the watch worked until it ended. */
-async function* watched(following: Following): AsyncGenerator<KubeObject | null, boolean> {
-  const { cluster, ref, clock, signal } = following;
-  const stop = new AbortController();
-  const name = { ...listRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
+/** Yields the object at each watch event. Returns true if the watch was healthy until it ended. */
+async function* watchUntilClosed(options: FollowObjectOptions): AsyncGenerator<KubeObject | null, boolean> {
+  const { cluster, ref, clock, signal } = options;
+  const watchAbort = new AbortController();
+  const listByName = { ...listRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
   const openedAt = clock.now();
-  const events = cluster.watch(name, AbortSignal.any([signal, stop.signal]))[Symbol.asyncIterator]();
-  let next = nextOf(events);
+  const events = cluster.watch(listByName, AbortSignal.any([signal, watchAbort.signal]))[Symbol.asyncIterator]();
+  let nextEvent = readNextWatchEvent(events);
   let version: string | null = null;
-  let sightings = 0;
+  let eventCount = 0;
   let isOverdue = false;
-  const worked = (): boolean => sightings > 0 && clock.now() - openedAt >= SHORT_LIFE_MS;
+  const wasWatchHealthy = (): boolean => eventCount > 0 && clock.now() - openedAt >= MIN_HEALTHY_WATCH_MS;
   try {
     while (!signal.aborted) {
-      const patience = sightings === 0 ? FIRST_EVENT_MS : SILENCE_MS;
-      const event = await orSilence(next, isOverdue ? GRACE_MS : patience, following);
-      if (event === 'end' || (event === 'silence' && isOverdue)) return worked();
+      const timeoutMs = eventCount === 0 ? FIRST_EVENT_TIMEOUT_MS : WATCH_IDLE_TIMEOUT_MS;
+      const event = await waitForEventOrTimeout(nextEvent, isOverdue ? EVENT_GRACE_MS : timeoutMs, options);
+      if (event === 'end' || (event === 'silence' && isOverdue)) return wasWatchHealthy();
       if (event === 'silence') {
-        const current = await versionOf(following);
-        if (current === undefined) return false;
-        isOverdue = current !== version;
+        const liveVersion = await readResourceVersion(options);
+        if (liveVersion === undefined) return false;
+        isOverdue = liveVersion !== version;
         continue;
       }
       isOverdue = false;
       const { type, object } = event;
       version = type === 'DELETED' ? null : (object.metadata.resourceVersion ?? null);
-      next = nextOf(events);
-      sightings += 1;
+      nextEvent = readNextWatchEvent(events);
+      eventCount += 1;
       yield type === 'DELETED' ? null : object;
     }
     return true;
   } finally {
-    stop.abort();
+    watchAbort.abort();
   }
 }
 
-const nextOf = (events: AsyncIterator<WatchEvent>): Promise<WatchEvent | 'end'> =>
+const readNextWatchEvent = (events: AsyncIterator<WatchEvent>): Promise<WatchEvent | 'end'> =>
   events.next().then(
     ({ done, value }) => (done === true ? 'end' : value),
     () => 'end',
   );
 
-const orSilence = async (
-  next: Promise<WatchEvent | 'end'>,
-  silenceMs: Ms,
-  { clock, signal }: Following,
+const waitForEventOrTimeout = async (
+  nextEvent: Promise<WatchEvent | 'end'>,
+  timeoutMs: Ms,
+  { clock, signal }: FollowObjectOptions,
 ): Promise<WatchEvent | 'end' | 'silence'> => {
-  const over = new AbortController();
-  const silence = clock.sleepUntil(clock.now() + silenceMs, AbortSignal.any([signal, over.signal])).then(
+  const timerAbort = new AbortController();
+  const timeout = clock.sleepUntil(clock.now() + timeoutMs, AbortSignal.any([signal, timerAbort.signal])).then(
     () => 'silence' as const,
     () => 'end' as const,
   );
   try {
-    return await Promise.race([next, silence]);
+    return await Promise.race([nextEvent, timeout]);
   } finally {
-    over.abort();
+    timerAbort.abort();
   }
 };
 
-/** null: the object does not exist; undefined: unknown. */
-const versionOf = async ({ cluster, ref, signal }: Following): Promise<string | null | undefined> => {
-  const found = await cluster.read(ref, signal);
-  if (found.kind === 'ok') return found.value.metadata.resourceVersion ?? null;
-  return found.kind === 'missing' ? null : undefined;
+/** Returns null if the object does not exist, and undefined if the read failed. */
+const readResourceVersion = async ({
+  cluster,
+  ref,
+  signal,
+}: FollowObjectOptions): Promise<string | null | undefined> => {
+  const result = await cluster.read(ref, signal);
+  if (result.kind === 'ok') return result.value.metadata.resourceVersion ?? null;
+  return result.kind === 'missing' ? null : undefined;
 };
 
-async function* polled({ cluster, ref, clock, signal }: Following): AsyncGenerator<KubeObject | null> {
-  const end = clock.now() + WATCH_AGAIN_MS;
-  while (clock.now() < end && !signal.aborted) {
-    const found = await cluster.read(ref, signal);
-    if (found.kind === 'ok') yield found.value;
-    if (found.kind === 'missing') yield null;
+async function* pollUntilWatchRetry({
+  cluster,
+  ref,
+  clock,
+  signal,
+}: FollowObjectOptions): AsyncGenerator<KubeObject | null> {
+  const retryWatchAt = clock.now() + WATCH_RETRY_MS;
+  while (clock.now() < retryWatchAt && !signal.aborted) {
+    const result = await cluster.read(ref, signal);
+    if (result.kind === 'ok') yield result.value;
+    if (result.kind === 'missing') yield null;
     try {
-      await clock.sleepUntil(clock.now() + POLL_MS, signal);
+      await clock.sleepUntil(clock.now() + POLL_INTERVAL_MS, signal);
     } catch {
       return;
     }

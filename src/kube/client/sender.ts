@@ -18,23 +18,29 @@ import {
 
 // Sends API requests with retries, and reloads the kubeconfig when credentials expire.
 
-const DEADLINE_MS = 10_000;
-const READ_TRIES = 3;
-/** Three times as long each time. */
-const FIRST_PAUSE_MS = 200;
-/** A longer wait that the server asks for is the caller's to spend. */
-const LONGEST_RETRY_WAIT_MS = 2_000;
-/** The kubeconfig file may be replaced before its credentials expire. Reloading starts this early, at this interval. */
+const REQUEST_TIMEOUT_MS = 10_000;
+const MAX_READ_ATTEMPTS = 3;
+/** The backoff before the first retry. It triples with each further retry. */
+const INITIAL_BACKOFF_MS = 200;
+/**
+ * If the API server's `Retry-After` is longer than this, the request is not retried here, and the caller decides
+ * whether to wait.
+ */
+const MAX_RETRY_AFTER_MS = 2_000;
+/**
+ * The kubeconfig file may be replaced before its credentials expire. It is reloaded from this long before the expiry,
+ * once every `RELOAD_INTERVAL_MS`.
+ */
 const RELOAD_EARLY_MS = 60_000;
-const RELOAD_EVERY_MS = 30_000;
+const RELOAD_INTERVAL_MS = 30_000;
 
 export interface ClusterOptions extends KubeconfigOptions {
   readonly userAgent: string;
   /** Called for every request, including retries. `proxied` requests are forwarded to a Service or pod. */
   readonly onRequest?: (kind: 'api' | 'proxied') => void;
-  /** Of each attempt; 10 s when left out. */
+  /** The timeout of each request attempt. The default is 10s. */
   readonly deadlineMs?: number;
-  /** A person is at the terminal, so the first run of a credential plugin may prompt. Renewals never do. */
+  /** True if a user is at the terminal, so the first run of a credential plugin may prompt. Renewals never prompt. */
   readonly isInteractive?: boolean;
 }
 
@@ -50,98 +56,112 @@ export type Outcome =
 
 export interface Session {
   readonly loaded: LoadedKubeconfig;
-  /** Epoch ms; null if unknown, or if the credentials refresh. */
+  /**
+   * The credentials' expiry time in epoch milliseconds. Null if it is unknown, or if the credentials renew themselves.
+   */
   readonly expiresAt: number | null;
   readonly redact: (text: string) => string;
 }
 
 export interface Sender {
   session(): Session;
-  /** Reads are tried again; a 401 makes the kubeconfig be read anew once. Never rejects. */
+  /**
+   * Sends an API request, and never rejects. Reads are retried. After a 401, the kubeconfig is reloaded and the request
+   * is resent once.
+   */
   send(call: Call, signal: AbortSignal): Promise<Outcome>;
 }
 
 export const createSender = (options: ClusterOptions): Result<Sender, Problem> => {
-  const first = openSession(options, options.isInteractive);
-  if (!first.ok) return first;
-  let session = first.value;
+  const initialSession = createApiSession(options, options.isInteractive);
+  if (!initialSession.ok) return initialSession;
+  let session = initialSession.value;
   let reloadAt = 0;
-  // Another job of this machine may have chosen another context meanwhile: a rollout stays in the cluster where it began.
+  // Another job on this machine may switch the kubeconfig's current context. A reload is accepted only if it has the
+  // same API server, so that a rollout stays in its cluster.
   const { server, context } = session.loaded;
-  const reload = (): void => {
-    const same = openSession({ ...options, context });
-    const renewed = same.ok ? same : openSession(options);
-    if (renewed.ok && renewed.value.loaded.server === server) session = renewed.value;
-    reloadAt = Date.now() + RELOAD_EVERY_MS;
+  const reloadKubeconfig = (): void => {
+    const sameContextSession = createApiSession({ ...options, context });
+    const reloadedSession = sameContextSession.ok ? sameContextSession : createApiSession(options);
+    if (reloadedSession.ok && reloadedSession.value.loaded.server === server) session = reloadedSession.value;
+    reloadAt = Date.now() + RELOAD_INTERVAL_MS;
   };
-  const authorised = async (call: Call, signal: AbortSignal): Promise<Outcome> => {
-    const endsSoon = session.expiresAt !== null && Date.now() > session.expiresAt - RELOAD_EARLY_MS;
-    if (endsSoon && Date.now() > reloadAt) reload();
-    const used = session;
-    const outcome = await sendOnce(call, used, options, signal);
+  const sendWithCredentialReload = async (call: Call, signal: AbortSignal): Promise<Outcome> => {
+    const expiresSoon = session.expiresAt !== null && Date.now() > session.expiresAt - RELOAD_EARLY_MS;
+    if (expiresSoon && Date.now() > reloadAt) reloadKubeconfig();
+    const usedSession = session;
+    const outcome = await sendRequestOnce(call, usedSession, options, signal);
     if (outcome.kind !== 'answer' || outcome.answer.status !== 401) return outcome;
-    // Of many calls that are refused at once, the first reloads for all.
-    if (session === used) reload();
-    // The call was refused before anything was done, so that a write may be sent again too.
-    return session === used ? outcome : sendOnce(call, session, options, signal);
+    // If several concurrent requests get a 401, only the first reloads the kubeconfig.
+    if (session === usedSession) reloadKubeconfig();
+    // A 401 means that the API server did not process the request, so even a write is safe to resend.
+    return session === usedSession ? outcome : sendRequestOnce(call, session, options, signal);
   };
   return ok({
     session: () => session,
     send: (call, signal) =>
       (call.method === 'GET' || call.isQuestion === true) && call.isOnce !== true
-        ? withRetries(authorised, call, signal, options.deadlineMs ?? DEADLINE_MS)
-        : authorised(call, signal),
+        ? sendWithRetries(sendWithCredentialReload, call, signal, options.deadlineMs ?? REQUEST_TIMEOUT_MS)
+        : sendWithCredentialReload(call, signal),
   });
 };
 
 /**
- * When credentials end is known of static tokens and client certificates. A plugin or a token file gives new ones: the
- * end of what they gave last is not the end.
+ * A session has an expiry time only with a static token or client certificate. An exec plugin or a token file keeps
+ * supplying new credentials.
  */
-const openSession = (options: ClusterOptions, mayPrompt = false): Result<Session, Problem> => {
+const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<Session, Problem> => {
   const result = loadKubeconfig(options);
   if (!result.ok) return result;
-  const loaded = result.value;
-  const secrets = new Set(loaded.secrets);
-  if (loaded.own !== null) {
-    const first = mayPrompt && loaded.own.kind === 'exec' ? loginAtTerminal(loaded.own, options.environment) : null;
-    const read = credentialReader(loaded.own, options.environment, Date.now, first);
-    useCredential(loaded, async () => {
-      const credential = await read();
+  const kubeconfig = result.value;
+  const secrets = new Set(kubeconfig.secrets);
+  if (kubeconfig.own !== null) {
+    const initialCredential =
+      mayPrompt && kubeconfig.own.kind === 'exec' ? loginAtTerminal(kubeconfig.own, options.environment) : null;
+    const readCredential = credentialReader(kubeconfig.own, options.environment, Date.now, initialCredential);
+    useCredential(kubeconfig, async () => {
+      const credential = await readCredential();
       for (const secret of credentialsIn({ token: credential.token, key: credential.key })) secrets.add(secret);
       return credential;
     });
   }
-  return ok({ loaded, expiresAt: expiryOf(loaded), redact: (text) => redactor([...secrets])(text) });
+  return ok({
+    loaded: kubeconfig,
+    expiresAt: getStaticCredentialExpiry(kubeconfig),
+    redact: (text) => redactor([...secrets])(text),
+  });
 };
 
-const expiryOf = ({ config, own }: LoadedKubeconfig): number | null => {
+const getStaticCredentialExpiry = ({ config, own }: LoadedKubeconfig): number | null => {
   if (own !== null) return null;
   const user = config.getCurrentUser();
   if (user?.token) return tokenExpiresAt(user.token);
   return user?.certData ? certificateExpiresAt(Buffer.from(user.certData, 'base64')) : null;
 };
 
-/** The API server says no more than "Unauthorized"; the credential itself tells when it ended. */
-const ended = ({ expiresAt }: Session): string | null => {
-  const end = new Date(expiresAt ?? Number.NaN);
-  return end.getTime() <= Date.now()
-    ? `The kubeconfig's credentials expired on ${end.toISOString().slice(0, 16).replace('T', ' at ')} UTC. Update the secret with new credentials`
+/** The API server reports only "Unauthorized", so the expiry time is taken from the credential itself. */
+const describeExpiredCredentials = ({ expiresAt }: Session): string | null => {
+  const expiry = new Date(expiresAt ?? Number.NaN);
+  return expiry.getTime() <= Date.now()
+    ? `The kubeconfig's credentials expired on ${expiry.toISOString().slice(0, 16).replace('T', ' at ')} UTC. Update the secret with new credentials`
     : null;
 };
 
-const sendOnce = async (
+const sendRequestOnce = async (
   call: Call,
   session: Session,
   options: ClusterOptions,
   signal: AbortSignal,
 ): Promise<Outcome> => {
   options.onRequest?.(/\/(?:services|pods)\/[^/]+\/proxy\//.test(call.path) ? 'proxied' : 'api');
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(options.deadlineMs ?? DEADLINE_MS)]);
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(options.deadlineMs ?? REQUEST_TIMEOUT_MS)]);
   try {
-    const answer = await exchange(session.loaded, call, options.userAgent, deadline);
-    const authHint = ended(session) ?? session.loaded.authHint;
-    return { kind: 'answer', answer: answer.status === 401 && authHint !== null ? { ...answer, authHint } : answer };
+    const response = await exchange(session.loaded, call, options.userAgent, deadline);
+    const authHint = describeExpiredCredentials(session) ?? session.loaded.authHint;
+    return {
+      kind: 'answer',
+      answer: response.status === 401 && authHint !== null ? { ...response, authHint } : response,
+    };
   } catch (error) {
     const reason = error instanceof TransportError ? error : new TransportError('the connection failed', true);
     const message = session.redact(`${session.loaded.server}: ${reason.message}`);
@@ -151,61 +171,70 @@ const sendOnce = async (
   }
 };
 
-/** The last outcome counts, whatever it is. */
-const withRetries = async (
+/** Retries transient failures with backoff, and returns the outcome of the last attempt. */
+const sendWithRetries = async (
   send: (call: Call, signal: AbortSignal) => Promise<Outcome>,
   call: Call,
   signal: AbortSignal,
   deadlineMs: number,
 ): Promise<Outcome> => {
   const giveUpAt = Date.now() + deadlineMs;
-  for (let tries = 1; ; tries += 1) {
+  for (let attempt = 1; ; attempt += 1) {
     const outcome = await send(call, signal);
-    const waitMs = waitBeforeRetry(outcome);
-    const isLast = tries === READ_TRIES || Date.now() >= giveUpAt;
-    if (waitMs === null || isLast || signal.aborted) return outcome;
-    await pause(Math.max(waitMs, FIRST_PAUSE_MS * 3 ** (tries - 1)), signal);
+    const waitMs = getRetryDelayMs(outcome);
+    const isLastAttempt = attempt === MAX_READ_ATTEMPTS || Date.now() >= giveUpAt;
+    if (waitMs === null || isLastAttempt || signal.aborted) return outcome;
+    await sleepUnlessAborted(Math.max(waitMs, INITIAL_BACKOFF_MS * 3 ** (attempt - 1)), signal);
   }
 };
 
-/** What the server asks for before a read is worth trying again; null: it is not worth it. */
-const waitBeforeRetry = (outcome: Outcome): number | null => {
+/**
+ * Returns the delay that the API server requests before a retry, or 0 if it requests none. Returns null if the read
+ * should not be retried.
+ */
+const getRetryDelayMs = (outcome: Outcome): number | null => {
   if (outcome.kind === 'unreachable') return outcome.transient ? 0 : null;
   const { status, retryAfterMs } = outcome.answer;
   if (status !== 429 && status < 500) return null;
-  const wait = retryAfterMs ?? 0;
-  return wait > LONGEST_RETRY_WAIT_MS ? null : wait;
+  const waitMs = retryAfterMs ?? 0;
+  return waitMs > MAX_RETRY_AFTER_MS ? null : waitMs;
 };
 
-/** Ends early when the signal fires. */
-const pause = (waitMs: number, signal: AbortSignal): Promise<void> =>
+/** The sleep ends early, without an error, if the signal aborts. */
+const sleepUnlessAborted = (waitMs: number, signal: AbortSignal): Promise<void> =>
   new Promise((resolve) => {
-    const timer = setTimeout(end, waitMs);
-    function end(): void {
+    const timer = setTimeout(finishSleep, waitMs);
+    function finishSleep(): void {
       clearTimeout(timer);
-      signal.removeEventListener('abort', end);
+      signal.removeEventListener('abort', finishSleep);
       resolve();
     }
-    signal.addEventListener('abort', end, { once: true });
+    signal.addEventListener('abort', finishSleep, { once: true });
   });
 
-// One HTTP request to the API server.
+// The rest of this file sends a single HTTP request to the API server.
 
-/** Above every answer that makes sense: a page of 500 objects of 1 MiB would be larger, and none is. */
-const LARGEST_BODY_BYTES = 64 * 1024 * 1024;
-/** Below the idle limits of API servers and load balancers, so that no request is sent on a connection about to close. */
-const IDLE_CONNECTION_MS = 20_000;
+/**
+ * This limit exceeds any realistic API response. A page of 500 objects of 1 MiB each would be larger, but does not
+ * occur in practice.
+ */
+const MAX_BODY_BYTES = 64 * 1024 * 1024;
+/**
+ * This is below the idle timeouts of API servers and load balancers, so that no request is sent on a connection that is
+ * about to close.
+ */
+const IDLE_CONNECTION_TIMEOUT_MS = 20_000;
 
 export interface Call {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
-  /** With the query. */
+  /** The request path, including the query string. */
   readonly path: string;
   readonly contentType: string | null;
   readonly body: string | null;
   readonly accept: string;
-  /** It changes nothing though it is no GET: a question that is posted. */
+  /** True for a POST that changes nothing, such as an access review. It is retried like a GET. */
   readonly isQuestion?: true;
-  /** Not tried again: the next one comes soon anyway. */
+  /** True if the request is never retried, because the next poll follows soon anyway. */
   readonly isOnce?: true;
   readonly largestBytes?: number;
   /** Extra headers for the proxied backend. The client's own headers take precedence. */
@@ -221,16 +250,16 @@ export const get = (path: string, accept = 'application/json'): Call => ({
 });
 
 export interface Answer {
-  /** Of a 401: what is known to be wrong with credentials of this kind. */
+  /** For a 401, a hint about the likely problem with this type of credential. */
   readonly authHint?: string;
   readonly status: number;
   readonly body: string;
   readonly retryAfterMs: number | null;
 }
 
-/** No answer came; the message holds no credentials. */
+/** The request got no HTTP response. The error message contains no credentials. */
 class TransportError extends Error {
-  /** Whether trying again can help. */
+  /** True if retrying the request may help. */
   readonly transient: boolean;
   readonly local: LocalFault | undefined;
   constructor(message: string, transient: boolean, local?: LocalFault) {
@@ -248,16 +277,19 @@ class ResetError extends TransportError {}
 /** True if the other side closed an established connection before its response was complete. */
 export const isConnectionReset = (error: unknown): boolean => error instanceof ResetError;
 
-/** One request over client-node's TLS, authentication and proxy settings. Throws a TransportError when no answer came. */
+/**
+ * Sends one request with the TLS, authentication and proxy settings of @kubernetes/client-node. Throws a TransportError
+ * if no response arrives.
+ */
 export const exchange = async (
-  loaded: LoadedKubeconfig,
+  kubeconfig: LoadedKubeconfig,
   call: Call,
   userAgent: string,
   signal: AbortSignal,
 ): Promise<Answer> => {
-  const response = await open(loaded, call, userAgent, signal);
+  const response = await open(kubeconfig, call, userAgent, signal);
   try {
-    const body = await textOf(response, call.largestBytes ?? LARGEST_BODY_BYTES);
+    const body = await readResponseText(response, call.largestBytes ?? MAX_BODY_BYTES);
     const retryAfter = response.headers['retry-after'] ?? null;
     return { status: response.statusCode ?? 0, body, retryAfterMs: retryAfterMs(retryAfter, Date.now()) };
   } catch (error) {
@@ -265,16 +297,16 @@ export const exchange = async (
   }
 };
 
-/** As `exchange`, with the body still to be read: for watches. */
+/** Sends a request and returns the response with its body unread, so that a watch can stream it. */
 export const open = async (
-  loaded: LoadedKubeconfig,
+  kubeconfig: LoadedKubeconfig,
   call: Call,
   userAgent: string,
   signal: AbortSignal,
 ): Promise<IncomingMessage> => {
   try {
-    const options = await optionsFor(loaded, call, userAgent, signal);
-    const url = new URL(loaded.server + call.path);
+    const options = await buildRequestOptions(kubeconfig, call, userAgent, signal);
+    const url = new URL(kubeconfig.server + call.path);
     return await new Promise<IncomingMessage>((resolve, reject) => {
       const request = (url.protocol === 'https:' ? requestHttps : requestHttp)(url, options, resolve);
       request.on('error', reject);
@@ -285,49 +317,49 @@ export const open = async (
   }
 };
 
-const optionsFor = async (
-  loaded: LoadedKubeconfig,
+const buildRequestOptions = async (
+  kubeconfig: LoadedKubeconfig,
   call: Call,
   userAgent: string,
   signal: AbortSignal,
 ): Promise<RequestOptions> => {
-  // `timeout` is for idle connections: it only marks an active request, whose deadline is the signal.
-  const options: RequestOptions = { timeout: IDLE_CONNECTION_MS };
-  await loaded.config.applyToHTTPSOptions(options);
+  // `timeout` closes only idle connections. An active request is limited by the abort signal instead.
+  const options: RequestOptions = { timeout: IDLE_CONNECTION_TIMEOUT_MS };
+  await kubeconfig.config.applyToHTTPSOptions(options);
   signal.throwIfAborted();
-  if (typeof options.agent === 'object') adapt(options.agent, options);
-  const body = call.body === null ? {} : { 'Content-Length': String(Buffer.byteLength(call.body)) };
-  const type = call.contentType === null ? {} : { 'Content-Type': call.contentType };
+  if (typeof options.agent === 'object') configureHttpAgent(options.agent, options);
+  const lengthHeader = call.body === null ? {} : { 'Content-Length': String(Buffer.byteLength(call.body)) };
+  const typeHeader = call.contentType === null ? {} : { 'Content-Type': call.contentType };
   const headers = {
     ...Object.fromEntries(call.headers ?? []),
     ...options.headers,
-    ...loaded.headers,
+    ...kubeconfig.headers,
     Accept: call.accept,
     'User-Agent': userAgent,
-    ...type,
-    ...body,
+    ...typeHeader,
+    ...lengthHeader,
   };
   return { ...options, method: call.method, headers, signal };
 };
 
 /**
- * client-node makes one agent per configuration, which closes each connection after a request, and keeps to the client
- * certificate that it began with: a plugin may have given a new one. Node has connections of its own for each certificate.
+ * Enables keep-alive and updates the client certificate on the HTTP agent. @kubernetes/client-node creates one agent
+ * per configuration, which closes each connection after a request and keeps its first certificate even if a plugin
+ * renews it. Node pools connections separately for each certificate.
  */
-const adapt = (agent: Agent, { cert, key }: RequestOptions): void => {
+const configureHttpAgent = (agent: Agent, { cert, key }: RequestOptions): void => {
   Object.assign(agent, { keepAlive: true });
-  const isNew = cert !== undefined && key !== undefined;
-  if (isNew && 'options' in agent) Object.assign(agent.options ?? {}, { cert, key });
+  const hasClientCertificate = cert !== undefined && key !== undefined;
+  if (hasClientCertificate && 'options' in agent) Object.assign(agent.options ?? {}, { cert, key });
 };
 
-const textOf = async (response: IncomingMessage, largestBytes: number): Promise<string> => {
+const readResponseText = async (response: IncomingMessage, maxBytes: number): Promise<string> => {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of response) {
     chunks.push(chunk);
     size += chunk.length;
-    if (size > largestBytes)
-      throw new TooLargeError(`the response is larger than ${largestBytes / 1024 / 1024} MiB`, false);
+    if (size > maxBytes) throw new TooLargeError(`the response is larger than ${maxBytes / 1024 / 1024} MiB`, false);
   }
   return Buffer.concat(chunks).toString('utf8');
 };
@@ -344,13 +376,15 @@ const asTransportError = (error: unknown, signal: AbortSignal): TransportError =
     return new TransportError(isDeadline ? 'the request timed out' : 'the request was cancelled', isDeadline);
   }
   if (!(error instanceof Error)) return new TransportError('the connection failed', true);
-  // client-node 2.0.1, gcp_auth.js and azure_auth.js: the error has the whole command.
+  // The original error is not shown because it contains the auth provider's whole command (client-node 2.0.1,
+  // gcp_auth.js and azure_auth.js).
   if (/^(?:Failed to refresh token|Token is expired)/.test(error.message))
     return new TransportError(LEGACY_AUTH_PROVIDER, false);
   const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
   if (/CERT|SIGNATURE/.test(code))
     return new TransportError(`the server's certificate is not trusted (${code})`, false);
-  // Node quotes the path, and people put the key itself where its path belongs.
+  // Node's error is not shown because it quotes the path, and users sometimes paste the private key where its path
+  // belongs.
   if (code === 'ENOENT' || 'path' in error) {
     return new TransportError(
       `a file referenced by the kubeconfig cannot be read (${code}); \`kubectl config view --raw --flatten --minify\` prints a self-contained kubeconfig, and inline content needs a key ending in \`-data\`, such as \`certificate-authority-data\``,

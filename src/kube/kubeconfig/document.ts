@@ -12,14 +12,14 @@ export interface KubeconfigDocument {
   readonly users: readonly Fields[];
   readonly contexts: readonly Fields[];
   readonly currentContext: string | null;
-  /** Further YAML documents follow, which do not count. */
+  /** True if the file has further YAML documents, which are ignored. */
   readonly hasMore?: boolean;
 }
 
 export interface Problem {
   readonly rule: RuleId;
   readonly message: string;
-  /** Absent: what leads on from a cluster that cannot be reached. */
+  /** The advice for the user. If unset, the default advice for an unreachable cluster is shown. */
   readonly advice?: string;
 }
 
@@ -28,21 +28,26 @@ export const invalid = (rule: RuleId, message: string): Result<never, Problem> =
 export const fields = (value: unknown): Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : {};
 export const entries = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.map(fields) : []);
-/** Names and passwords may be all digits, without the quotes that kubectl would insist on. */
+/**
+ * Accepts numbers as strings, because a name or password may be all digits and lack the quotes that kubectl requires.
+ */
 export const textOf = (value: unknown): string =>
   typeof value === 'number' ? String(value) : typeof value === 'string' ? value : '';
 
 /**
- * One file, or what was given in its place. Nothing need be in it: what counts is all files together. The first YAML
- * document counts, and the last of two equal keys, as in client-go v0.36.3 (tools/clientcmd/loader.go, `Load`).
- * `directory`: of the file; null when it is none. Problems say where, never what: a parser's words quote the text.
+ * Parses one kubeconfig file, or inline kubeconfig content. It may be incomplete, because only the merged result has to
+ * be complete. Like client-go v0.36.3 (tools/clientcmd/loader.go, `Load`), it uses the first YAML document and the last
+ * of two duplicate keys.
+ *
+ * `directory` is the file's directory, or null for inline content. Errors give only a position, because the parser's
+ * messages quote the text.
  */
 export const readKubeconfigDocument = (
   text: string,
   directory: string | null,
   where: string,
 ): Result<KubeconfigDocument, Problem> => {
-  const content = parsed(text);
+  const content = parseFirstYamlDocument(text);
   if (!content.ok) return invalid('kubeconfig-unreadable', `Cannot parse ${where} as YAML${content.problem}`);
   const { first, hasMore } = content.value;
   if (first !== null && typeof first !== 'object') {
@@ -56,33 +61,40 @@ export const readKubeconfigDocument = (
     );
   }
   return ok({
-    clusters: entries(root['clusters']).map((entry) => changed(entry, 'cluster', clusterPaths(directory))),
-    users: entries(root['users']).map((entry) => changed(entry, 'user', userPaths(directory))),
+    clusters: entries(root['clusters']).map((entry) =>
+      updateEntrySection(entry, 'cluster', createClusterPathResolver(directory)),
+    ),
+    users: entries(root['users']).map((entry) => updateEntrySection(entry, 'user', createUserPathResolver(directory))),
     contexts: entries(root['contexts']),
     currentContext: textOf(root['current-context']) || null,
     hasMore,
   });
 };
 
-const parsed = (text: string): Result<{ readonly first: unknown; readonly hasMore: boolean }, string> => {
+const parseFirstYamlDocument = (
+  text: string,
+): Result<{ readonly first: unknown; readonly hasMore: boolean }, string> => {
   try {
-    // A warning would quote the text in the log.
-    const [document, ...more] = [...parseAllDocuments(text, { merge: true, uniqueKeys: false, logLevel: 'error' })];
+    // Warnings are disabled because the YAML parser would quote the kubeconfig in the log.
+    const [document, ...laterDocuments] = [
+      ...parseAllDocuments(text, { merge: true, uniqueKeys: false, logLevel: 'error' }),
+    ];
     const [error] = document?.errors ?? [];
-    if (error !== undefined) return problem(error.linePos === undefined ? '' : lineText(error.linePos[0].line, text));
-    return ok({ first: document?.toJS() ?? null, hasMore: more.some(({ contents }) => isMap(contents)) });
+    if (error !== undefined)
+      return problem(error.linePos === undefined ? '' : formatErrorLineHint(error.linePos[0].line, text));
+    return ok({ first: document?.toJS() ?? null, hasMore: laterDocuments.some(({ contents }) => isMap(contents)) });
   } catch {
     return problem('');
   }
 };
 
-/** A text that was cut off goes wrong in its last line. */
-const lineText = (line: number, text: string): string =>
+/** A syntax error on the last line suggests that the kubeconfig was truncated. */
+const formatErrorLineHint = (line: number, text: string): string =>
   ` (line ${line})${line < text.trimEnd().split('\n').length ? '' : '. The error is on the last line, so the content may be truncated'}`;
 
 /**
- * Of two entries with one name the first file's counts, whole; so does the first current context that is set.
- * client-go v0.36.3, tools/clientcmd/loader.go, `ClientConfigLoadingRules.Load`.
+ * If two files define the same name, the first file's entry is used whole. The first `current-context` that is set also
+ * wins (client-go v0.36.3, tools/clientcmd/loader.go, `ClientConfigLoadingRules.Load`).
  */
 export const mergedDocuments = (documents: readonly KubeconfigDocument[]): KubeconfigDocument => ({
   clusters: documents.flatMap(({ clusters }) => clusters),
@@ -95,33 +107,38 @@ export const mergedDocuments = (documents: readonly KubeconfigDocument[]): Kubec
 export const isEmptyDocument = (document: KubeconfigDocument): boolean =>
   document.clusters.length + document.users.length + document.contexts.length === 0 && document.currentContext === null;
 
-const changed = (entry: Fields, part: string, change: (inner: Fields) => Fields): Fields => {
-  const inner = fields(entry[part]);
-  return { ...entry, [part]: { ...inner, ...change(inner) } };
+const updateEntrySection = (entry: Fields, sectionKey: string, change: (section: Fields) => Fields): Fields => {
+  const section = fields(entry[sectionKey]);
+  return { ...entry, [sectionKey]: { ...section, ...change(section) } };
 };
 
-/** Paths are relative to the file that they stand in: client-go v0.36.3, tools/clientcmd/loader.go, `ResolveLocalPaths`. */
-const absolute = (inner: Fields, keys: readonly string[], directory: string | null): Fields =>
+/**
+ * Paths in a kubeconfig are relative to that file's directory (client-go v0.36.3, tools/clientcmd/loader.go,
+ * `ResolveLocalPaths`).
+ */
+const resolveRelativePaths = (section: Fields, keys: readonly string[], directory: string | null): Fields =>
   Object.fromEntries(
     keys.flatMap((key) => {
-      const path = textOf(inner[key]);
+      const path = textOf(section[key]);
       return path === '' || directory === null || isAbsolute(path) ? [] : [[key, join(directory, path)]];
     }),
   );
 
-const clusterPaths =
+const createClusterPathResolver =
   (directory: string | null) =>
   (cluster: Fields): Fields =>
-    absolute(cluster, ['certificate-authority'], directory);
+    resolveRelativePaths(cluster, ['certificate-authority'], directory);
 
-/** The command of a plugin is one only where it has a separator: without one it is looked for in the PATH. */
-const userPaths =
+/**
+ * An exec plugin's command is resolved as a path only if it contains a separator. Otherwise it is looked up in `PATH`.
+ */
+const createUserPathResolver =
   (directory: string | null) =>
   (user: Fields): Fields => {
     const exec = fields(user['exec']);
-    const command = textOf(exec['command']).includes(sep) ? absolute(exec, ['command'], directory) : {};
+    const command = textOf(exec['command']).includes(sep) ? resolveRelativePaths(exec, ['command'], directory) : {};
     return {
-      ...absolute(user, ['client-certificate', 'client-key', 'tokenFile'], directory),
+      ...resolveRelativePaths(user, ['client-certificate', 'client-key', 'tokenFile'], directory),
       ...('exec' in user ? { exec: { ...exec, ...command } } : {}),
     };
   };

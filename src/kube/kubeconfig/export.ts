@@ -1,6 +1,6 @@
 import type { Fields } from './document.ts';
 
-/** A kubeconfig with one context. Paths in the entries are already absolute. */
+/** Serialises a kubeconfig with a single context. The paths in `cluster` and `user` must already be absolute. */
 export const exportKubeconfig = (cluster: Fields, user: Fields, namespace: string): string => {
   const name = 'canary-rollout';
   return JSON.stringify({

@@ -2,12 +2,15 @@ import { readFileSync } from 'node:fs';
 import { withoutBearer } from './credentials.ts';
 import { entries, type Fields, fields, textOf } from './document.ts';
 
-/** Credentials that client-node does not read, or does not renew in time; ours to apply. */
+/**
+ * A credential that Canary Rollout reads and renews itself, because @kubernetes/client-node does not read it or renews
+ * it too late.
+ */
 export type OwnCredential =
   | {
       readonly kind: 'token-file';
       readonly path: string;
-      /** Used while the file cannot be read; null: there is none. */
+      /** The kubeconfig's static token, which is used while the token file cannot be read. Null if there is none. */
       readonly spare: string | null;
     }
   | ({ readonly kind: 'exec' } & Plugin);
@@ -17,22 +20,26 @@ export interface Plugin {
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly apiVersion: string;
-  /** The cluster information passed to the plugin; null if none. */
+  /** The cluster information for the exec plugin, or null unless `provideClusterInfo` is set. */
   readonly cluster: Fields | null;
-  /** How to get it, in the words of whoever wrote the kubeconfig. */
+  /** The kubeconfig's instructions for installing the exec plugin. */
   readonly installHint: string;
-  /** It says that it cannot do without a person at a terminal. */
+  /** True for `interactiveMode: Always`, which means that the plugin needs a user at a terminal. */
   readonly needsPerson: boolean;
-  /** `interactiveMode: Never`: it does not get stdin, even at a terminal. */
+  /** True for `interactiveMode: Never`, which means that the plugin gets no stdin, even at a terminal. */
   readonly refusesInput?: true;
 }
 
-/** People copy it from a header, with the scheme before it. No token has a space. */
+/**
+ * Users sometimes copy a token from a header together with `Bearer`. A real token never contains a space, so the prefix
+ * is safe to strip.
+ */
 export const tokenOf = (user: Fields): string => withoutBearer(textOf(user['token']));
 
 /**
- * A token file wins over a token, and both over a plugin: client-go v0.36.3, transport/round_trippers.go,
- * `NewBearerAuthWithRefreshRoundTripper`, and plugin/pkg/client/auth/exec/exec.go, `UpdateTransportConfig`.
+ * A token file takes precedence over a static token, and both take precedence over an exec plugin (client-go v0.36.3,
+ * transport/round_trippers.go, `NewBearerAuthWithRefreshRoundTripper`, and plugin/pkg/client/auth/exec/exec.go,
+ * `UpdateTransportConfig`).
  */
 export const ownCredential = (user: Fields, cluster: Fields, server: string): OwnCredential | null => {
   const token = tokenOf(user);
@@ -47,49 +54,53 @@ export const ownCredential = (user: Fields, cluster: Fields, server: string): Ow
     args: Array.isArray(exec['args']) ? exec['args'].map(String) : [],
     env: Object.fromEntries(env.filter(([name]) => name !== '')),
     apiVersion: textOf(exec['apiVersion']) || 'client.authentication.k8s.io/v1',
-    cluster: exec['provideClusterInfo'] === true ? clusterInfo(cluster, server) : null,
+    cluster: exec['provideClusterInfo'] === true ? buildExecClusterInfo(cluster, server) : null,
     installHint: textOf(exec['installHint']),
     needsPerson: exec['interactiveMode'] === 'Always',
     ...(exec['interactiveMode'] === 'Never' && { refusesInput: true }),
   };
 };
 
-/** client-go v0.36.3, rest/exec.go, `ConfigToExecCluster`; fields of pkg/apis/clientauthentication/v1/types.go. */
-const clusterInfo = (cluster: Fields, server: string): Fields => {
+/**
+ * Builds the cluster information for an exec plugin as client-go v0.36.3 does (rest/exec.go, `ConfigToExecCluster`).
+ * The fields are defined in pkg/apis/clientauthentication/v1/types.go.
+ */
+const buildExecClusterInfo = (cluster: Fields, server: string): Fields => {
   const extension = entries(cluster['extensions']).find(({ name }) => name === 'client.authentication.k8s.io/exec');
-  const all = {
+  const info = {
     server,
     'tls-server-name': cluster['tls-server-name'],
     'insecure-skip-tls-verify': cluster['insecure-skip-tls-verify'],
-    'certificate-authority-data': textOf(cluster['certificate-authority-data']) || base64Of(cluster),
+    'certificate-authority-data': textOf(cluster['certificate-authority-data']) || readCaFileAsBase64(cluster),
     'proxy-url': cluster['proxy-url'],
     'disable-compression': cluster['disable-compression'],
     config: extension?.['extension'],
   };
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined && value !== ''));
+  return Object.fromEntries(Object.entries(info).filter(([, value]) => value !== undefined && value !== ''));
 };
 
-const base64Of = (cluster: Fields): string => {
+const readCaFileAsBase64 = (cluster: Fields): string => {
   const path = textOf(cluster['certificate-authority']);
   try {
     return path === '' ? '' : readFileSync(path).toString('base64');
   } catch {
-    // The first request says so.
+    // The first API request reports the unreadable CA file.
     return '';
   }
 };
 
 /**
- * Whom the user acts as. client-node 2.0.1 sends the name only, so that a right which comes from a group would be missing.
- * client-go v0.36.3, transport/round_trippers.go, `impersonatingRoundTripper`; without a name the rest means nothing.
+ * Builds all the impersonation headers, because @kubernetes/client-node 2.0.1 sends only the user name, and RBAC
+ * permissions granted to a group would be missing. Without a user name, no header is sent (client-go v0.36.3,
+ * transport/round_trippers.go, `impersonatingRoundTripper`).
  */
 export const impersonation = (user: Fields): Readonly<Record<string, string | readonly string[]>> => {
   const name = textOf(user['as']);
   if (name === '') return {};
-  const [uid, groups] = [textOf(user['as-uid']), textsOf(user['as-groups'])];
+  const [uid, groups] = [textOf(user['as-uid']), asStringList(user['as-groups'])];
   const extra = Object.entries(fields(user['as-user-extra'])).map(([key, values]): [string, readonly string[]] => [
-    `Impersonate-Extra-${headerName(key)}`,
-    textsOf(values),
+    `Impersonate-Extra-${escapeHeaderName(key)}`,
+    asStringList(values),
   ]);
   return {
     'Impersonate-User': name,
@@ -99,10 +110,13 @@ export const impersonation = (user: Fields): Readonly<Record<string, string | re
   };
 };
 
-const textsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(textOf) : []);
+const asStringList = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(textOf) : []);
 
-/** Bytes that no header's name may have are written as `%2F`: the same file, `headerKeyEscape`. */
-const headerName = (key: string): string =>
+/**
+ * Percent-encodes the bytes that are not allowed in a header name (client-go v0.36.3, transport/round_trippers.go,
+ * `headerKeyEscape`).
+ */
+const escapeHeaderName = (key: string): string =>
   [...Buffer.from(key)]
     .map((byte) => String.fromCharCode(byte))
     .map((letter) =>

@@ -1,18 +1,20 @@
-// Bounds the growth of a text through aliases without parsing it.
+// Computes an upper bound for how much YAML aliases can expand a text, without parsing it.
 
-/** Also matches in strings and comments, which can only raise the bound. */
+/** This pattern also matches inside strings and comments, which can only raise the upper bound. */
 const ANCHOR_OR_ALIAS = /([&*])([\w-]+)/g;
 
-/** Returns a factor that the expansion cannot exceed. It is 1 for a text without aliases. */
+/**
+ * Returns an upper bound for the factor by which YAML aliases expand the text. The factor is 1 if there are no aliases.
+ */
 export const boundAliasGrowth = (text: string): number => {
-  const copies = new Map<string, number>();
+  const copiesByAnchor = new Map<string, number>();
   let factor = 1;
   for (const [, sign, name = ''] of text.matchAll(ANCHOR_OR_ALIAS)) {
-    const count = copies.get(name);
+    const count = copiesByAnchor.get(name);
     if (sign === '&') {
       factor *= count ?? 1;
-      copies.set(name, 1);
-    } else if (count !== undefined) copies.set(name, count + 1);
+      copiesByAnchor.set(name, 1);
+    } else if (count !== undefined) copiesByAnchor.set(name, count + 1);
   }
-  return [...copies.values()].reduce((product, count) => product * count, factor);
+  return [...copiesByAnchor.values()].reduce((product, count) => product * count, factor);
 };

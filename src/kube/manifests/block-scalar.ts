@@ -1,5 +1,6 @@
-// Reads `|` and `>` scalars. The `yaml` package differs from kubectl on lines that hold only spaces, and on indentation
-// indicators: `yaml_parser_scan_block_scalar` in https://github.com/yaml/go-yaml/blob/v2.4.3/scannerc.go
+// Reads YAML block scalars (`|` and `>`) as kubectl does. The `yaml` package differs on lines that contain only spaces,
+// and on indentation indicators. See `yaml_parser_scan_block_scalar` in
+// https://github.com/yaml/go-yaml/blob/v2.4.3/scannerc.go
 import { RefusalError } from './refusal.ts';
 
 export interface BlockScalar {
@@ -8,9 +9,9 @@ export interface BlockScalar {
   readonly end: number;
 }
 
-const HEADER = /([|>])([+-]?[1-9]?|[1-9][+-])[ \t]*(?:#[^\n]*)?\n/y;
+const BLOCK_SCALAR_HEADER = /([|>])([+-]?[1-9]?|[1-9][+-])[ \t]*(?:#[^\n]*)?\n/y;
 
-/** The first line with text sets the indentation, unless an empty line before it is longer. */
+/** The first non-empty line sets a block scalar's indentation, unless a blank line before it has more spaces. */
 const detectIndent = (text: string, start: number, parentIndent: number): number => {
   const leadingSpace = /[ \n]*/y;
   leadingSpace.lastIndex = start;
@@ -18,7 +19,7 @@ const detectIndent = (text: string, start: number, parentIndent: number): number
   return lines.reduce((indent, line) => Math.max(indent, line.length), Math.max(1, parentIndent + 1));
 };
 
-const readLines = (text: string, start: number, indent: number): { lines: readonly string[]; end: number } => {
+const readIndentedLines = (text: string, start: number, indent: number): { lines: readonly string[]; end: number } => {
   const lines: string[] = [];
   let end = start;
   while (end < text.length) {
@@ -31,7 +32,10 @@ const readLines = (text: string, start: number, indent: number): { lines: readon
   return { lines, end };
 };
 
-/** Joins lines with a space. The breaks around a more indented line stay, and each empty line gives one break. */
+/**
+ * Folds the lines of a `>` scalar by joining them with spaces. Line breaks around a more indented line are kept, and
+ * each empty line becomes one line break.
+ */
 const foldLines = (lines: readonly string[]): string => {
   let folded = '';
   let previous: string | null = null;
@@ -51,9 +55,12 @@ const foldLines = (lines: readonly string[]): string => {
   return folded;
 };
 
-/** `offset` is that of the `|` or `>`. `parentIndent` is the column of the enclosing map or list, or -1. */
+/**
+ * `offset` is the position of the `|` or `>`. `parentIndent` is the column of the enclosing map or list, or -1 at the
+ * top level.
+ */
 export const readBlockScalar = (text: string, offset: number, parentIndent: number): BlockScalar => {
-  const pattern = new RegExp(HEADER);
+  const pattern = new RegExp(BLOCK_SCALAR_HEADER);
   pattern.lastIndex = offset;
   const [header, style, indicators = ''] = pattern.exec(text) ?? [];
   if (header === undefined)
@@ -61,7 +68,7 @@ export const readBlockScalar = (text: string, offset: number, parentIndent: numb
   const start = offset + header.length;
   const increment = Number(indicators.replace(/[+-]/, ''));
   const indent = increment > 0 ? Math.max(0, parentIndent) + increment : detectIndent(text, start, parentIndent);
-  const { lines, end } = readLines(text, start, indent);
+  const { lines, end } = readIndentedLines(text, start, indent);
   const content = lines.slice(0, lines.findLastIndex((line) => line !== '') + 1);
   let value = style === '|' ? content.join('\n') : foldLines(content);
   if (content.length > 0 && !indicators.includes('-')) value += '\n';

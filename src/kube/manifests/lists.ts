@@ -1,28 +1,34 @@
-// Finds the objects of a document as kubectl does.
-// `decodeToList` in https://github.com/kubernetes/apimachinery/blob/v0.34.3/pkg/apis/meta/v1/unstructured/helpers.go
+// Extracts the Kubernetes objects from a manifest document as kubectl does. See `decodeToList` in
+// https://github.com/kubernetes/apimachinery/blob/v0.34.3/pkg/apis/meta/v1/unstructured/helpers.go
 import { fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 
 export type Path = readonly (string | number)[];
 
 export interface ListedObject {
-  /** Not validated: it may be no Kubernetes object. */
+  /** The object's content. It is not validated, so it may not be a Kubernetes object. */
   readonly content: unknown;
-  /** Where it stands in its document. */
+  /** The path to the object within its document. */
   readonly path: Path;
 }
 
-/** The API server prints the items of a typed list, such as a ConfigMapList, without their type. */
+/**
+ * The API server omits `kind` and `apiVersion` from the items of a typed list such as a ConfigMapList, so they are
+ * filled in.
+ */
 const withItemType = (item: unknown, listKind: string, apiVersion: unknown): unknown => {
   if (!isFields(item) || textOf(item['kind']) || textOf(item['apiVersion'])) return item;
   return { ...item, apiVersion, kind: listKind.replace(/List$/, '') || undefined };
 };
 
-/** Any kind with `items` is a list. kubectl refuses a list within a list, which has only one possible meaning. */
+/**
+ * Any kind with `items` is treated as a list. kubectl rejects nested lists, but their meaning is unambiguous, so they
+ * are flattened.
+ */
 const unwrapLists = (content: unknown, path: Path): readonly ListedObject[] => {
   const { apiVersion, kind, items } = fieldsOf(content);
   const listKind = textOf(kind);
   if (!listKind || !(items === null || Array.isArray(items))) return [{ content, path }];
-  // Within a list, only an array makes kubectl take an object for another list.
+  // Inside a list, kubectl treats an object as another list only if its `items` is an array.
   if (items === null && path.length > 0) return [{ content, path }];
   return listOf(items).flatMap((item, index) =>
     unwrapLists(withItemType(item, listKind, apiVersion), [...path, 'items', index]),

@@ -1,5 +1,5 @@
-// The one reader of Kubernetes manifests: `manifest`, `apply`, charts, Job files and `migrate`.
-// The `manifests` end-to-end suite compares it with kubectl. docs/reference/manifest-format.md states the rules.
+// This is the only reader of Kubernetes manifests. It serves `manifest`, `apply`, charts, Job files and `migrate`. The
+// `manifests` end-to-end suite compares it with kubectl, and docs/reference/manifest-format.md states the rules.
 import { isMap, isScalar, isSeq, type ParsedNode } from 'yaml';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
 import { boundAliasGrowth } from './alias-bound.ts';
@@ -12,7 +12,7 @@ import { type AliasBudget, convertDocument, type DuplicateKey } from './values.t
 
 export const MAX_MANIFEST_MIB = 64;
 export const MAX_MANIFEST_BYTES = MAX_MANIFEST_MIB * 1024 * 1024;
-/** The API server accepts no larger request. */
+/** This is the largest request that the API server accepts. */
 const MAX_ALIAS_BYTES_PER_DOCUMENT = 3 * 1024 * 1024;
 
 /** A position in the file. Lines and columns start at 1. */
@@ -23,35 +23,41 @@ export interface Location {
 
 export interface ManifestDocument {
   readonly source: DocumentText;
-  /** Null for an empty document. */
+  /** The document's content, or null if the document is empty. */
   readonly value: Json;
   readonly duplicateKeys: readonly (DuplicateKey & Location)[];
-  /** Finds a value or its key. If the path does not exist, it finds the nearest ancestor. */
+  /**
+   * Returns the position of the value or key at a path. If the path does not exist, returns the position of its nearest
+   * ancestor.
+   */
   readonly locate: (path: Path, part?: 'key' | 'value') => Location;
 }
 
 export interface Refusal extends Location {
   readonly source: DocumentText;
   readonly kind: RefusalKind;
-  /** A clause in lower case, which never quotes the text. */
+  /** The error as a lower-case clause. It never quotes the manifest. */
   readonly message: string;
 }
 
 export interface ReadOptions {
-  /** Limits the size of the text with its aliases expanded. */
+  /** The maximum size of the manifest after its YAML aliases are expanded. */
   readonly maxBytes?: number;
-  /** The JSON that kubectl or Helm made of documents that the parser refuses, by the text of the document. */
+  /** The JSON that kubectl or Helm produced for documents that this parser rejects, keyed by the document's text. */
   readonly conversions?: Conversions | undefined;
-  /** Integers beyond 2^53 are rounded instead of refused. This is for text that Helm applies itself, with the exact value. */
+  /**
+   * True to round integers beyond 2^53 instead of rejecting them. This is for manifests that Helm applies itself, with
+   * the exact value.
+   */
   readonly mayRound?: boolean;
 }
 
 export type Conversions = ReadonlyMap<string, string>;
 
-/** Is asked only for the text of a file that the reader refuses. */
+/** Looks up the kubectl or Helm conversions for a file's text. It is called only for files that this parser rejects. */
 export type FindConversions = (text: string) => Conversions | undefined;
 
-const createLocator = ({ text, line }: DocumentText): ((offset: number) => Location) => {
+const createOffsetLocator = ({ text, line }: DocumentText): ((offset: number) => Location) => {
   let lineStarts: readonly number[] | undefined;
   return (offset) => {
     lineStarts ??= [0, ...Array.from(text.slice(0, -1).matchAll(/\n/g), ({ index }) => index + 1)];
@@ -65,7 +71,7 @@ const createLocator = ({ text, line }: DocumentText): ((offset: number) => Locat
   };
 };
 
-const findOffset = (root: ParsedNode | null, path: Path, part: 'key' | 'value'): number => {
+const findOffsetAtPath = (root: ParsedNode | null, path: Path, part: 'key' | 'value'): number => {
   let node = root;
   let offset = root?.range[0] ?? 0;
   for (const step of path) {
@@ -80,15 +86,15 @@ const findOffset = (root: ParsedNode | null, path: Path, part: 'key' | 'value'):
   return offset;
 };
 
-const readDocument = (
+const readManifestDocument = (
   source: DocumentText,
   budget: AliasBudget,
   { conversions, mayRound = false }: ReadOptions = {},
 ): Result<ManifestDocument, Refusal> => {
   const json = conversions?.get(source.text);
   const parsedText: DocumentText = json === undefined ? source : { ...source, text: json, format: 'json' };
-  // The offsets in a converted document mean nothing in the file.
-  const locateOffset = json === undefined ? createLocator(source) : () => ({ line: source.line, column: 1 });
+  // Offsets in the converted JSON do not match the file, so every position maps to the start of the document.
+  const locateOffset = json === undefined ? createOffsetLocator(source) : () => ({ line: source.line, column: 1 });
   try {
     const parsed = parseDocument(parsedText);
     const { value, duplicateKeys } = convertDocument(parsed, parsedText.format, budget, mayRound);
@@ -96,7 +102,7 @@ const readDocument = (
       source,
       value,
       duplicateKeys: duplicateKeys.map((duplicate) => ({ ...duplicate, ...locateOffset(duplicate.offset) })),
-      locate: (path, part = 'value') => locateOffset(findOffset(parsed.root, path, part)),
+      locate: (path, part = 'value') => locateOffset(findOffsetAtPath(parsed.root, path, part)),
     });
   } catch (error) {
     if (!(error instanceof RefusalError)) throw error;
@@ -105,24 +111,30 @@ const readDocument = (
   }
 };
 
-/** Reads each document on its own, and only when it is asked for, so that the nodes of a large file are not all in memory. */
+/**
+ * Parses the documents of a manifest lazily, one at a time, so that a large file's syntax nodes are never all in
+ * memory.
+ */
 export function* readManifest(
   text: string,
   { maxBytes = MAX_MANIFEST_BYTES, ...options }: ReadOptions = {},
 ): Generator<Result<ManifestDocument, Refusal>> {
   const budget: AliasBudget = { remainingBytes: maxBytes - text.length };
-  for (const source of splitDocuments(text)) yield readDocument(source, budget, options);
+  for (const source of splitDocuments(text)) yield readManifestDocument(source, budget, options);
 }
 
-/** For callers that split a file themselves, to skip the documents that they do not need. */
+/** Parses one document, for callers that split the file themselves to skip documents they do not need. */
 export const readSingleDocument = (source: DocumentText): Result<ManifestDocument, Refusal> =>
-  readDocument(source, { remainingBytes: MAX_ALIAS_BYTES_PER_DOCUMENT });
+  readManifestDocument(source, { remainingBytes: MAX_ALIAS_BYTES_PER_DOCUMENT });
 
-/** Returns the size of a text with its aliases expanded. It stops counting beyond `maxBytes`, and skips invalid documents. */
+/**
+ * Returns the size of a manifest with its YAML aliases expanded. Counting stops once it exceeds `maxBytes`, and invalid
+ * documents are skipped.
+ */
 export const measureExpandedSize = (text: string, maxBytes: number): number => {
   if (boundAliasGrowth(text) === 1) return text.length;
   const budget: AliasBudget = { remainingBytes: maxBytes - text.length };
   for (const source of splitDocuments(text))
-    if (budget.remainingBytes >= 0 && boundAliasGrowth(source.text) > 1) readDocument(source, budget);
+    if (budget.remainingBytes >= 0 && boundAliasGrowth(source.text) > 1) readManifestDocument(source, budget);
   return maxBytes - budget.remainingBytes;
 };

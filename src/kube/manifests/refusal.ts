@@ -1,10 +1,12 @@
 /**
- * - `invalid`: the reader finds a mistake. kubectl may still accept the document, so it is worth asking.
- * - `unsupported`: the document exceeds a limit or would lose data, whatever kubectl says.
+ * The reason why a manifest document is rejected.
+ *
+ * - `invalid`: the parser found an error. kubectl may still accept the document, so it is worth trying.
+ * - `unsupported`: the document exceeds a limit or would lose data, even if kubectl accepts it.
  */
 export type RefusalKind = 'invalid' | 'unsupported';
 
-/** Ends the reading of one document. The message never quotes the text, which may hold secrets. */
+/** Aborts the parsing of one manifest document. The message never quotes the manifest, which may contain secrets. */
 export class RefusalError extends Error {
   readonly kind: RefusalKind;
   readonly offset: number;
@@ -16,6 +18,9 @@ export class RefusalError extends Error {
   }
 }
 
-/** Later code walks objects by recursion. The deepest CRDs have less than half as many levels. */
+/**
+ * Nesting is limited because later code walks objects recursively. The deepest CRDs have fewer than half as many
+ * levels.
+ */
 export const MAX_DEPTH = 100;
 export const TOO_DEEP = `it has more than ${MAX_DEPTH} levels of nesting`;

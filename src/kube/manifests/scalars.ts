@@ -1,8 +1,8 @@
-// Gives scalars and keys the types that kubectl gives them, which are those of neither YAML 1.1 nor 1.2.
+// Resolves the types of YAML scalars and keys as kubectl does, which matches neither YAML 1.1 nor 1.2.
 // Values: https://github.com/yaml/go-yaml/blob/v2.4.3/resolve.go
 // Keys: `convertToJSONableObject` in https://github.com/kubernetes-sigs/yaml/blob/v1.6.0/yaml.go
 
-/** An integer is a bigint, and a float is a number. */
+/** The value of a YAML scalar. Integers are represented as `bigint`, and floats as `number`. */
 export type ScalarValue = string | boolean | bigint | number | null;
 
 export const STANDARD_TAG = 'tag:yaml.org,2002:';
@@ -24,13 +24,13 @@ const KEYWORDS: ReadonlyMap<string, ScalarValue> = new Map(
   ).flatMap(([value, words]) => words.split(' ').map((word): [string, ScalarValue] => [word, value])),
 );
 
-/** Go's integer literals, in which a leading zero means octal: https://pkg.go.dev/strconv#ParseInt */
+/** Matches Go's integer literals, in which a leading zero means octal: https://pkg.go.dev/strconv#ParseInt */
 const INTEGER = /^([+-]?)(0x[\da-f]+|0o[0-7]+|0b[01]+|0[0-7]*|[1-9]\d*)$/i;
 const FLOAT = /^[+-]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[+-]?\d+)?$/i;
 const BASE64 = /^[A-Za-z\d+/]*={0,2}$/;
 
-const parseInteger = (text: string): bigint | null => {
-  // go-yaml also accepts the sign after the `0b`.
+const parseGoInteger = (text: string): bigint | null => {
+  // go-yaml also accepts a sign after the `0b` prefix.
   const [, sign, digits] = INTEGER.exec(text.replace(/^0b([+-])/, '$10b')) ?? [];
   if (digits === undefined || digits.replace(/^0[box]?0*/i, '').length > MAX_INTEGER_DIGITS) return null;
   const magnitude = BigInt(digits.replace(/^0(?=\d)/, '0o'));
@@ -38,22 +38,22 @@ const parseInteger = (text: string): bigint | null => {
   return magnitude <= (sign === '' ? MAX_UINT64 : MAX_INT64) ? magnitude : null;
 };
 
-/** A float that overflows is text, which keeps commit hashes such as `12e4567` intact. */
+/** A float that overflows stays a string, which keeps commit hashes such as `12e4567` intact. */
 const parseFiniteFloat = (text: string): number | null =>
   FLOAT.test(text) && Number.isFinite(Number(text)) ? Number(text) : null;
 
-/** Resolves a scalar that has no quotes and no tag. Timestamps and base 60 numbers stay text. */
+/** Resolves the type of a YAML scalar that has no quotes and no tag. Timestamps and base 60 numbers stay strings. */
 export const resolvePlainScalar = (text: string): ScalarValue => {
   const keyword = KEYWORDS.get(text);
   if (keyword !== undefined) return keyword;
-  // After a leading dot, an underscore must stand between two digits.
+  // In a float that starts with a dot, an underscore is allowed only between two digits.
   if (text.startsWith('.')) return parseFiniteFloat(text.replace(/(?<=\d)_(?=\d)/g, '')) ?? text;
   if (!/^[\d+-]/.test(text)) return text;
   const digits = text.replaceAll('_', '');
-  return parseInteger(digits) ?? parseFiniteFloat(digits) ?? text;
+  return parseGoInteger(digits) ?? parseFiniteFloat(digits) ?? text;
 };
 
-/** Go's JSON encoder replaces each byte that is not part of a UTF-8 character. */
+/** Decodes UTF-8 like Go's JSON encoder, which replaces each invalid byte with U+FFFD. */
 const decodeUtf8 = (bytes: Uint8Array): string => {
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   let text = '';
@@ -69,18 +69,21 @@ const decodeUtf8 = (bytes: Uint8Array): string => {
   return text;
 };
 
-const decodeBinary = (text: string): string | undefined => {
+const decodeBinaryScalar = (text: string): string | undefined => {
   const base64 = text.replace(/[\r\n]/g, '');
   if (base64.length % 4 !== 0 || !BASE64.test(base64)) return undefined;
   return decodeUtf8(Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0)));
 };
 
-/** Returns undefined if the text does not fit the tag. An unknown tag leaves the text as it is. */
+/**
+ * Resolves a scalar with an explicit YAML tag. Returns undefined if the text is invalid for the tag. An unknown tag
+ * leaves it a string.
+ */
 export const resolveTaggedScalar = (tag: string, text: string): ScalarValue | undefined => {
   const value = resolvePlainScalar(text);
   switch (tag.startsWith(STANDARD_TAG) ? tag.slice(STANDARD_TAG.length) : null) {
     case 'binary':
-      return decodeBinary(text);
+      return decodeBinaryScalar(text);
     case 'null':
       return value === null ? value : undefined;
     case 'bool':
@@ -97,15 +100,15 @@ export const resolveTaggedScalar = (tag: string, text: string): ScalarValue | un
   }
 };
 
-/** Formats as Go's `%g` does for a float32: https://pkg.go.dev/strconv#FormatFloat */
+/** Formats a float key as Go's `%g` formats a float32: https://pkg.go.dev/strconv#FormatFloat */
 const formatFloatKey = (value: number): string => {
-  const single = Math.fround(value);
-  if (Number.isNaN(single)) return '.nan';
-  if (!Number.isFinite(single)) return single > 0 ? '.inf' : '-.inf';
-  if (Object.is(single, -0)) return '-0';
+  const float32 = Math.fround(value);
+  if (Number.isNaN(float32)) return '.nan';
+  if (!Number.isFinite(float32)) return float32 > 0 ? '.inf' : '-.inf';
+  if (Object.is(float32, -0)) return '-0';
   let precision = 1;
-  while (Math.fround(Number(single.toPrecision(precision))) !== single) precision += 1;
-  const shortest = Number(single.toPrecision(precision));
+  while (Math.fround(Number(float32.toPrecision(precision))) !== float32) precision += 1;
+  const shortest = Number(float32.toPrecision(precision));
   const [mantissa, exponent = ''] = shortest.toExponential().split('e');
   if (Number(exponent) >= -4 && Number(exponent) < 6) return String(shortest);
   return `${mantissa}e${exponent.charAt(0)}${exponent.slice(1).padStart(2, '0')}`;
@@ -117,6 +120,6 @@ export const formatKey = (key: ScalarValue): string | null => {
   return typeof key === 'number' ? formatFloatKey(key) : String(key);
 };
 
-/** True if kubectl sends the integer exactly, and a JavaScript number would be sent with other digits. */
+/** True if kubectl would send the integer exactly, but converting it to a JavaScript number would change its digits. */
 export const wouldLoseDigits = (integer: bigint): boolean =>
   integer <= MAX_INT64 && String(Number(integer)) !== String(integer);

@@ -3,7 +3,7 @@
 import { parseJson } from '../../util/shape.ts';
 
 export interface DocumentText {
-  /** Has only `\n` as line ends, and ends with one. */
+  /** The document's text, with LF line endings and a final newline. */
   readonly text: string;
   /** The line of the file on which the document starts. */
   readonly line: number;
@@ -11,9 +11,12 @@ export interface DocumentText {
 }
 
 const BYTE_ORDER_MARK = /^\uFEFF/;
-/** kubectl also refuses text after `--- `. It is valid YAML, so it starts the next document here. */
-const SEPARATOR = /(?<=^|\n)---(?:[^\S\n]*(?:#[^\n]*)?\n|(?=[ \t]))/g;
-/** YAML 1.1 also counts a lone CR and NEL as line ends. */
+/**
+ * Matches a `---` document separator. kubectl rejects text after `--- `, but that is valid YAML, so here it starts the
+ * next document.
+ */
+const DOCUMENT_SEPARATOR = /(?<=^|\n)---(?:[^\S\n]*(?:#[^\n]*)?\n|(?=[ \t]))/g;
+/** YAML 1.1 also treats a lone CR and the NEL character as line endings. */
 const OTHER_LINE_ENDS = /\r\n?|\u0085/g;
 
 const countLines = (text: string): number => {
@@ -22,7 +25,7 @@ const countLines = (text: string): number => {
   return count;
 };
 
-const splitYaml = (stream: string, firstLine: number): readonly DocumentText[] => {
+const splitYamlDocuments = (stream: string, firstLine: number): readonly DocumentText[] => {
   // kubectl reads line by line, so a block scalar at the end of the file gets a final newline.
   const text = stream.replaceAll('\r\n', '\n').replace(/(?<!\n)$/, '\n');
   const documents: DocumentText[] = [];
@@ -32,8 +35,8 @@ const splitYaml = (stream: string, firstLine: number): readonly DocumentText[] =
     documents.push({ text: content, line, format: 'yaml' });
     line += countLines(content);
   };
-  for (const { 0: separator, index } of text.matchAll(SEPARATOR)) {
-    // A separator that ends no document stays in the next one.
+  for (const { 0: separator, index } of text.matchAll(DOCUMENT_SEPARATOR)) {
+    // A `---` with no document before it stays part of the next document.
     if (index === start) continue;
     addDocument(index);
     const isWholeLine = separator.endsWith('\n');
@@ -44,7 +47,7 @@ const splitYaml = (stream: string, firstLine: number): readonly DocumentText[] =
   return documents;
 };
 
-/** Returns the end of the JSON object that follows `start`, or null if none does. */
+/** Returns the end offset of the JSON object at `start`, or null if there is no valid JSON object there. */
 const findJsonObjectEnd = (text: string, start: number): number | null => {
   const opening = /[ \t\r\n]*\{/y;
   opening.lastIndex = start;
@@ -61,7 +64,9 @@ const findJsonObjectEnd = (text: string, start: number): number | null => {
   return parseJson(text.slice(start, index)) === undefined ? null : index;
 };
 
-/** A file may start with JSON objects in a row, as `jq` prints them. The rest of it is YAML. */
+/**
+ * A manifest may start with several JSON objects in a row, as `jq` prints them. The rest of the file is parsed as YAML.
+ */
 export const splitDocuments = (file: string): readonly DocumentText[] => {
   const text = file.replace(BYTE_ORDER_MARK, '');
   const documents: DocumentText[] = [];
@@ -72,7 +77,7 @@ export const splitDocuments = (file: string): readonly DocumentText[] => {
     line += countLines(content);
     start = end;
   }
-  // kubectl skips the rest of the line when it gives up on JSON.
-  const skipped = /^\s*\{/.test(text) ? (/^[^\S\n]*\n?/.exec(text.slice(start))?.[0] ?? '') : '';
-  return [...documents, ...splitYaml(text.slice(start + skipped.length), line + countLines(skipped))];
+  // When kubectl falls back from JSON to YAML, it skips the whitespace up to the end of the line.
+  const skippedText = /^\s*\{/.test(text) ? (/^[^\S\n]*\n?/.exec(text.slice(start))?.[0] ?? '') : '';
+  return [...documents, ...splitYamlDocuments(text.slice(start + skippedText.length), line + countLines(skippedText))];
 };

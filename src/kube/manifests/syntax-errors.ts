@@ -1,4 +1,5 @@
-// Describes the errors of the `yaml` package in plain words. Its own messages can quote the text, which may hold secrets.
+// Describes the errors of the `yaml` package in plain words. The package's own messages can quote the manifest, which
+// may contain secrets.
 import type { ErrorCode, YAMLError } from 'yaml';
 
 export const UNCLOSED_BRACKET = 'a `[` or `{` is not closed';
@@ -27,7 +28,7 @@ const DESCRIPTIONS: Partial<Record<ErrorCode, string>> = {
   TAG_RESOLVE_FAILED: BAD_TAG,
 };
 
-/** One code stands for many mistakes, which only the package's message tells apart. */
+/** Some error codes of the `yaml` package cover several mistakes, which only the error message distinguishes. */
 const DESCRIPTIONS_BY_MESSAGE: readonly (readonly [pattern: RegExp, description: string])[] = [
   [/^Missing closing/, 'a quote is not closed'],
   [/^Flow (?:map|sequence) .*end with/, UNCLOSED_BRACKET],
@@ -38,7 +39,7 @@ const DESCRIPTIONS_BY_MESSAGE: readonly (readonly [pattern: RegExp, description:
 
 const hasConflictMarkers = (text: string): boolean => /^<{7} /m.test(text) && /^>{7} /m.test(text);
 
-const readLine = (text: string, offset: number): string =>
+const getLineAtOffset = (text: string, offset: number): string =>
   text.slice(text.lastIndexOf('\n', offset) + 1).split('\n', 1)[0] ?? '';
 
 /** Recognises mistakes that are common in hand-written YAML. Returns null for any other error. */
@@ -46,16 +47,19 @@ export const explainCommonMistake = (code: string, text: string, offset: number)
   if (hasConflictMarkers(text)) return CONFLICT_MARKERS;
   if (code === 'TAB_AS_INDENT') return 'tabs cannot be used for indentation. Use spaces';
   if (code !== 'BLOCK_AS_IMPLICIT_KEY') return null;
-  const line = readLine(text, offset);
+  const line = getLineAtOffset(text, offset);
   if (/:\s.*:(?:\s|$)/.test(line)) return 'the line has a second `: `. Put the value in quotes';
   if (/^\s*-\w/.test(line)) return 'a list item needs a space after the dash';
   return 'this key has a value, but the next key is indented under it. Align both keys';
 };
 
-/** Merge conflicts and unrendered templates cause all kinds of errors, and the advice for each of them would mislead. */
+/**
+ * Merge conflicts and unrendered templates cause all kinds of syntax errors, for which the usual advice would be
+ * misleading.
+ */
 export const explainUnfinishedFile = (text: string, offset: number): string | null => {
   if (hasConflictMarkers(text)) return CONFLICT_MARKERS;
-  const line = readLine(text, offset);
+  const line = getLineAtOffset(text, offset);
   if (!line.includes('{{') || !line.includes('}}')) return null;
   return 'the line has `{{ }}`. Render the template first, for example with `helm template`, or put the value in quotes';
 };

@@ -1,4 +1,4 @@
-// Parses one document into nodes. All scalars are still text: `scalars.ts` gives them their types.
+// Parses one manifest document into YAML nodes. All scalars stay strings until `scalars.ts` resolves their types.
 import { Composer, type Document, isScalar, type ParsedNode, Parser } from 'yaml';
 import { RefusalError, TOO_DEEP } from './refusal.ts';
 import type { DocumentText } from './split.ts';
@@ -10,46 +10,47 @@ export interface ParsedDocument {
   readonly blockScalars: SyntaxTree['blockScalars'];
 }
 
-const OPTIONS = { schema: 'failsafe', resolveKnownTags: false, merge: false, uniqueKeys: false } as const;
+const COMPOSER_OPTIONS = { schema: 'failsafe', resolveKnownTags: false, merge: false, uniqueKeys: false } as const;
 
-/** Text that is refused wherever it stands. */
-const FORBIDDEN: readonly (readonly [pattern: RegExp, message: string])[] = [
+/** These patterns are rejected anywhere in a YAML document. */
+const FORBIDDEN_PATTERNS: readonly (readonly [pattern: RegExp, message: string])[] = [
   [/[^\P{Cc}\t\n]|[\uFFFE\uFFFF]/u, 'the text has a control character. Remove it'],
   [/(?<=^|\n)---[^\s#]/, 'text follows `---` on the same line. Move it to the next line'],
 ];
 
-/** `%YAML 1.1` stands before the `---` of its document, so it is split off from it. */
-const isOnlyDirectives = (text: string): boolean => /^%YAML /m.test(text) && !/^(?!%YAML |[ \t]*(?:#|$))/m.test(text);
+/** A `%YAML 1.1` directive comes before the `---` of its document, so splitting leaves it in a document of its own. */
+const hasOnlyYamlDirectives = (text: string): boolean =>
+  /^%YAML /m.test(text) && !/^(?!%YAML |[ \t]*(?:#|$))/m.test(text);
 
-const isEmpty = ({ contents }: Document.Parsed): boolean =>
+const isEmptyYamlDocument = ({ contents }: Document.Parsed): boolean =>
   contents === null || (isScalar(contents) && contents.range[0] === contents.range[1]);
 
-const parseTree = ({ text, format }: Pick<DocumentText, 'text' | 'format'>): SyntaxTree => {
+const parseSyntaxTree = ({ text, format }: Pick<DocumentText, 'text' | 'format'>): SyntaxTree => {
   try {
     // Valid JSON is valid YAML 1.2, so its tokens need no rewriting.
     return format === 'json' ? { tokens: [...new Parser().parse(text)], blockScalars: new Map() } : parseTokens(text);
   } catch (error) {
-    // The parser closes nested collections by recursion.
+    // The YAML parser closes nested collections recursively, so very deep nesting overflows the stack.
     throw error instanceof RangeError ? new RefusalError('unsupported', 0, TOO_DEEP) : error;
   }
 };
 
 export const parseDocument = ({ text, format }: DocumentText): ParsedDocument => {
-  for (const [pattern, message] of format === 'yaml' ? FORBIDDEN : []) {
+  for (const [pattern, message] of format === 'yaml' ? FORBIDDEN_PATTERNS : []) {
     const offset = text.search(pattern);
     if (offset >= 0) throw new RefusalError('invalid', offset, message);
   }
-  if (isOnlyDirectives(text)) return { root: null, blockScalars: new Map() };
-  const { tokens, blockScalars } = parseTree({ text, format });
-  const [document, ...others] = new Composer(OPTIONS).compose(tokens, true, text.length);
-  // One typo causes errors in all that follows, so only the first is reported.
+  if (hasOnlyYamlDirectives(text)) return { root: null, blockScalars: new Map() };
+  const { tokens, blockScalars } = parseSyntaxTree({ text, format });
+  const [document, ...others] = new Composer(COMPOSER_OPTIONS).compose(tokens, true, text.length);
+  // One typo causes many follow-on syntax errors, so only the first is reported.
   const [error] = document?.errors ?? [];
   if (error?.code === 'RESOURCE_EXHAUSTION') throw new RefusalError('unsupported', 0, TOO_DEEP);
   if (error !== undefined) throw new RefusalError('invalid', error.pos[0], describeSyntaxError(error, text));
-  const ignored = others.find((other) => !isEmpty(other) || other.errors.length > 0);
-  if (ignored !== undefined) {
+  const ignoredDocument = others.find((other) => !isEmptyYamlDocument(other) || other.errors.length > 0);
+  if (ignoredDocument !== undefined) {
     const message = 'kubectl would ignore this document. Separate documents with `---`, and use LF or CRLF line ends';
-    throw new RefusalError('unsupported', ignored.range[0], message);
+    throw new RefusalError('unsupported', ignoredDocument.range[0], message);
   }
   return { root: document?.contents ?? null, blockScalars };
 };

@@ -1,7 +1,7 @@
-// Stands between the lexer and the parser of the `yaml` package, which follow YAML 1.2. kubectl's scanner descends from libyaml,
-// and is more lenient: https://github.com/yaml/go-yaml/blob/v2.4.3/scannerc.go
-// A token is rewritten where that gives kubectl's result, and refused where the two would silently disagree. Rewriting keeps all
-// offsets, so that nodes and errors point into the original text.
+// Adapts the tokens between the lexer and the parser of the `yaml` package, which follow YAML 1.2. kubectl's scanner
+// derives from libyaml and is more lenient: https://github.com/yaml/go-yaml/blob/v2.4.3/scannerc.go
+// A token is rewritten if that gives kubectl's result, and rejected if the two would silently disagree. Rewriting
+// preserves all offsets, so that nodes and errors point into the original text.
 import { CST, Lexer, Parser } from 'yaml';
 import { readBlockScalar } from './block-scalar.ts';
 import { MAX_DEPTH, RefusalError, TOO_DEEP } from './refusal.ts';
@@ -9,11 +9,11 @@ import { BAD_ANCHOR, BAD_TAG, MISALIGNED, UNCLOSED_BRACKET, UNKNOWN_ALIAS } from
 
 export interface SyntaxTree {
   readonly tokens: readonly CST.Token[];
-  /** The values of block scalars, by offset. The tree has a placeholder for each. */
+  /** The values of block scalars, keyed by offset. The syntax tree has only a placeholder for each. */
   readonly blockScalars: ReadonlyMap<number, string>;
 }
 
-interface Scan {
+interface ScanState {
   readonly text: string;
   readonly parser: Parser;
   readonly tokens: CST.Token[];
@@ -26,117 +26,131 @@ interface Scan {
   followsPlainScalar: boolean;
 }
 
-/** Each needs a new lexer with a copy of the remaining text. */
+/**
+ * Values that are a single `-` inside brackets are limited, because each needs a new lexer with a copy of the remaining
+ * text.
+ */
 const MAX_DASH_VALUES = 1_000;
 
-/** YAML 1.1 ends a line at these two characters, and YAML 1.2 does not. Within a word in quotes, both keep them. */
+/** YAML 1.1 treats U+2028 and U+2029 as line breaks, and YAML 1.2 does not. Both keep them inside a quoted word. */
 const LINE_SEPARATOR = /[\u2028\u2029]/;
 const LINE_SEPARATOR_BESIDE_SPACE = /[ \t\n\\][\u2028\u2029]|[\u2028\u2029](?:[ \t\n]|---|\.\.\.)/;
 
-const refuse = (scan: Scan, message: string): never => {
+const throwSyntaxError = (scan: ScanState, message: string): never => {
   throw new RefusalError('invalid', scan.offset, message);
 };
 
-const isQuoted = (type: CST.TokenType | null): boolean =>
+const isQuotedScalar = (type: CST.TokenType | null): boolean =>
   type === 'double-quoted-scalar' || type === 'single-quoted-scalar';
 
-const findColumn = ({ text, offset }: Scan): number => offset - text.lastIndexOf('\n', offset) - 1;
+const getCurrentColumn = ({ text, offset }: ScanState): number => offset - text.lastIndexOf('\n', offset) - 1;
 
-const send = (scan: Scan, ...sources: readonly string[]): void => {
+const sendToParser = (scan: ScanState, ...sources: readonly string[]): void => {
   for (const source of [...scan.heldBack.splice(0), ...sources])
     for (const token of scan.parser.next(source)) scan.tokens.push(token);
 };
 
-const holdSpaces = (scan: Scan, count: number): void => {
+const queuePendingSpaces = (scan: ScanState, count: number): void => {
   if (count > 0) scan.heldBack.push(' '.repeat(count));
 };
 
-const refuseLineSeparator = (scan: Scan, source: string, pattern: RegExp = LINE_SEPARATOR): void => {
-  if (pattern.test(source)) refuse(scan, 'the text has a Unicode line separator (U+2028 or U+2029). Remove it');
+const rejectUnicodeLineSeparator = (scan: ScanState, source: string, pattern: RegExp = LINE_SEPARATOR): void => {
+  if (pattern.test(source))
+    throwSyntaxError(scan, 'the text has a Unicode line separator (U+2028 or U+2029). Remove it');
 };
 
-/** kubectl allows `|` on a line of its own in the column of its key. The parser gets a placeholder on the key's line. */
-const sendBlockScalar = (scan: Scan): void => {
+/**
+ * kubectl allows `|` on its own line, in the same column as its key. The parser therefore gets a placeholder on the
+ * key's line.
+ */
+const sendBlockScalarToParser = (scan: ScanState): void => {
   const { text, offset } = scan;
   const parent = scan.parser.stack.findLast((token) => token.type === 'block-map' || token.type === 'block-seq');
   const parentIndent = parent?.indent ?? -1;
-  if (findColumn(scan) < parentIndent) refuse(scan, '`|` or `>` is indented less than its key');
+  if (getCurrentColumn(scan) < parentIndent) throwSyntaxError(scan, '`|` or `>` is indented less than its key');
   const { value, end } = readBlockScalar(text, offset, parentIndent);
-  refuseLineSeparator(scan, text.slice(offset, end));
+  rejectUnicodeLineSeparator(scan, text.slice(offset, end));
   scan.blockScalars.set(offset, value);
-  holdSpaces(scan, scan.heldBack.splice(0).join('').length);
-  send(scan, CST.SCALAR, '~');
-  holdSpaces(scan, end - offset - 2);
+  queuePendingSpaces(scan, scan.heldBack.splice(0).join('').length);
+  sendToParser(scan, CST.SCALAR, '~');
+  queuePendingSpaces(scan, end - offset - 2);
   scan.heldBack.push('\n');
   scan.offset = end;
 };
 
 /** kubectl accepts the escape `\'`, which YAML does not have. */
-const sendDoubleQuoted = (scan: Scan, source: string): void => {
+const sendDoubleQuotedToParser = (scan: ScanState, source: string): void => {
   const rewritten = source.replace(/\\(?:\n[ \t]*\n|.)/gs, (sequence) => {
-    if (sequence.length > 2) refuse(scan, 'an empty line follows a `\\` in a quoted value. Write `\\n` instead');
+    if (sequence.length > 2)
+      throwSyntaxError(scan, 'an empty line follows a `\\` in a quoted value. Write `\\n` instead');
     return sequence === "\\'" ? "'" : sequence;
   });
-  send(scan, rewritten);
-  holdSpaces(scan, source.length - rewritten.length);
+  sendToParser(scan, rewritten);
+  queuePendingSpaces(scan, source.length - rewritten.length);
 };
 
 /** The `yaml` package drops the value of a `? key` whose `:` is in another column. */
-const isMisalignedColon = (scan: Scan): boolean => {
+const isMisalignedColon = (scan: ScanState): boolean => {
   if (!scan.heldBack.includes('\n')) return false;
-  const column = findColumn(scan);
+  const column = getCurrentColumn(scan);
   return !scan.parser.stack.some((token) => token.type === 'block-map' && token.indent === column);
 };
 
-/** Refuses the tokens that the `yaml` package would accept with another meaning than kubectl. */
-const refuseAmbiguousToken = (scan: Scan, source: string, type: CST.TokenType | null): void => {
+/** Rejects tokens that the `yaml` package would accept but interpret differently from kubectl. */
+const rejectAmbiguousToken = (scan: ScanState, source: string, type: CST.TokenType | null): void => {
   const isFollowedByText = /[^ \t\n]/.test(scan.text.charAt(scan.offset + source.length));
-  if (type === 'flow-error-end') refuse(scan, UNCLOSED_BRACKET);
-  if (type === 'byte-order-mark') refuse(scan, 'a line starts with a byte order mark (U+FEFF). Remove it');
+  if (type === 'flow-error-end') throwSyntaxError(scan, UNCLOSED_BRACKET);
+  if (type === 'byte-order-mark') throwSyntaxError(scan, 'a line starts with a byte order mark (U+FEFF). Remove it');
   if (scan.flowDepth > 0 && type === 'scalar' && /^[?:]/.test(source))
-    refuse(scan, 'a value in `[ ]` or `{ }` starts with `?` or `:`. Put it in quotes');
+    throwSyntaxError(scan, 'a value in `[ ]` or `{ }` starts with `?` or `:`. Put it in quotes');
   if (scan.flowDepth > 0 && type === 'map-value-ind' && scan.followsPlainScalar && isFollowedByText)
-    refuse(scan, 'a `:` in `[ ]` or `{ }` has no space after it. Add one, or put the value in quotes');
+    throwSyntaxError(scan, 'a `:` in `[ ]` or `{ }` has no space after it. Add one, or put the value in quotes');
   if ((type === 'anchor' || type === 'alias') && !/^.[\w-]+$/.test(source))
-    refuse(scan, type === 'alias' ? UNKNOWN_ALIAS : BAD_ANCHOR);
-  if (type === 'tag' && (isFollowedByText || source.includes('%'))) refuse(scan, BAD_TAG);
-  if (scan.flowDepth === 0 && type === 'map-value-ind' && isMisalignedColon(scan)) refuse(scan, MISALIGNED);
-  refuseLineSeparator(scan, source, isQuoted(type) ? LINE_SEPARATOR_BESIDE_SPACE : LINE_SEPARATOR);
+    throwSyntaxError(scan, type === 'alias' ? UNKNOWN_ALIAS : BAD_ANCHOR);
+  if (type === 'tag' && (isFollowedByText || source.includes('%'))) throwSyntaxError(scan, BAD_TAG);
+  if (scan.flowDepth === 0 && type === 'map-value-ind' && isMisalignedColon(scan)) throwSyntaxError(scan, MISALIGNED);
+  rejectUnicodeLineSeparator(scan, source, isQuotedScalar(type) ? LINE_SEPARATOR_BESIDE_SPACE : LINE_SEPARATOR);
 };
 
-const sendToken = (scan: Scan, source: string, type: CST.TokenType | null): void => {
+const sendTokenToParser = (scan: ScanState, source: string, type: CST.TokenType | null): void => {
   if (type === 'flow-seq-start' || type === 'flow-map-start') scan.flowDepth += 1;
   if (scan.flowDepth > 0 && (type === 'flow-seq-end' || type === 'flow-map-end')) scan.flowDepth -= 1;
   if (scan.flowDepth > MAX_DEPTH) throw new RefusalError('unsupported', 0, TOO_DEEP);
 
   const isWhitespace = type === 'space' || type === 'newline';
   if (isWhitespace) scan.heldBack.push(source);
-  // kubectl needs no space before a comment.
-  else if (type === 'comment') holdSpaces(scan, source.length);
-  else if (type === 'double-quoted-scalar') sendDoubleQuoted(scan, source);
-  else if (type === 'scalar') send(scan, CST.SCALAR, source);
-  else send(scan, source);
+  // A comment is replaced with spaces, because kubectl accepts one without a space before it, and YAML 1.2 does not.
+  else if (type === 'comment') queuePendingSpaces(scan, source.length);
+  else if (type === 'double-quoted-scalar') sendDoubleQuotedToParser(scan, source);
+  else if (type === 'scalar') sendToParser(scan, CST.SCALAR, source);
+  else sendToParser(scan, source);
   if (!isWhitespace) scan.followsPlainScalar = type === 'scalar';
   scan.offset += source.length;
 };
 
 /**
- * kubectl ignores indentation within brackets and quotes. So does a lexer that starts there, because it knows no enclosing block.
- * A quoted value that does not end its line was not cut short, and may be a key.
+ * kubectl ignores indentation inside brackets and quotes. A new lexer that starts at the bracket or quote does the
+ * same, because it knows no enclosing block. A quoted value that ends mid-line needs no new lexer, because it was lexed
+ * completely and may be a key.
  */
-const needsNewLexer = (scan: Scan, source: string, type: CST.TokenType | null): boolean => {
+const needsNewLexer = (scan: ScanState, source: string, type: CST.TokenType | null): boolean => {
   if (scan.flowDepth > 0) return false;
   if (type === 'flow-seq-start' || type === 'flow-map-start') return true;
-  return isQuoted(type) && scan.text[scan.offset + source.length] === '\n';
+  return isQuotedScalar(type) && scan.text[scan.offset + source.length] === '\n';
 };
 
-/** Each lexer announces a document, also one that takes over in the middle of it. */
-const startDocument = (scan: Scan): void => {
-  if (scan.parser.stack.length === 0 || scan.parser.stack[0]?.type === 'doc-end') send(scan, CST.DOCUMENT);
+/**
+ * Every new lexer emits a document start, even in the middle of a document, so it is forwarded only if no document is
+ * open.
+ */
+const sendDocumentStart = (scan: ScanState): void => {
+  if (scan.parser.stack.length === 0 || scan.parser.stack[0]?.type === 'doc-end') sendToParser(scan, CST.DOCUMENT);
 };
 
-/** Starts a lexer at the current offset, inside as many brackets as are open there. */
-function* lex(scan: Scan): Generator<{ readonly source: string; readonly type: CST.TokenType | null }> {
+/** Starts a lexer at the current offset. It is primed with one `[` for each bracket that is open there. */
+function* lexFromCurrentOffset(
+  scan: ScanState,
+): Generator<{ readonly source: string; readonly type: CST.TokenType | null }> {
   let bracketsToSkip = scan.flowDepth;
   let isPlainScalar = false;
   for (const source of new Lexer().lex('['.repeat(bracketsToSkip) + scan.text.slice(scan.offset))) {
@@ -147,27 +161,28 @@ function* lex(scan: Scan): Generator<{ readonly source: string; readonly type: C
   }
 }
 
-/** Returns when the text ends, or when a new lexer must take over. */
-const runLexer = (scan: Scan): void => {
+/** Feeds tokens to the parser until the text ends or a new lexer must take over. */
+const runLexer = (scan: ScanState): void => {
   const start = scan.offset;
-  for (const { source, type } of lex(scan)) {
+  for (const { source, type } of lexFromCurrentOffset(scan)) {
     if (type === 'doc-mode') {
-      startDocument(scan);
+      sendDocumentStart(scan);
       continue;
     }
     if (scan.offset > start && needsNewLexer(scan, source, type)) return;
     if (type === 'block-scalar-header' && scan.flowDepth === 0) {
-      sendBlockScalar(scan);
+      sendBlockScalarToParser(scan);
       return;
     }
-    // For kubectl, the dash of `[cat, -]` is a value.
+    // kubectl reads the dash in `[cat, -]` as a string value.
     const isDashValue =
       type === 'seq-item-ind' && scan.flowDepth > 0 && /[,\]}]/.test(scan.text.charAt(scan.offset + 1));
-    refuseAmbiguousToken(scan, source, type);
-    sendToken(scan, source, isDashValue ? 'scalar' : type);
+    rejectAmbiguousToken(scan, source, type);
+    sendTokenToParser(scan, source, isDashValue ? 'scalar' : type);
     if (isDashValue) {
       scan.dashValues += 1;
-      if (scan.dashValues > MAX_DASH_VALUES) refuse(scan, 'too many values are a single `-`. Put them in quotes');
+      if (scan.dashValues > MAX_DASH_VALUES)
+        throwSyntaxError(scan, 'too many values are a single `-`. Put them in quotes');
       return;
     }
   }
@@ -175,7 +190,7 @@ const runLexer = (scan: Scan): void => {
 };
 
 export const parseTokens = (text: string): SyntaxTree => {
-  const scan: Scan = {
+  const scan: ScanState = {
     text,
     parser: new Parser(),
     tokens: [],
@@ -187,6 +202,6 @@ export const parseTokens = (text: string): SyntaxTree => {
     followsPlainScalar: false,
   };
   while (scan.offset < text.length) runLexer(scan);
-  send(scan);
+  sendToParser(scan);
   return { tokens: [...scan.tokens, ...scan.parser.end()], blockScalars: scan.blockScalars };
 };

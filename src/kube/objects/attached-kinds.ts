@@ -1,4 +1,4 @@
-/** Policies that name whom they are for: pods by their labels, or a Service. */
+/** Policy kinds that attach to a workload, either by selecting its pods or by naming its Service. */
 export const ATTACHED_KINDS = [
   'AuthorizationPolicy',
   'PeerAuthentication',
@@ -13,7 +13,7 @@ export const ATTACHED_KINDS = [
   'TargetGroupConfiguration',
   'BackendConfigPolicy',
   'UpstreamSettingsPolicy',
-  // Two of Azure have names of others.
+  // These two Azure kinds are prefixed because their real names collide with kinds in other API groups.
   'AzureHealthCheckPolicy',
   'AzureBackendTLSPolicy',
 ] as const;

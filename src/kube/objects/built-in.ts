@@ -1,11 +1,12 @@
-// Built-in kinds with the types of @kubernetes/client-node, so that a misspelt field does not compile. Custom resources, and
-// manifests that the API server has not validated yet, are read with `fieldsOf`.
+// Types the built-in Kubernetes kinds with @kubernetes/client-node, so that a misspelt field does not compile. Custom
+// resources, and manifests that the API server has not validated yet, are read with `asRecord`.
 import type * as k8s from '@kubernetes/client-node';
 import type { KubeObject } from './objects.ts';
 
 /**
- * A model of the client as it is on the wire, read-only. The client's deserialiser, which we do not use, makes a `Date` of a
- * timestamp and renames `from` to `_from` (@kubernetes/client-node 2.0.1, src/gen/models/ObjectSerializer.ts).
+ * Converts a model type of @kubernetes/client-node to the read-only JSON shape that the API server sends. The models
+ * describe the output of the client's deserialiser, which is not used here: it turns timestamps into `Date` and renames
+ * `from` to `_from` (@kubernetes/client-node 2.0.1, src/gen/models/ObjectSerializer.ts).
  */
 export type Wire<Model> = Model extends Date
   ? string
@@ -15,7 +16,7 @@ export type Wire<Model> = Model extends Date
       ? { readonly [Key in keyof Model as Key extends `_${infer Name}` ? Name : Key]: Wire<Model[Key]> }
       : Model;
 
-interface Models {
+interface ModelsByKind {
   readonly ConfigMap: k8s.V1ConfigMap;
   readonly CronJob: k8s.V1CronJob;
   readonly DaemonSet: k8s.V1DaemonSet;
@@ -42,11 +43,13 @@ interface Models {
   readonly StatefulSet: k8s.V1StatefulSet;
 }
 
-export type BuiltIn<Kind extends keyof Models> = Pick<KubeObject, 'apiVersion' | 'kind' | 'metadata'> &
-  Omit<Wire<Models[Kind]>, 'apiVersion' | 'kind' | 'metadata'>;
+export type BuiltIn<Kind extends keyof ModelsByKind> = Pick<KubeObject, 'apiVersion' | 'kind' | 'metadata'> &
+  Omit<Wire<ModelsByKind[Kind]>, 'apiVersion' | 'kind' | 'metadata'>;
 
-/** An object that the API server has answered with, and so has validated against the schema of its kind. */
-export const asKind = <Kind extends keyof Models>(_kind: Kind, object: KubeObject): BuiltIn<Kind> =>
+/**
+ * Casts an object to the type of its kind. Use it only for objects that the API server returned, and so has validated.
+ */
+export const asKind = <Kind extends keyof ModelsByKind>(_kind: Kind, object: KubeObject): BuiltIn<Kind> =>
   object as unknown as BuiltIn<Kind>;
 
 export type PodTemplate = Wire<k8s.V1PodTemplateSpec>;

@@ -1,35 +1,38 @@
 import { canonical, isFields, listOf } from '../../util/shape.ts';
 
 /**
- * The places in which two values differ, as people write them: `spec.containers[app].env[LEVEL].value`. List elements
- * that carry names are told apart by them, others by their index. Only paths: values may be secrets.
+ * Lists the field paths at which two values differ, such as `spec.containers[app].env[LEVEL].value`. List elements are
+ * identified by name if they have one, and otherwise by index. Values are left out because they may be secrets.
  */
 export const changedPaths = (before: unknown, after: unknown, path: string): readonly string[] => {
   if (canonical(before) === canonical(after)) return [];
   if (isFields(before) && isFields(after)) {
     const names = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort();
-    return names.flatMap((name) => changedPaths(before[name], after[name], member(path, name)));
+    return names.flatMap((name) => changedPaths(before[name], after[name], appendKeyToPath(path, name)));
   }
-  const [olds, news] = [listOf(before), listOf(after)];
+  const [oldItems, newItems] = [listOf(before), listOf(after)];
   if (!Array.isArray(before) || !Array.isArray(after)) return [path];
-  const [oldNames, newNames] = [namesOf(olds), namesOf(news)];
+  const [oldNames, newNames] = [listUniqueElementNames(oldItems), listUniqueElementNames(newItems)];
   if (oldNames !== null && newNames !== null) {
-    const found = [...new Set([...oldNames, ...newNames])].flatMap((name) =>
-      changedPaths(olds[oldNames.indexOf(name)], news[newNames.indexOf(name)], `${path}[${name}]`),
+    const paths = [...new Set([...oldNames, ...newNames])].flatMap((name) =>
+      changedPaths(oldItems[oldNames.indexOf(name)], newItems[newNames.indexOf(name)], `${path}[${name}]`),
     );
-    // The same elements in another order.
-    return found.length === 0 ? [path] : found;
+    // If no element differs, the list was only reordered, so the list itself is reported.
+    return paths.length === 0 ? [path] : paths;
   }
-  return olds.length === news.length
-    ? olds.flatMap((old, index) => changedPaths(old, news[index], `${path}[${index}]`))
+  return oldItems.length === newItems.length
+    ? oldItems.flatMap((oldItem, index) => changedPaths(oldItem, newItems[index], `${path}[${index}]`))
     : [path];
 };
 
-const member = (path: string, name: string): string => (/[./[\]]/.test(name) ? `${path}[${name}]` : `${path}.${name}`);
+const appendKeyToPath = (path: string, name: string): string =>
+  /[./[\]]/.test(name) ? `${path}[${name}]` : `${path}.${name}`;
 
-/** Of a list whose elements all have a name of their own; null otherwise. */
-const namesOf = (list: readonly unknown[]): readonly string[] | null => {
-  const names = list.map((one) => (isFields(one) && typeof one['name'] === 'string' ? one['name'] : null));
-  const known = names.filter((name) => name !== null);
-  return known.length === list.length && new Set(known).size === list.length ? known : null;
+/** Returns the `name` of each list element, or null unless every element has a unique name. */
+const listUniqueElementNames = (list: readonly unknown[]): readonly string[] | null => {
+  const names = list.map((element) =>
+    isFields(element) && typeof element['name'] === 'string' ? element['name'] : null,
+  );
+  const presentNames = names.filter((name) => name !== null);
+  return presentNames.length === list.length && new Set(presentNames).size === list.length ? presentNames : null;
 };

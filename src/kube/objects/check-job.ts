@@ -24,60 +24,78 @@ export const CHECK_JOB_PERMISSION: Permission = {
   why: 'run the Jobs in `checks`',
 };
 
-/** A Job's name is a label of its pods. */
-const NAME_LIMIT = 63;
-/** The rollout gives up first: at its deadline the Job's pods go, and with them what they waited for. */
-const RESERVE_SECONDS = 60;
-/** What the API server gives one Job for itself, and `kubectl get -o yaml` keeps. */
-const GENERATED = /^(?:batch\.kubernetes\.io\/)?(?:controller-uid|job-name)$/;
+/** A Job's name becomes a label value on its pods, so it is limited to 63 characters. */
+const MAX_JOB_NAME_LENGTH = 63;
+/**
+ * The Job's deadline is this much later than the check's timeout, so that the rollout times out first. At the deadline
+ * Kubernetes deletes the Job's pods, whose status shows why they were stuck.
+ */
+const DEADLINE_MARGIN_SECONDS = 60;
+/**
+ * Matches the labels that the API server generates for each Job. A manifest exported with `kubectl get -o yaml` still
+ * has them.
+ */
+const GENERATED_JOB_LABEL = /^(?:batch\.kubernetes\.io\/)?(?:controller-uid|job-name)$/;
 
 /**
- * The same test has the same name, whichever run asks for it. It does not begin with the Deployment's, by which queries
- * select its pods.
+ * The name of a check's Job is deterministic, so a run that takes over finds the same Job. The name does not start with
+ * the Deployment's name, because metric queries select pods by that prefix.
  */
 export const checkJobRef = ({ namespace, deployment, rolloutId }: Target, file: string, step: number): ObjectRef => {
   const name = `canary-check-${deployment.replaceAll('.', '-')}-${shortHash(`${rolloutId} ${file}`)}-${step + 1}`;
-  return objectRef(JOB, namespace, fitName(name, NAME_LIMIT));
+  return objectRef(JOB, namespace, fitName(name, MAX_JOB_NAME_LENGTH));
 };
 
 export const podsOfJob = ({ namespace, name }: ObjectRef): ListRef => listRef(POD, namespace, `job-name=${name}`);
 
-/** Within texts only: no value can add a field. */
-const filled = (manifest: Json, values: ReadonlyMap<string, string>): Fields =>
+/**
+ * Replaces `{{name}}` placeholders inside string values only, so that a value cannot inject a field into the manifest.
+ */
+const fillPlaceholders = (manifest: Json, values: ReadonlyMap<string, string>): Fields =>
   JSON.parse(
     JSON.stringify(manifest),
     (_key, value: unknown) =>
-      textOf(value)?.replace(/\{\{([a-z-]+)\}\}/g, (all, name: string) => values.get(name) ?? all) ?? value,
+      textOf(value)?.replace(/\{\{([a-z-]+)\}\}/g, (placeholder, name: string) => values.get(name) ?? placeholder) ??
+      value,
   );
 
-const metadataOf = ({ metadata }: Fields): { readonly labels: Fields; readonly annotations: Fields } => {
+const readReusableMetadata = ({ metadata }: Fields): { readonly labels: Fields; readonly annotations: Fields } => {
   const { labels, annotations } = fieldsOf(metadata);
-  const own = Object.entries(fieldsOf(labels)).filter(([key]) => !GENERATED.test(key));
-  return { labels: Object.fromEntries(own), annotations: fieldsOf(annotations) };
+  const userLabels = Object.entries(fieldsOf(labels)).filter(([key]) => !GENERATED_JOB_LABEL.test(key));
+  return { labels: Object.fromEntries(userLabels), annotations: fieldsOf(annotations) };
 };
 
-/** A time to live could take the Job away before anybody has read its end. */
-const specOf = (
+/**
+ * Drops `ttlSecondsAfterFinished`, because Kubernetes could otherwise delete the Job before its result has been read.
+ */
+const buildJobSpec = (
   { ttlSecondsAfterFinished: _ttl, selector: _selector, manualSelector: _manual, ...spec }: Fields,
-  seconds: number,
+  maxDeadlineSeconds: number,
 ): Fields => {
   const template = fieldsOf(spec['template']);
-  const own = spec['activeDeadlineSeconds'];
+  const userDeadline = spec['activeDeadlineSeconds'];
   return {
-    // Kubernetes would try a failed test six more times.
+    // With the default `backoffLimit`, Kubernetes would retry a failed test six times.
     ...(spec['backoffLimitPerIndex'] === undefined && { backoffLimit: 0 }),
     ...spec,
-    activeDeadlineSeconds: typeof own === 'number' ? Math.min(own, seconds) : seconds,
-    template: { metadata: metadataOf(template), spec: { restartPolicy: 'Never', ...fieldsOf(template['spec']) } },
+    activeDeadlineSeconds:
+      typeof userDeadline === 'number' ? Math.min(userDeadline, maxDeadlineSeconds) : maxDeadlineSeconds,
+    template: {
+      metadata: readReusableMetadata(template),
+      spec: { restartPolicy: 'Never', ...fieldsOf(template['spec']) },
+    },
   };
 };
 
 export interface JobOrder {
   readonly target: Target;
   readonly step: number;
-  /** Of its placeholders. */
+  /** The values for the `{{name}}` placeholders in the Job manifest. */
   readonly values: Readonly<Record<string, string>>;
-  /** The UID of the state ConfigMap, which owns the Job, so that ending the rollout deletes it. null in a dry run. */
+  /**
+   * The UID of the state ConfigMap, which owns the Job so that the Job is deleted when the rollout ends. Null in a dry
+   * run.
+   */
   readonly stateUid: string | null;
 }
 
@@ -86,8 +104,8 @@ export const checkJobCreation = (
   { target, step, values, stateUid }: JobOrder,
 ): Request => {
   const ref = checkJobRef(target, file, step);
-  const given = filled(manifest, new Map(Object.entries(values)));
-  const { labels, annotations } = metadataOf(given);
+  const filledManifest = fillPlaceholders(manifest, new Map(Object.entries(values)));
+  const { labels, annotations } = readReusableMetadata(filledManifest);
   const owner = {
     apiVersion: CONFIG_MAP.apiVersion,
     kind: CONFIG_MAP.kind,
@@ -104,12 +122,12 @@ export const checkJobCreation = (
       annotations: { ...annotations, ...target.annotations },
       ownerReferences: stateUid === null ? [] : [owner],
     },
-    spec: specOf(fieldsOf(given['spec']), Math.ceil(withinMs / 1000) + RESERVE_SECONDS),
+    spec: buildJobSpec(fieldsOf(filledManifest['spec']), Math.ceil(withinMs / 1000) + DEADLINE_MARGIN_SECONDS),
   };
   return { verb: 'create', ref, contentType: 'application/json', body: JSON.parse(JSON.stringify(job)) };
 };
 
-/** A Job's pods are orphaned unless it is said otherwise. */
+/** Sets `propagationPolicy`, because deleting a Job orphans its pods by default. */
 export const checkJobRemoval = (ref: ObjectRef, job: KubeObject): Request => ({
   verb: 'delete',
   ref,

@@ -1,7 +1,9 @@
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import type { KubeObject } from './objects.ts';
 
-/** The condition of that type in a status, or in the part of one that has `conditions`. null: it is not there. */
+/**
+ * Finds the condition of this type in a status, or in any object that has `conditions`. Returns null if it is missing.
+ */
 export const conditionOf = (status: unknown, type: string): Fields | null =>
   listOf(fieldsOf(status)['conditions'])
     .map(fieldsOf)
@@ -9,10 +11,10 @@ export const conditionOf = (status: unknown, type: string): Fields | null =>
 
 export const isTrue = (condition: Fields | null): boolean => condition?.['status'] === 'True';
 
-/** Of a pod or a node. */
+/** True if a pod or a node has the condition `Ready`. */
 export const isReady = (object: KubeObject): boolean => isTrue(conditionOf(object['status'], 'Ready'));
 
-/** `Reason: message` of a condition or a container state; '' if it has neither. */
+/** Formats a condition or a container state as `Reason: message`. Returns an empty string if it has neither. */
 export const reasonAndMessage = (
-  of: { readonly reason?: unknown; readonly message?: unknown } | null | undefined,
-): string => [textOf(of?.reason), textOf(of?.message)].filter(Boolean).join(': ');
+  source: { readonly reason?: unknown; readonly message?: unknown } | null | undefined,
+): string => [textOf(source?.reason), textOf(source?.message)].filter(Boolean).join(': ');

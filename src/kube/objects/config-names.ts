@@ -1,4 +1,4 @@
-// The ConfigMaps and Secrets that a pod spec names, optional ones included.
+// Lists and renames the ConfigMaps and Secrets that a pod spec references, including optional ones.
 import { type Fields, isFields } from '../../util/shape.ts';
 
 export interface ConfigName {
@@ -6,8 +6,11 @@ export interface ConfigName {
   readonly name: string;
 }
 
-/** By the key that holds a reference: in `env`, `envFrom`, volumes and projected volumes. */
-const KINDS: ReadonlyMap<string, ConfigName['kind']> = new Map([
+/**
+ * Maps each pod spec key that holds a reference to the kind that it references. The keys occur in `env`, `envFrom`,
+ * volumes and projected volumes.
+ */
+const KIND_BY_REFERENCE_KEY: ReadonlyMap<string, ConfigName['kind']> = new Map([
   ['configMap', 'ConfigMap'],
   ['configMapRef', 'ConfigMap'],
   ['configMapKeyRef', 'ConfigMap'],
@@ -18,32 +21,35 @@ const KINDS: ReadonlyMap<string, ConfigName['kind']> = new Map([
   ['imagePullSecrets', 'Secret'],
 ]);
 
-const mapNames = (value: unknown, rename: (config: ConfigName) => string, kind?: ConfigName['kind']): unknown => {
-  if (Array.isArray(value)) return value.map((item) => mapNames(item, rename, kind));
+const mapConfigNames = (value: unknown, rename: (config: ConfigName) => string, kind?: ConfigName['kind']): unknown => {
+  if (Array.isArray(value)) return value.map((item) => mapConfigNames(item, rename, kind));
   if (!isFields(value)) return value;
   const entries = Object.entries(value).map(([key, child]) =>
     kind !== undefined && (key === 'name' || key === 'secretName') && typeof child === 'string'
       ? [key, rename({ kind, name: child })]
-      : [key, mapNames(child, rename, KINDS.get(key))],
+      : [key, mapConfigNames(child, rename, KIND_BY_REFERENCE_KEY.get(key))],
   );
   return Object.fromEntries(entries);
 };
 
-export const isSameConfig = (one: ConfigName, other: { readonly kind: string; readonly name: string }): boolean =>
-  one.kind === other.kind && one.name === other.name;
+export const isSameConfig = (config: ConfigName, other: { readonly kind: string; readonly name: string }): boolean =>
+  config.kind === other.kind && config.name === other.name;
 
 export const configNamesOf = (podSpec: Fields): readonly ConfigName[] => {
-  const found: ConfigName[] = [];
-  mapNames(podSpec, (config) => {
-    found.push(config);
+  const configs: ConfigName[] = [];
+  mapConfigNames(podSpec, (config) => {
+    configs.push(config);
     return config.name;
   });
-  return found;
+  return configs;
 };
 
-/** The pod spec reads each copy instead of its original. */
+/** Returns the pod spec with each reference to a copied ConfigMap or Secret pointing at the copy. */
 export const withConfigCopies = (
   podSpec: Fields,
   copies: readonly (ConfigName & { readonly copy: string })[] = [],
 ): Fields =>
-  mapNames(podSpec, (config) => copies.find((one) => isSameConfig(one, config))?.copy ?? config.name) as Fields;
+  mapConfigNames(
+    podSpec,
+    (config) => copies.find((candidate) => isSameConfig(candidate, config))?.copy ?? config.name,
+  ) as Fields;

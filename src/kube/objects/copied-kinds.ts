@@ -1,9 +1,13 @@
 import { COPIED_KINDS, type CopiedKind } from '../../rollout/model/spec.ts';
 import { groupOf, type Permission, type ResourceKind } from './objects.ts';
 
-const type = (apiVersion: string, kind: string, plural: string): ResourceKind => ({ apiVersion, kind, plural });
+const createResourceKind = (apiVersion: string, kind: string, plural: string): ResourceKind => ({
+  apiVersion,
+  kind,
+  plural,
+});
 
-/** Where the kinds live that `copy` takes. */
+/** The API version and plural of each kind that the `copy` input accepts. */
 export const COPIED: Readonly<Record<CopiedKind, ResourceKind>> = {
   NetworkPolicy: { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', plural: 'networkpolicies' },
   PodDisruptionBudget: { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', plural: 'poddisruptionbudgets' },
@@ -11,28 +15,45 @@ export const COPIED: Readonly<Record<CopiedKind, ResourceKind>> = {
   DestinationRule: { apiVersion: 'networking.istio.io/v1', kind: 'DestinationRule', plural: 'destinationrules' },
   ApisixUpstream: { apiVersion: 'apisix.apache.org/v2', kind: 'ApisixUpstream', plural: 'apisixupstreams' },
   PodMonitor: { apiVersion: 'monitoring.coreos.com/v1', kind: 'PodMonitor', plural: 'podmonitors' },
-  PodMonitoring: type('monitoring.googleapis.com/v1', 'PodMonitoring', 'podmonitorings'),
-  // They select as ServiceMonitor and PodMonitor do: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/1439
-  VMServiceScrape: type('operator.victoriametrics.com/v1beta1', 'VMServiceScrape', 'vmservicescrapes'),
-  VMPodScrape: type('operator.victoriametrics.com/v1beta1', 'VMPodScrape', 'vmpodscrapes'),
-  AuthorizationPolicy: type('security.istio.io/v1', 'AuthorizationPolicy', 'authorizationpolicies'),
-  PeerAuthentication: type('security.istio.io/v1', 'PeerAuthentication', 'peerauthentications'),
-  RequestAuthentication: type('security.istio.io/v1', 'RequestAuthentication', 'requestauthentications'),
-  Sidecar: type('networking.istio.io/v1', 'Sidecar', 'sidecars'),
-  EnvoyFilter: type('networking.istio.io/v1alpha3', 'EnvoyFilter', 'envoyfilters'),
-  CiliumNetworkPolicy: type('cilium.io/v2', 'CiliumNetworkPolicy', 'ciliumnetworkpolicies'),
-  BackendTLSPolicy: type('gateway.networking.k8s.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
-  HealthCheckPolicy: type('networking.gke.io/v1', 'HealthCheckPolicy', 'healthcheckpolicies'),
-  GCPBackendPolicy: type('networking.gke.io/v1', 'GCPBackendPolicy', 'gcpbackendpolicies'),
-  TargetGroupPolicy: type('application-networking.k8s.aws/v1alpha1', 'TargetGroupPolicy', 'targetgrouppolicies'),
-  TargetGroupConfiguration: type('gateway.k8s.aws/v1beta1', 'TargetGroupConfiguration', 'targetgroupconfigurations'),
-  BackendConfigPolicy: type('gateway.kgateway.dev/v1alpha1', 'BackendConfigPolicy', 'backendconfigpolicies'),
-  UpstreamSettingsPolicy: type('gateway.nginx.org/v1alpha1', 'UpstreamSettingsPolicy', 'upstreamsettingspolicies'),
-  AzureHealthCheckPolicy: type('alb.networking.azure.io/v1', 'HealthCheckPolicy', 'healthcheckpolicies'),
-  AzureBackendTLSPolicy: type('alb.networking.azure.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
+  PodMonitoring: createResourceKind('monitoring.googleapis.com/v1', 'PodMonitoring', 'podmonitorings'),
+  // VMServiceScrape and VMPodScrape select their targets like ServiceMonitor and PodMonitor:
+  // https://github.com/VictoriaMetrics/VictoriaMetrics/issues/1439
+  VMServiceScrape: createResourceKind('operator.victoriametrics.com/v1beta1', 'VMServiceScrape', 'vmservicescrapes'),
+  VMPodScrape: createResourceKind('operator.victoriametrics.com/v1beta1', 'VMPodScrape', 'vmpodscrapes'),
+  AuthorizationPolicy: createResourceKind('security.istio.io/v1', 'AuthorizationPolicy', 'authorizationpolicies'),
+  PeerAuthentication: createResourceKind('security.istio.io/v1', 'PeerAuthentication', 'peerauthentications'),
+  RequestAuthentication: createResourceKind('security.istio.io/v1', 'RequestAuthentication', 'requestauthentications'),
+  Sidecar: createResourceKind('networking.istio.io/v1', 'Sidecar', 'sidecars'),
+  EnvoyFilter: createResourceKind('networking.istio.io/v1alpha3', 'EnvoyFilter', 'envoyfilters'),
+  CiliumNetworkPolicy: createResourceKind('cilium.io/v2', 'CiliumNetworkPolicy', 'ciliumnetworkpolicies'),
+  BackendTLSPolicy: createResourceKind('gateway.networking.k8s.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
+  HealthCheckPolicy: createResourceKind('networking.gke.io/v1', 'HealthCheckPolicy', 'healthcheckpolicies'),
+  GCPBackendPolicy: createResourceKind('networking.gke.io/v1', 'GCPBackendPolicy', 'gcpbackendpolicies'),
+  TargetGroupPolicy: createResourceKind(
+    'application-networking.k8s.aws/v1alpha1',
+    'TargetGroupPolicy',
+    'targetgrouppolicies',
+  ),
+  TargetGroupConfiguration: createResourceKind(
+    'gateway.k8s.aws/v1beta1',
+    'TargetGroupConfiguration',
+    'targetgroupconfigurations',
+  ),
+  BackendConfigPolicy: createResourceKind(
+    'gateway.kgateway.dev/v1alpha1',
+    'BackendConfigPolicy',
+    'backendconfigpolicies',
+  ),
+  UpstreamSettingsPolicy: createResourceKind(
+    'gateway.nginx.org/v1alpha1',
+    'UpstreamSettingsPolicy',
+    'upstreamsettingspolicies',
+  ),
+  AzureHealthCheckPolicy: createResourceKind('alb.networking.azure.io/v1', 'HealthCheckPolicy', 'healthcheckpolicies'),
+  AzureBackendTLSPolicy: createResourceKind('alb.networking.azure.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
 };
 
-/** Those that have pods scraped. */
+/** The copyable kinds that configure metrics scraping for pods. */
 export const MONITOR_KINDS: readonly CopiedKind[] = [
   'ServiceMonitor',
   'PodMonitor',
@@ -41,11 +62,16 @@ export const MONITOR_KINDS: readonly CopiedKind[] = [
   'VMPodScrape',
 ];
 
-/** Which of them a resource is; its version does not matter. null: none is copied. */
-export const copiedKindOf = (of: Pick<ResourceKind, 'apiVersion' | 'kind'>): CopiedKind | null =>
-  COPIED_KINDS.find((one) => COPIED[one].kind === of.kind && groupOf(COPIED[one]) === groupOf(of)) ?? null;
+/**
+ * Finds the copyable kind with this resource's kind and API group, ignoring the version. Returns null if the resource
+ * cannot be copied.
+ */
+export const copiedKindOf = (resource: Pick<ResourceKind, 'apiVersion' | 'kind'>): CopiedKind | null =>
+  COPIED_KINDS.find(
+    (copiedKind) => COPIED[copiedKind].kind === resource.kind && groupOf(COPIED[copiedKind]) === groupOf(resource),
+  ) ?? null;
 
-/** Needed when these kinds are asked for: their copies are made, marked and removed. */
+/** Lists the RBAC permissions needed to create, label and delete the canary's copies of these kinds. */
 export const copyPermissions = (kinds: readonly CopiedKind[]): readonly Permission[] =>
   kinds.map((kind) => ({
     group: groupOf(COPIED[kind]),

@@ -1,4 +1,4 @@
-// Routes that are kept in another namespace than their Service, usually the gateway's.
+// Some routes can live in a different namespace than their Service, usually the gateway's namespace.
 import { groupOf, type ResourceKind } from './objects.ts';
 
 export const GATEWAY_API = 'gateway.networking.k8s.io';

@@ -1,45 +1,49 @@
-// A chart can render a secret into a plain `env` value or a probe's header, so the saved state of a whole release has digests in their place.
+// A Helm chart can render a secret into a plain `env` value or a probe's header. The saved state of an application
+// release therefore stores digests instead of these values.
 import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { MARK_PREFIX, shortHash } from './fencing-tokens.ts';
 
-const PREFIX = `${MARK_PREFIX}env-digest:`;
+const DIGEST_PREFIX = `${MARK_PREFIX}env-digest:`;
 
-const mapValues = (template: Fields, map: (value: string) => string): Fields => {
+const mapEnvAndHeaderValues = (template: Fields, mapValue: (value: string) => string): Fields => {
   const spec = fieldsOf(template['spec']);
-  const mapVariable = (variable: Fields): Fields => {
+  const mapEnvVariable = (variable: Fields): Fields => {
     const value = textOf(variable['value']);
-    // Reloader's restart markers are recognised by their values, which are hashes.
+    // Reloader's restart variables are left unchanged, because they are recognised by their values, which are already
+    // hashes.
     return value === null || String(variable['name']).startsWith('STAKATER_')
       ? variable
-      : { ...variable, value: map(value) };
+      : { ...variable, value: mapValue(value) };
   };
-  // Probes and lifecycle hooks have their headers at different depths, in the shape of `env`.
-  const mapContainer = (fields: Fields): Fields =>
+  // Probes and lifecycle hooks nest `httpHeaders` at different depths. Headers have the same name and value shape as
+  // `env`.
+  const mapContainerValues = (fields: Fields): Fields =>
     Object.fromEntries(
       Object.entries(fields).map(([key, value]) => {
         if ((key === 'env' || key === 'httpHeaders') && Array.isArray(value))
-          return [key, value.map(fieldsOf).map(mapVariable)];
-        return [key, isFields(value) ? mapContainer(value) : value];
+          return [key, value.map(fieldsOf).map(mapEnvVariable)];
+        return [key, isFields(value) ? mapContainerValues(value) : value];
       }),
     );
-  const lists = ['containers', 'initContainers'].filter((list) => list in spec);
-  const mapped = lists.map((list) => [list, listOf(spec[list]).map(fieldsOf).map(mapContainer)]);
-  return { ...template, spec: { ...spec, ...Object.fromEntries(mapped) } };
+  const listKeys = ['containers', 'initContainers'].filter((listKey) => listKey in spec);
+  const mappedLists = listKeys.map((listKey) => [listKey, listOf(spec[listKey]).map(fieldsOf).map(mapContainerValues)]);
+  return { ...template, spec: { ...spec, ...Object.fromEntries(mappedLists) } };
 };
 
-const digestOf = (value: string): string => (value.startsWith(PREFIX) ? value : `${PREFIX}${shortHash(value)}`);
+const toEnvDigest = (value: string): string =>
+  value.startsWith(DIGEST_PREFIX) ? value : `${DIGEST_PREFIX}${shortHash(value)}`;
 
-export const withEnvDigests = (template: Fields): Fields => mapValues(template, digestOf);
+export const withEnvDigests = (template: Fields): Fields => mapEnvAndHeaderValues(template, toEnvDigest);
 
-export const hasEnvDigests = (value: unknown): boolean => JSON.stringify(value).includes(PREFIX);
+export const hasEnvDigests = (value: unknown): boolean => JSON.stringify(value).includes(DIGEST_PREFIX);
 
-/** Replaces each digest whose value one of the other pod templates has. */
-export const withEnvValues = (template: Fields, others: readonly Fields[]): Fields => {
-  const values = new Map<string, string>();
-  for (const other of others)
-    mapValues(other, (value) => {
-      values.set(digestOf(value), value);
+/** Restores the real value behind each digest, if one of the other pod templates contains that value. */
+export const withEnvValues = (template: Fields, otherTemplates: readonly Fields[]): Fields => {
+  const valuesByDigest = new Map<string, string>();
+  for (const otherTemplate of otherTemplates)
+    mapEnvAndHeaderValues(otherTemplate, (value) => {
+      valuesByDigest.set(toEnvDigest(value), value);
       return value;
     });
-  return mapValues(template, (value) => values.get(value) ?? value);
+  return mapEnvAndHeaderValues(template, (value) => valuesByDigest.get(value) ?? value);
 };

@@ -2,14 +2,19 @@ import { createHash } from 'node:crypto';
 import type { KubeObject } from './objects.ts';
 
 /**
- * The two fencing marks. Their names end in a hash of namespace/deployment so that two rollouts can share a
- * route. On a Deployment they are labels: its controller copies annotations to ReplicaSets, where they would stay, and
- * `rollout undo` would revive them.
+ * The two fencing tokens that a rollout writes on the objects it changes. Their keys end in a hash of
+ * namespace/deployment, so that two rollouts can share a route.
+ *
+ * On a Deployment the tokens are labels. The Deployment controller copies annotations to ReplicaSets, where they would
+ * remain, and `kubectl rollout undo` would bring them back.
  */
 export interface Guard {
-  /** Changes with every takeover: forward patches test it. */
+  /**
+   * The token of the run that holds the lock. It changes with every takeover, and patches that advance the rollout test
+   * it.
+   */
   readonly holder: FencingToken;
-  /** The rollout's id, which never changes. The rollback patch tests it. */
+  /** The token that the rollback patch tests. Its value is the rollout's id, which never changes. */
   readonly wayBack: FencingToken;
 }
 
@@ -22,24 +27,24 @@ export const MARK_PREFIX = 'canary-rollout.github.io/';
 
 export const shortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 10);
 
-export const guardOf = (namespace: string, deployment: string, token: string, rolloutId: string): Guard => {
+export const guardOf = (namespace: string, deployment: string, holderToken: string, rolloutId: string): Guard => {
   const hash = shortHash(`${namespace}/${deployment}`);
   return {
-    holder: { key: `${MARK_PREFIX}holder-${hash}`, value: token },
+    holder: { key: `${MARK_PREFIX}holder-${hash}`, value: holderToken },
     wayBack: { key: `${MARK_PREFIX}way-back-${hash}`, value: rolloutId },
   };
 };
 
-/** Where marks live on this kind of object. */
+/** Returns the metadata field that holds the fencing tokens on this kind of object. */
 export const markField = (kind: string): 'labels' | 'annotations' => (kind === 'Deployment' ? 'labels' : 'annotations');
 
-export const markOn = (object: KubeObject, mark: FencingToken): string | null =>
-  object.metadata[markField(object.kind)]?.[mark.key] ?? null;
+export const markOn = (object: KubeObject, token: FencingToken): string | null =>
+  object.metadata[markField(object.kind)]?.[token.key] ?? null;
 
-/** JSON Pointer of a mark; `/` and `~` escaped by RFC 6901. */
-export const markPath = (kind: string, mark: FencingToken): string =>
-  `/metadata/${markField(kind)}/${mark.key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
+/** Builds the JSON Pointer to a fencing token, with `/` and `~` escaped as RFC 6901 requires. */
+export const markPath = (kind: string, token: FencingToken): string =>
+  `/metadata/${markField(kind)}/${token.key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
 
-/** A name that fits: cut, and made unique by a hash of the whole. */
-export const fitName = (name: string, limit: number): string =>
-  name.length <= limit ? name : `${name.slice(0, limit - 11).replace(/[^a-zA-Z0-9]+$/, '')}-${shortHash(name)}`;
+/** Truncates a name that is too long, and appends a hash of the full name to keep it unique. */
+export const fitName = (name: string, maxLength: number): string =>
+  name.length <= maxLength ? name : `${name.slice(0, maxLength - 11).replace(/[^a-zA-Z0-9]+$/, '')}-${shortHash(name)}`;

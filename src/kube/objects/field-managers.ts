@@ -1,15 +1,15 @@
 import { type Fields, fieldsOf, isFields } from '../../util/shape.ts';
 import type { KubeObject } from './objects.ts';
 
-/** The field manager of every write of ours. */
+/** The field manager name that Canary Rollout sends with its writes. */
 export const OUR_MANAGER = 'canary-rollout';
 
-/** Distinguishes our object from one that someone else created from the same file. */
+/** Distinguishes an object that Canary Rollout wrote from one that another tool created from the same manifest. */
 export const isWrittenByUs = ({ metadata: { managedFields = [] } }: KubeObject): boolean =>
   managedFields.some(({ manager }) => manager === OUR_MANAGER);
 
-/** Tools by the field managers under which they write, as they name themselves. */
-const TOOLS: readonly (readonly [pattern: RegExp, tool: string])[] = [
+/** Maps well-known field manager names to the product names of their tools. */
+const TOOLS_BY_FIELD_MANAGER: readonly (readonly [pattern: RegExp, tool: string])[] = [
   [/^argocd-/, 'Argo CD'],
   [/^(kustomize-controller|helm-controller|flux)$/, 'Flux'],
   [/^kubectl(-|$)/, 'kubectl'],
@@ -21,34 +21,45 @@ const TOOLS: readonly (readonly [pattern: RegExp, tool: string])[] = [
   [/^rollouts-controller$/, 'Argo Rollouts'],
 ];
 
-const NAME_LIMIT = 60;
+const MAX_TOOL_NAME_LENGTH = 60;
 
-/** A tool's name for its field manager, or the manager's: hostile text, made one short line. */
+/**
+ * Returns the name of the tool behind a field manager. An unknown manager name is untrusted text, so it is cut to one
+ * short line.
+ */
 export const toolNamed = (manager: string): string => {
-  const tool = TOOLS.find(([pattern]) => pattern.test(manager))?.[1];
+  const tool = TOOLS_BY_FIELD_MANAGER.find(([pattern]) => pattern.test(manager))?.[1];
   const name = manager.replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, ' ').trim();
-  return tool ?? (name.length <= NAME_LIMIT ? name : `${name.slice(0, NAME_LIMIT - 1)}…`);
+  return tool ?? (name.length <= MAX_TOOL_NAME_LENGTH ? name : `${name.slice(0, MAX_TOOL_NAME_LENGTH - 1)}…`);
 };
 
-/** Steps into `fieldsV1`: `f:spec`, `f:containers`, `k:{"name":"app"}`. */
+/**
+ * A path into the `fieldsV1` of `managedFields`, with segments such as `f:spec`, `f:containers` and `k:{"name":"app"}`.
+ */
 export type FieldPath = readonly string[];
 
-/** `spec.rules[0].backendRefs[].weight` → `f:spec`, `f:rules`: managedFields do not go into lists that are replaced whole. */
+/**
+ * Converts `spec.rules[0].backendRefs[].weight` to `f:spec`, `f:rules`. The path stops at the first list, because
+ * `managedFields` does not descend into atomic lists.
+ */
 export const pathOf = (field: string): FieldPath => (field.split('[')[0] ?? '').split('.').map((name) => `f:${name}`);
 
-/** https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management: an empty set owns the field whole. */
-const owns = (fields: Fields, path: FieldPath): boolean => {
+/**
+ * In `managedFields`, an empty set means that the manager owns the whole field:
+ * https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
+ */
+const ownsFieldPath = (fields: Fields, path: FieldPath): boolean => {
   const [first, ...rest] = path;
   if (first === undefined) return true;
-  const inner = fields[first];
-  if (!isFields(inner)) return false;
-  return Object.keys(inner).length === 0 || owns(inner, rest);
+  const childFields = fields[first];
+  if (!isFields(childFields)) return false;
+  return Object.keys(childFields).length === 0 || ownsFieldPath(childFields, rest);
 };
 
 export interface Writer {
-  /** As the object has it: hostile text. */
+  /** The field manager's name as it appears in the object. This is untrusted text. */
   readonly manager: string;
-  /** Epoch ms, in whole seconds; 0 if unknown. */
+  /** The time of the manager's last write in epoch milliseconds, with a precision of one second. 0 if unknown. */
   readonly at: number;
 }
 
@@ -56,10 +67,10 @@ export interface Entry extends Writer {
   readonly owns: (path: FieldPath) => boolean;
 }
 
-/** The writers of an object, each with what it owns now. */
+/** Lists an object's field managers, each with a function that tests whether it currently owns a field. */
 export const entriesOf = (object: KubeObject): readonly Entry[] =>
   (object.metadata.managedFields ?? []).map(({ manager = '', time = '', fieldsV1 }) => ({
     manager,
     at: Date.parse(time) || 0,
-    owns: (path) => owns(fieldsOf(fieldsV1), path),
+    owns: (path) => ownsFieldPath(fieldsOf(fieldsV1), path),
   }));

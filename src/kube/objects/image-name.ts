@@ -1,33 +1,38 @@
-const HUB = 'docker.io';
+const DOCKER_HUB_HOST = 'docker.io';
 
 /**
- * What a reference means, whichever way it is written: `nginx` is `docker.io/library/nginx:latest`, and beside a digest a
- * tag says nothing. The rules are those of ParseDockerRef in github.com/distribution/reference v0.6.0, normalize.go.
+ * Expands an image reference to its canonical form: `nginx` becomes `docker.io/library/nginx:latest`. If there is a
+ * digest, the tag is dropped. The rules follow ParseDockerRef in github.com/distribution/reference v0.6.0,
+ * normalize.go.
  */
 export const wholeName = (image: string): string => {
   const [name = '', digest] = image.split('@', 2);
-  const slash = name.indexOf('/');
-  const first = name.slice(0, Math.max(0, slash));
-  const isHost = first === 'localhost' || /[.:]/.test(first) || first !== first.toLowerCase();
-  const host = !isHost || first === 'index.docker.io' ? HUB : first;
-  const rest = isHost ? name.slice(slash + 1) : name;
-  const path = host === HUB && !rest.includes('/') ? `library/${rest}` : rest;
+  const slashIndex = name.indexOf('/');
+  const firstSegment = name.slice(0, Math.max(0, slashIndex));
+  const isHost =
+    firstSegment === 'localhost' || /[.:]/.test(firstSegment) || firstSegment !== firstSegment.toLowerCase();
+  const host = !isHost || firstSegment === 'index.docker.io' ? DOCKER_HUB_HOST : firstSegment;
+  const rest = isHost ? name.slice(slashIndex + 1) : name;
+  const path = host === DOCKER_HUB_HOST && !rest.includes('/') ? `library/${rest}` : rest;
   const tag = /:[^/:]*$/.exec(path)?.[0] ?? '';
   const repository = `${host}/${path.slice(0, path.length - tag.length)}`;
   return digest === undefined ? `${repository}${tag === '' ? ':latest' : tag}` : `${repository}@${digest}`;
 };
 
-/** By habit these are pushed again for each build, so that their name does not tell one. */
-const MOVING = /:(latest|main|master|develop|dev|edge|nightly|stable|staging|prod|production)$/;
+/** Matches tags that are conventionally pushed again for every build, and so do not identify one build. */
+const MOVING_TAG = /:(latest|main|master|develop|dev|edge|nightly|stable|staging|prod|production)$/;
 
-/** Whether the image goes by a tag that usually moves, or by none. */
-export const isMoving = (image: string): boolean => MOVING.test(wholeName(image));
+/** True if the image has a tag that usually moves, such as `latest`, or has neither a tag nor a digest. */
+export const isMoving = (image: string): boolean => MOVING_TAG.test(wholeName(image));
 
 export const withoutDigest = (image: string): string => image.replace(/@.*/, '');
 
-/** Without tag and digest. */
+/** Returns the image's registry and repository, without the tag and digest. */
 export const repositoryOf = (image: string): string => wholeName(image).replace(/(@|:[^:/]*$).*/, '');
 
-/** Whether two references name the same image: others (charts, webhooks) may spell it in their own way. */
-export const isSameImage = (one: string | undefined, other: string | undefined): boolean =>
-  one === other || (one !== undefined && other !== undefined && wholeName(one) === wholeName(other));
+/**
+ * Compares two image references after normalising them, because charts and admission webhooks may spell the same image
+ * differently.
+ */
+export const isSameImage = (a: string | undefined, b: string | undefined): boolean =>
+  a === b || (a !== undefined && b !== undefined && wholeName(a) === wholeName(b));

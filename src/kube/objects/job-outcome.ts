@@ -5,20 +5,23 @@ import { conditionOf, isTrue, reasonAndMessage } from './conditions.ts';
 import type { KubeObject } from './objects.ts';
 import { containerStatusesOf, entriesOf, phaseOf, podSpecOf } from './pods.ts';
 
-const LONGEST = 300;
-/** Waiting reasons of a pod that is on its way. */
-const STARTING: readonly unknown[] = ['ContainerCreating', 'PodInitializing'];
-/** Reasons that waiting does not fix. */
-const HOPELESS: readonly unknown[] = ['InvalidImageName', 'ErrImageNeverPull'];
+const MAX_REASON_LENGTH = 300;
+/** Container waiting reasons that are normal while a pod starts. */
+const STARTING_REASONS: readonly unknown[] = ['ContainerCreating', 'PodInitializing'];
+/** Container waiting reasons that never resolve without a change to the pod. */
+const PERMANENT_WAITING_REASONS: readonly unknown[] = ['InvalidImageName', 'ErrImageNeverPull'];
 
-const outcome = (state: JobOutcome['state'], why: string | null = null): JobOutcome => ({
+const createJobOutcome = (state: JobOutcome['state'], why: string | null = null): JobOutcome => ({
   kind: 'job',
   state,
-  why: why?.replace(/[\s\p{C}]+/gu, ' ').slice(0, LONGEST) ?? null,
+  why: why?.replace(/[\s\p{C}]+/gu, ' ').slice(0, MAX_REASON_LENGTH) ?? null,
 });
 
-/** Omits the termination message, which may contain log lines: `pod-logs` controls where those are shown. */
-const exitOf = (statuses: readonly ContainerStatus[]): string | null => {
+/**
+ * Omits the container's termination message, which may contain log lines. The `pod-logs` input controls where logs are
+ * shown.
+ */
+const describeFailedExit = (statuses: readonly ContainerStatus[]): string | null => {
   for (const status of statuses) {
     const { exitCode, reason = 'Error' } = status.state?.terminated ?? {};
     if (typeof exitCode === 'number' && exitCode !== 0)
@@ -27,62 +30,82 @@ const exitOf = (statuses: readonly ContainerStatus[]): string | null => {
   return null;
 };
 
-const templateOf = (job: KubeObject): unknown => asKind('Job', job).spec?.template;
-const namesIn = (pod: unknown): readonly string[] => entriesOf(podSpecOf(pod).containers).map(({ name }) => name);
+const getJobPodTemplate = (job: KubeObject): unknown => asKind('Job', job).spec?.template;
+const listContainerNames = (pod: unknown): readonly string[] =>
+  entriesOf(podSpecOf(pod).containers).map(({ name }) => name);
 
-/** Of the containers that the file names. */
-const ownStatuses = (job: KubeObject, pods: readonly KubeObject[]): readonly ContainerStatus[] =>
-  pods.flatMap(containerStatusesOf).filter(({ name }) => namesIn(templateOf(job)).includes(name));
+/** Lists the statuses of the containers in the Job's pod template, which excludes injected sidecars. */
+const listJobContainerStatuses = (job: KubeObject, pods: readonly KubeObject[]): readonly ContainerStatus[] =>
+  pods.flatMap(containerStatusesOf).filter(({ name }) => listContainerNames(getJobPodTemplate(job)).includes(name));
 
-/** The proxy that a mesh puts beside a test never ends, and so the Job neither: the test's own containers tell. */
-const withMeshProxy = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome | null => {
+/**
+ * A sidecar injected by a service mesh never exits, so the Job never completes. In that case the exit codes of the
+ * Job's own containers decide the outcome.
+ */
+const findOutcomeIgnoringSidecars = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome | null => {
   const { completions = 1, parallelism = 1 } = asKind('Job', job).spec ?? {};
-  const { length } = namesIn(templateOf(job));
-  const pod = pods.find((one) => one.metadata.deletionTimestamp === undefined && phaseOf(one) === 'Running');
-  if (pod === undefined || completions !== 1 || parallelism !== 1 || namesIn(pod).length <= length) return null;
-  const own = ownStatuses(job, [pod]);
-  const exit = exitOf(own);
-  if (exit !== null && podSpecOf(templateOf(job)).restartPolicy === 'Never')
-    return outcome('failed', `failed: ${exit}`);
-  return own.length === length && own.every((one) => one.state?.terminated?.exitCode === 0) ? outcome('passed') : null;
+  const { length } = listContainerNames(getJobPodTemplate(job));
+  const pod = pods.find(
+    (candidate) => candidate.metadata.deletionTimestamp === undefined && phaseOf(candidate) === 'Running',
+  );
+  if (pod === undefined || completions !== 1 || parallelism !== 1 || listContainerNames(pod).length <= length)
+    return null;
+  const statuses = listJobContainerStatuses(job, [pod]);
+  const exitMessage = describeFailedExit(statuses);
+  if (exitMessage !== null && podSpecOf(getJobPodTemplate(job)).restartPolicy === 'Never')
+    return createJobOutcome('failed', `failed: ${exitMessage}`);
+  return statuses.length === length && statuses.every((status) => status.state?.terminated?.exitCode === 0)
+    ? createJobOutcome('passed')
+    : null;
 };
 
-const waitingOf = (pods: readonly KubeObject[]): { readonly reason?: string } | undefined =>
+const findStuckWaitingState = (pods: readonly KubeObject[]): { readonly reason?: string } | undefined =>
   pods
     .flatMap(containerStatusesOf)
-    .map((one) => one.state?.waiting ?? {})
-    .find(({ reason }) => reason !== undefined && !STARTING.includes(reason));
+    .map((status) => status.state?.waiting ?? {})
+    .find(({ reason }) => reason !== undefined && !STARTING_REASONS.includes(reason));
 
-/** Why a Job's pod does not run: a container's waiting reason, or the scheduler's. Hostile text. */
+/**
+ * Returns the reason why a Job's pod is not running, from a container's waiting state or from the scheduler. The result
+ * is untrusted text.
+ */
 export const podTrouble = (pods: readonly KubeObject[]): string | null => {
-  const unplaced = pods
+  const unschedulableCondition = pods
     .map(({ status }) => conditionOf(status, 'PodScheduled'))
-    .find((one) => one?.['status'] === 'False');
-  const trouble = waitingOf(pods) ?? unplaced ?? null;
-  return trouble && reasonAndMessage(trouble);
+    .find((condition) => condition?.['status'] === 'False');
+  const cause = findStuckWaitingState(pods) ?? unschedulableCondition ?? null;
+  return cause && reasonAndMessage(cause);
 };
 
-/** A test that has not begun says nothing about the canary. */
-const underWay = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
-  const waiting = waitingOf(pods);
-  if (waiting !== undefined && HOPELESS.includes(waiting.reason)) return outcome('unasked', reasonAndMessage(waiting));
+/** A Job whose pods never started is not reported as failed, because it has not tested the canary. */
+const getUnfinishedJobOutcome = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
+  const waitingState = findStuckWaitingState(pods);
+  if (waitingState !== undefined && PERMANENT_WAITING_REASONS.includes(waitingState.reason))
+    return createJobOutcome('unasked', reasonAndMessage(waitingState));
   const why = asKind('Job', job).spec?.suspend === true ? 'the Job is suspended' : podTrouble(pods);
-  const hasBegun = pods.some((pod) => phaseOf(pod) !== 'Pending');
-  return outcome(hasBegun ? 'started' : 'asked', why);
+  const hasStarted = pods.some((pod) => phaseOf(pod) !== 'Pending');
+  return createJobOutcome(hasStarted ? 'started' : 'asked', why);
 };
 
 export const hasJobEnded = (job: KubeObject): boolean => ['passed', 'failed'].includes(jobOutcome(job, []).state);
 
-/** How a Job in `checks` is. Its conditions: k8s.io/api v0.36.3, batch/v1/types.go. */
+/**
+ * Derives the outcome of a Job in `checks` from its conditions and its pods. The conditions are defined in k8s.io/api
+ * v0.36.3, batch/v1/types.go.
+ */
 export const jobOutcome = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
-  const holding = (...types: readonly string[]): Fields | null =>
-    types.map((type) => conditionOf(job['status'], type)).find((one) => one !== null && isTrue(one)) ?? null;
-  const failure = holding('Failed', 'FailureTarget');
+  const findTrueCondition = (...types: readonly string[]): Fields | null =>
+    types
+      .map((type) => conditionOf(job['status'], type))
+      .find((condition) => condition !== null && isTrue(condition)) ?? null;
+  const failure = findTrueCondition('Failed', 'FailureTarget');
   if (failure === null)
-    return holding('Complete') === null ? (withMeshProxy(job, pods) ?? underWay(job, pods)) : outcome('passed');
-  const exit =
+    return findTrueCondition('Complete') === null
+      ? (findOutcomeIgnoringSidecars(job, pods) ?? getUnfinishedJobOutcome(job, pods))
+      : createJobOutcome('passed');
+  const exitMessage =
     failure['reason'] === 'DeadlineExceeded'
       ? null
-      : exitOf([...ownStatuses(job, pods), ...pods.flatMap(containerStatusesOf)]);
-  return outcome('failed', `failed: ${exit ?? reasonAndMessage(failure)}`);
+      : describeFailedExit([...listJobContainerStatuses(job, pods), ...pods.flatMap(containerStatusesOf)]);
+  return createJobOutcome('failed', `failed: ${exitMessage ?? reasonAndMessage(failure)}`);
 };

@@ -5,7 +5,7 @@ import { conditionOf } from './conditions.ts';
 import type { KubeObject, ObjectRef, ResourceKind } from './objects.ts';
 import { objectRef } from './objects.ts';
 
-// Files of github.com/knative/serving are named as they are at 98e5ef9 (August 2026).
+// The Knative source files cited here are from github.com/knative/serving at 98e5ef9 (August 2026).
 
 export const KNATIVE: ResourceKind = { apiVersion: 'serving.knative.dev/v1', kind: 'Service', plural: 'services' };
 export const REVISION: ResourceKind = { apiVersion: 'serving.knative.dev/v1', kind: 'Revision', plural: 'revisions' };
@@ -13,23 +13,26 @@ export const REVISION: ResourceKind = { apiVersion: 'serving.knative.dev/v1', ki
 export const knativeRef = ({ namespace, deployment }: Pick<Target, 'namespace' | 'deployment'>): ObjectRef =>
   objectRef(KNATIVE, namespace, deployment);
 
-/** One entry of `spec.traffic`. */
+/** An entry in the `spec.traffic` list of a Knative Service. */
 export interface Entry {
   readonly fields: Fields;
-  /** '': the entry follows the latest revision. */
+  /** The revision's name, or an empty string if the entry follows the latest revision. */
   readonly revision: string;
   readonly percent: number;
   readonly tag: string;
 }
 
-/** What an absent list means (pkg/apis/serving/v1/route_defaults.go). */
-const ALL_TO_LATEST = [{ latestRevision: true, percent: 100 }];
+/** Without `spec.traffic`, Knative sends all traffic to the latest revision (pkg/apis/serving/v1/route_defaults.go). */
+const DEFAULT_TRAFFIC = [{ latestRevision: true, percent: 100 }];
 
-/** null: it is no list of entries, or has percents that are none. */
+/**
+ * Returns null if the value is not a non-empty list of traffic entries, or if a `percent` is not an integer from 0 to
+ * 100.
+ */
 export const entriesOf = (list: unknown): readonly Entry[] | null => {
-  const given = list === undefined || list === null ? ALL_TO_LATEST : list;
-  if (!Array.isArray(given) || given.length === 0 || !given.every(isFields)) return null;
-  const entries = given.map((fields: Fields) => ({
+  const rawEntries = list === undefined || list === null ? DEFAULT_TRAFFIC : list;
+  if (!Array.isArray(rawEntries) || rawEntries.length === 0 || !rawEntries.every(isFields)) return null;
+  const entries = rawEntries.map((fields: Fields) => ({
     fields,
     revision: textOf(fields['revisionName']) ?? '',
     percent: fields['percent'] === undefined ? 0 : countOf(fields['percent']),
@@ -41,55 +44,66 @@ export const entriesOf = (list: unknown): readonly Entry[] | null => {
 export const trafficOf = (object: KubeObject): readonly Entry[] | null =>
   entriesOf(fieldsOf(object['spec'])['traffic']);
 
-/** As the API server completes it: `latestRevision` goes with the absence of a name. */
+/** Sets `latestRevision: false` explicitly, because the API server would add it to any entry that names a revision. */
 export const pinned = ({ fields }: Entry, revisionName: string, percent: number): Json =>
   JSON.parse(JSON.stringify({ ...fields, latestRevision: false, revisionName, percent }));
 
 export const templateOf = (object: KubeObject): Fields => fieldsOf(fieldsOf(object['spec'])['template']);
 
 /** Some API servers write `creationTimestamp: null` into a template. */
-const fingerprint = (template: unknown): string => {
+const toComparableTemplate = (template: unknown): string => {
   const { creationTimestamp: _none, ...metadata } = fieldsOf(fieldsOf(template)['metadata']);
   return canonical({ ...fieldsOf(template), metadata });
 };
 
-export const isSameTemplate = (one: unknown, other: unknown): boolean => fingerprint(one) === fingerprint(other);
+export const isSameTemplate = (a: unknown, b: unknown): boolean => toComparableTemplate(a) === toComparableTemplate(b);
 
-/** The condition of a Service or Revision, of its generation as it is now. null: its controller has still to look at it. */
+/**
+ * Finds a condition of a Knative Service or Revision. Returns null if it is missing, or if the controller has not
+ * observed the current generation yet.
+ */
 export const conditionNow = (object: KubeObject, type: string): Fields | null => {
-  const observed = countOf(fieldsOf(object['status'])['observedGeneration']) ?? 0;
-  return observed < (object.metadata.generation ?? 0) ? null : conditionOf(object['status'], type);
+  const observedGeneration = countOf(fieldsOf(object['status'])['observedGeneration']) ?? 0;
+  return observedGeneration < (object.metadata.generation ?? 0) ? null : conditionOf(object['status'], type);
 };
 
-/** The newest revision that can serve, to which `latestRevision: true` leads; '' where none is known. */
+/**
+ * Returns the newest ready revision, to which `latestRevision: true` routes. Returns an empty string if there is none.
+ */
 export const latestReady = (object: KubeObject): string =>
   textOf(fieldsOf(object['status'])['latestReadyRevisionName']) ?? '';
 export const latestCreated = (object: KubeObject): string =>
   textOf(fieldsOf(object['status'])['latestCreatedRevisionName']) ?? '';
 
-/** Which entries are stable's and the canary's; -1: there is none. */
+/** The indexes of stable's and the canary's entries in `spec.traffic`. An index is -1 if the entry is missing. */
 export interface Places {
   readonly stable: number;
   readonly canary: number;
 }
 
-type Sides = Pick<Target, 'canaryDeployment' | 'succeeds'>;
+type RevisionNames = Pick<Target, 'canaryDeployment' | 'succeeds'>;
 
 /**
- * Users may have further entries for the same revisions, told apart by their tags: stable's is the one that had the traffic at
- * the start, whose tag is `tag`. Where nobody has pinned it yet, or somebody has put that back, it follows the latest.
+ * Finds stable's and the canary's entries in `spec.traffic`. A revision can have several entries with different tags.
+ * Stable's entry is the one with `tag`, which had the traffic when the rollout started. If that entry is not pinned to
+ * a revision yet, or the pin was reverted, it is the entry that follows the latest revision.
  */
-export const placesIn = (entries: readonly Entry[], { succeeds, canaryDeployment }: Sides, tag: string): Places => {
-  const own = entries
+export const placesIn = (
+  entries: readonly Entry[],
+  { succeeds, canaryDeployment }: RevisionNames,
+  tag: string,
+): Places => {
+  const stableEntries = entries
     .map((entry, index) => ({ ...entry, index }))
     .filter(({ revision }) => revision === succeeds?.stable);
-  const latest = entries.findIndex(({ revision, percent }) => revision === '' && percent > 0);
-  const serving = own.find((one) => one.tag === tag) ?? own.find(({ percent }) => percent > 0);
-  const stable = serving?.index ?? (latest >= 0 ? latest : (own[0]?.index ?? -1));
-  // Where stable was named, the canary has its entry at the end, with its tag.
-  const ofCanary = stable < 0 ? tag : '';
+  const latestIndex = entries.findIndex(({ revision, percent }) => revision === '' && percent > 0);
+  const servingEntry =
+    stableEntries.find((entry) => entry.tag === tag) ?? stableEntries.find(({ percent }) => percent > 0);
+  const stable = servingEntry?.index ?? (latestIndex >= 0 ? latestIndex : (stableEntries[0]?.index ?? -1));
+  // At the end of a rollout stable's entry is gone, and the canary's entry has taken over its tag.
+  const canaryTag = stable < 0 ? tag : '';
   return {
     stable,
-    canary: entries.findIndex((entry) => entry.revision === canaryDeployment && entry.tag === ofCanary),
+    canary: entries.findIndex((entry) => entry.revision === canaryDeployment && entry.tag === canaryTag),
   };
 };

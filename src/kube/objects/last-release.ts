@@ -1,4 +1,5 @@
-// The one thing that outlives a rollout: an annotation on stable that says which workflow run released it.
+// The last-release annotation on stable records which workflow run released it. It is the only state that outlives a
+// rollout.
 
 import type { RunAttempt } from '../../rollout/model/run-order.ts';
 import { countOf, type Fields, fieldsOf, jsonFields, listOf, textOf } from '../../util/shape.ts';
@@ -8,13 +9,13 @@ import type { KubeObject } from './objects.ts';
 export const LAST_RELEASE = `${MARK_PREFIX}last-release`;
 
 export interface LastRelease extends RunAttempt {
-  /** It was `command: rollback`. */
+  /** True if the last release was made by `command: rollback`. */
   readonly isRollback?: true;
-  /** ReplicaSets of a later promotion that was undone. `command: rollback` does not go back to them. */
+  /** The ReplicaSets of a later promotion that was undone. `command: rollback` never returns to these ReplicaSets. */
   readonly abandoned?: readonly string[];
 }
 
-const attemptIn = ({ order, attempt, step }: Fields): RunAttempt => {
+const parseRunAttempt = ({ order, attempt, step }: Fields): RunAttempt => {
   const { workflow, number, trigger } = fieldsOf(order);
   if (typeof workflow !== 'string' || typeof trigger !== 'string' || !Number.isSafeInteger(number)) return {};
   return {
@@ -24,12 +25,12 @@ const attemptIn = ({ order, attempt, step }: Fields): RunAttempt => {
   };
 };
 
-/** Anyone with write access can change this annotation, so an invalid value counts as absent. */
+/** Anyone with write access can change the last-release annotation, so an invalid value is treated as absent. */
 export const lastReleaseOf = (object: KubeObject | null): LastRelease => {
   const fields = jsonFields(object?.metadata.annotations?.[LAST_RELEASE] ?? '');
   const abandoned = listOf(fields['abandoned']).filter((name) => typeof name === 'string');
   return {
-    ...attemptIn(fields),
+    ...parseRunAttempt(fields),
     ...(fields['isRollback'] === true && { isRollback: true }),
     ...(abandoned.length > 0 && { abandoned }),
   };

@@ -7,45 +7,57 @@ import type { Labels } from './selecting.ts';
 export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 export const MANAGER = 'canary-rollout';
 
-/** What a router makes: everything but kind, name and namespace; `spec`, and labels and annotations of its own. */
+/**
+ * The content of an object that a router creates: its labels, annotations and top-level fields such as `spec`. Kind,
+ * name and namespace are set separately.
+ */
 export interface Made {
   readonly labels?: Labels;
   readonly annotations?: Labels;
   readonly fields: Readonly<Record<string, Json>>;
 }
 
-/** Creates an object that goes with the rollout: with both marks, the label of what we manage, run URL and commit. */
-export const makeRequest = (ref: ObjectRef, made: Made, target: Target, guard: Guard): Request => {
-  const marks = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
-  const isOnLabels = markField(ref.kind) === 'labels';
+/**
+ * Builds the request that creates a temporary object of the rollout. The object gets both fencing tokens, the
+ * `managed-by` label, and annotations with the run URL and commit.
+ */
+export const makeRequest = (ref: ObjectRef, content: Made, target: Target, guard: Guard): Request => {
+  const fencingTokens = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
+  const areTokensLabels = markField(ref.kind) === 'labels';
   return {
     verb: 'create',
     ref,
     contentType: 'application/json',
     body: {
-      ...made.fields,
+      ...content.fields,
       apiVersion: ref.apiVersion,
       kind: ref.kind,
       metadata: {
         name: ref.name,
         namespace: ref.namespace,
-        labels: { ...made.labels, [MANAGED_BY]: MANAGER, ...(isOnLabels ? marks : {}) },
-        annotations: { ...made.annotations, ...target.annotations, ...(isOnLabels ? {} : marks) },
+        labels: { ...content.labels, [MANAGED_BY]: MANAGER, ...(areTokensLabels ? fencingTokens : {}) },
+        annotations: { ...content.annotations, ...target.annotations, ...(areTokensLabels ? {} : fencingTokens) },
       },
     },
   };
 };
 
-/** Held by this run: only such an object is ever deleted. */
+/** True if the object has the `managed-by` label and this run's fencing token. Only such objects may be deleted. */
 export const isHeld = (object: KubeObject, guard: Guard): boolean =>
   object.metadata.labels?.[MANAGED_BY] === MANAGER && markOn(object, guard.holder) === guard.holder.value;
 
-/** Made by this rollout, whichever run did it: after the point of no return only the holder's mark is left. */
+/**
+ * True if any run of this rollout created the object. After the point of no return, the object has only the lock
+ * holder's fencing token.
+ */
 export const isMade = (object: KubeObject, guard: Guard): boolean =>
   object.metadata.labels?.[MANAGED_BY] === MANAGER &&
   (markOn(object, guard.wayBack) === guard.wayBack.value || markOn(object, guard.holder) !== null);
 
-/** The preconditions are from the read that showed our mark: whatever happened since makes the delete a conflict. */
+/**
+ * The preconditions come from the read that showed the fencing token, so the delete fails with a conflict if the object
+ * has changed since.
+ */
 export const deleteRequest = (
   ref: ObjectRef,
   { metadata: { uid = '', resourceVersion = '' } }: KubeObject,
@@ -57,13 +69,16 @@ export const deleteRequest = (
   body: { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid, resourceVersion }, propagationPolicy },
 });
 
-/** Deletes an object that a router made; null when it is gone, going, or not held by this run. */
+/**
+ * Builds the request that deletes an object created by a router. Returns null if the object is gone, terminating, or
+ * not owned by this run.
+ */
 export const unmakeRequest = (cache: ObjectCache, ref: ObjectRef, guard: Guard): Request | null => {
   const object = objectIn(cache, ref);
-  const isLeft = object === null || object.metadata.deletionTimestamp !== undefined || !isHeld(object, guard);
-  return isLeft ? null : deleteRequest(ref, object, 'Background');
+  const shouldSkip = object === null || object.metadata.deletionTimestamp !== undefined || !isHeld(object, guard);
+  return shouldSkip ? null : deleteRequest(ref, object, 'Background');
 };
 
-/** The copies of Services, or the others. */
-export const copiedResourcesOf = ({ companions }: Target, services: boolean): readonly CopiedResource[] =>
-  companions.filter(({ ref }) => (ref.kind === 'Service') === services);
+/** Lists the canary's copied Services if `selectsServices` is true, and otherwise all its other copied resources. */
+export const copiedResourcesOf = ({ companions }: Target, selectsServices: boolean): readonly CopiedResource[] =>
+  companions.filter(({ ref }) => (ref.kind === 'Service') === selectsServices);

@@ -12,12 +12,15 @@ export const nginxValue = (object: KubeObject, key: string): string | null => {
   return Object.hasOwn(annotations, `${PREFIX}${key}`) ? textOf(annotations[`${PREFIX}${key}`]) : null;
 };
 
-/** `true` as the controller reads it (strconv.ParseBool). */
+/** Accepts the same spellings of `true` as ingress-nginx, which uses Go's strconv.ParseBool. */
 export const isOn = (object: KubeObject, key: string): boolean =>
   ['1', 't', 'T', 'TRUE', 'true', 'True'].includes(nginxValue(object, key) ?? '');
 
 export const isCanary = (object: KubeObject): boolean => isOn(object, 'canary');
 
-/** The field counts before the annotation (store.GetIngressClass). null: the default class, whichever that is. */
+/**
+ * `spec.ingressClassName` takes precedence over the annotation (ingress-nginx, store.GetIngressClass). Returns null if
+ * the Ingress uses the cluster's default class.
+ */
 export const classOf = (object: KubeObject): string | null =>
   textOf(asKind('Ingress', object).spec?.ingressClassName) ?? textOf(annotationsOf(object)[CLASS]);

@@ -1,8 +1,11 @@
 import type { Json } from '../../util/units.ts';
 
-/** The coordinates of a kind, with the plural that its URL needs: no discovery to address an object. */
+/**
+ * Identifies a Kubernetes kind. It includes the plural for the URL, so that no API discovery is needed to address an
+ * object.
+ */
 export interface ResourceKind {
-  /** `v1`, `apps/v1`, `gateway.networking.k8s.io/v1` */
+  /** The API group and version, such as `v1`, `apps/v1` or `gateway.networking.k8s.io/v1`. */
   readonly apiVersion: string;
   readonly kind: string;
   readonly plural: string;
@@ -11,18 +14,26 @@ export interface ResourceKind {
 export interface ObjectRef extends ResourceKind {
   readonly namespace: string;
   readonly name: string;
-  /** Only whether it is there is asked, and only its name is answered: it may be a Secret. */
+  /**
+   * True to check only that the object exists. The result then has only its name, because the object may be a Secret.
+   */
   readonly nameOnly?: true;
 }
 
-/** All objects of a kind in a namespace that a label selector matches (`a=b,c in (d)`; `''` is all). */
+/**
+ * Refers to all objects of a kind in a namespace that match a label selector, such as `a=b,c in (d)`. An empty selector
+ * matches every object.
+ */
 export interface ListRef extends ResourceKind {
-  /** `''`: of all namespaces, or of a kind that has none. */
+  /** The namespace to list. Empty for all namespaces, or for a cluster-scoped kind. */
   readonly namespace: string;
   readonly labelSelector: string;
-  /** `metadata.name=a`. With it, a permission limited by `resourceNames` is enough to list and watch. */
+  /**
+   * A field selector such as `metadata.name=a`. With it, an RBAC rule limited by `resourceNames` is enough to list and
+   * watch.
+   */
   readonly fieldSelector?: string;
-  /** Only names are asked and answered. */
+  /** True to fetch only the names of the objects. */
   readonly nameOnly?: true;
 }
 
@@ -48,13 +59,15 @@ export interface Metadata {
   readonly managedFields?: readonly {
     readonly manager?: string;
     readonly operation?: string;
-    /** RFC 3339, whole seconds. */
+    /** An RFC 3339 timestamp with a precision of one second. */
     readonly time?: string;
     readonly fieldsV1?: Json;
   }[];
 }
 
-/** An object as the API server sends it. `spec` and `status` are hostile until an adapter has looked at their shape. */
+/**
+ * An object as the API server sends it. `spec` and `status` are untrusted until an adapter has validated their shape.
+ */
 export interface KubeObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -62,27 +75,32 @@ export interface KubeObject {
   readonly [field: string]: unknown;
 }
 
-/** What was read, by `refKey`. `null`: it does not exist. Absent: it was not read. */
+/**
+ * The objects and lists read from the cluster, keyed by `toCacheKey`. A null value means that the object does not
+ * exist. A missing key means that it was not read.
+ */
 export interface ObjectCache {
   readonly objects: ReadonlyMap<string, KubeObject | null>;
   readonly lists: ReadonlyMap<string, readonly KubeObject[]>;
 }
 
 /**
- * One write, safe to repeat. `create`, `update`: body is the object. `patch`: body is a JSON Patch or merge patch by `contentType`.
- * `delete`: body is DeleteOptions (preconditions, propagation). An answer "already so" (409 on create of the same
- * rollout's object, 404 on delete) counts as done; the driver decides that from a fresh read.
+ * A write to the Kubernetes API that is safe to retry.
+ *
+ * The body is the object for `create` and `update`, a patch in the format of `contentType` for `patch`, and
+ * DeleteOptions for `delete`. A 409 on creating this rollout's own object, or a 404 on a delete, counts as success. The
+ * caller confirms that with a fresh read.
  */
 export interface Request {
   readonly verb: 'create' | 'patch' | 'update' | 'delete';
   readonly ref: ObjectRef;
-  /** Of a patch. */
+  /** The subresource to patch. Only valid with the verb `patch`. */
   readonly subresource?: 'status';
-  /** Unknown fields are dropped instead of refused, as with Helm 3. */
+  /** True if the API server should drop unknown fields instead of rejecting them, as it does for Helm 3. */
   readonly isLenient?: true;
-  /** The field manager, if the write is made in the name of another tool. */
+  /** The field manager name, if the write is made on behalf of another tool. */
   readonly manager?: string;
-  /** A server-side apply takes over the fields of other managers. */
+  /** True if a server-side apply should take over fields that other managers own. */
   readonly isForced?: true;
   readonly contentType:
     | 'application/json'
@@ -97,15 +115,21 @@ export interface Permission {
   readonly group: string;
   readonly resource: string;
   readonly verbs: readonly string[];
-  /** Verbs that the Role gives too, and whose lack is no reason to refuse: there is another, slower way. */
+  /**
+   * Verbs that the generated Role also grants, but whose absence does not fail the pre-flight checks, because there is
+   * a slower fallback.
+   */
   readonly optional?: readonly string[];
-  /** `optional` is required if the cluster has an object that could not be read; `why` names the condition. */
+  /**
+   * True if the `optional` verbs become required when the cluster has a certain object that could not be read. `why`
+   * states the condition.
+   */
   readonly isConditional?: true;
-  /** Its purpose in a few words, for the documentation. */
+  /** The permission's purpose in a few words, for the documentation. */
   readonly why: string;
-  /** The Role limits the rule to this entry of `resourceNames`; absent: every object. */
+  /** The entry in `resourceNames` that limits the RBAC rule. Unset if the rule applies to every object. */
   readonly name?: string;
-  /** Only where the permission is in another namespace than the rollout's. */
+  /** The namespace of the permission. Unset if it is the rollout's namespace. */
   readonly namespace?: string;
 }
 
@@ -143,7 +167,7 @@ export const refKey = (ref: ReadRef): string =>
     ? `${ref.apiVersion}/${ref.kind}/${ref.namespace}?${ref.labelSelector}${ref.fieldSelector === undefined ? '' : `&${ref.fieldSelector}`}`
     : `${ref.apiVersion}/${ref.kind}/${ref.namespace}/${ref.name}`;
 
-/** `Deployment shop/checkout`: how messages name an object. */
+/** Formats an object's name for messages, such as `Deployment shop/checkout`. */
 export const refText = (ref: ObjectRef): string => `${ref.kind} ${ref.namespace}/${ref.name}`;
 
 export const objectIn = (cache: ObjectCache, ref: ObjectRef): KubeObject | null =>
@@ -159,10 +183,10 @@ export const listRef = (type: ResourceKind, namespace: string, labelSelector = '
   namespace,
   labelSelector,
 });
-/** `apps` of `apps/v1`, `''` of `v1`. */
+/** Returns the API group: `apps` for `apps/v1`, and an empty string for `v1`. */
 export const groupOf = (type: Pick<ResourceKind, 'apiVersion'>): string =>
   type.apiVersion.includes('/') ? (type.apiVersion.split('/')[0] ?? '') : '';
 
-/** The owner reference with `controller: true`. */
+/** Finds the object's owner reference that has `controller: true`. */
 export const controllerOf = ({ metadata }: KubeObject): NonNullable<Metadata['ownerReferences']>[number] | undefined =>
   metadata.ownerReferences?.find(({ controller }) => controller === true);

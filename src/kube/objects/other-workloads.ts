@@ -1,16 +1,22 @@
 import { groupOf, type ResourceKind } from './objects.ts';
 
-/** A kind that people name when they mean what they deploy, and that is no Deployment. */
+/** A workload kind other than Deployment that users may try to release. */
 export interface OtherWorkload extends ResourceKind {
-  /** For sentences: `Knative Service`. */
+  /** The kind's name in messages, such as `Knative Service`. */
   readonly title: string;
-  /** What users write before its name, lower case, beside the forms with the group. */
+  /**
+   * The lower-case names that users can write in `KIND/NAME`, such as `sts`. Names qualified by the API group are
+   * accepted too.
+   */
   readonly words: readonly string[];
-  /** Why a Deployment is needed: a clause. */
+  /** A clause for the error message that explains why a Deployment is required. */
   readonly why: string;
-  /** What to do instead: a sentence without its full stop. */
+  /** The advice for the error message, as a sentence without its full stop. */
   readonly advice: string;
-  /** Released where its kind stands before its name: the adapter for it, by its name. */
+  /**
+   * The name of the workload adapter that releases this kind when the user writes `KIND/NAME`. Unset if the kind is not
+   * supported.
+   */
   readonly workload?: string;
 }
 
@@ -67,12 +73,15 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
   KNATIVE_SERVICE,
 ];
 
-/** By what stands before a name, as kubectl takes it: `ksvc`, `services.serving.knative.dev`. */
-export const otherWorkload = (word: string): OtherWorkload | null => {
-  const lower = word.toLowerCase();
-  const isNamed = (one: OtherWorkload): boolean =>
-    [...one.words, ...[one.kind.toLowerCase(), one.plural].map((name) => `${name}.${groupOf(one)}`)].includes(lower);
-  return OTHER_WORKLOADS.find(isNamed) ?? null;
+/** Looks up a workload kind by a name that kubectl accepts, such as `ksvc` or `services.serving.knative.dev`. */
+export const otherWorkload = (kindName: string): OtherWorkload | null => {
+  const lowerCaseName = kindName.toLowerCase();
+  const matchesKindName = (workloadKind: OtherWorkload): boolean =>
+    [
+      ...workloadKind.words,
+      ...[workloadKind.kind.toLowerCase(), workloadKind.plural].map((name) => `${name}.${groupOf(workloadKind)}`),
+    ].includes(lowerCaseName);
+  return OTHER_WORKLOADS.find(matchesKindName) ?? null;
 };
 
 export const onlyDeployments = (name: string, { title, why, workload }: OtherWorkload): string =>

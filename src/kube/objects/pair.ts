@@ -3,23 +3,23 @@ import { asKind, type Container } from './built-in.ts';
 import { isSameImage } from './image-name.ts';
 import type { KubeObject } from './objects.ts';
 
-const runs = (deployment: KubeObject, images: readonly ContainerImage[]): boolean => {
+const deploymentRunsImages = (deployment: KubeObject, images: readonly ContainerImage[]): boolean => {
   const { containers = [], initContainers = [] } = asKind('Deployment', deployment).spec?.template?.spec ?? {};
   return runsImages([...containers, ...initContainers], images);
 };
 
-/** Whether each of the named containers has its image, however that is spelt. */
+/** True if each named container has the expected image, ignoring differences in how the reference is spelt. */
 export const runsImages = (
   containers: readonly Pick<Container, 'name' | 'image'>[],
   images: readonly ContainerImage[],
 ): boolean =>
   images.every(({ container, image }) =>
-    containers.some((one) => one.name === container && isSameImage(one.image, image)),
+    containers.some((candidate) => candidate.name === container && isSameImage(candidate.image, image)),
   );
 
 /**
- * Whether the user's own canary Deployment runs what it was found with, and that is not the new version: then none of its
- * pods is the canary's, whatever traffic they have. Never so for a canary that was made.
+ * True if the user's existing canary Deployment still runs its original images instead of the new version. Its pods
+ * then do not count as canary pods, even if they get traffic. Always false for a canary that the rollout created.
  */
 export const isUntouched = ({ pair, images }: Pick<Target, 'pair' | 'images'>, deployment: KubeObject): boolean =>
-  pair !== null && runs(deployment, pair.images) && !runs(deployment, images);
+  pair !== null && deploymentRunsImages(deployment, pair.images) && !deploymentRunsImages(deployment, images);

@@ -1,4 +1,4 @@
-// Where the fields of a pod template stand that people indent wrongly.
+// Lists the pod template fields that users often indent wrongly, and where each belongs.
 
 export const OF_METADATA = ['labels', 'annotations'];
 export const OF_POD = [
@@ -12,7 +12,7 @@ export const OF_POD = [
   'affinity',
   'terminationGracePeriodSeconds',
 ];
-/** Not `resources` and `securityContext`, which a pod has too. */
+/** `resources` and `securityContext` are left out because they are also valid on the pod. */
 export const OF_CONTAINER = [
   'image',
   'env',

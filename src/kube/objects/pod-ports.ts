@@ -2,7 +2,7 @@ import type { KubeObject } from './objects.ts';
 import { entriesOf, podSpecOf, runningContainers } from './pods.ts';
 
 export interface PodPort {
-  /** '' where it has none. */
+  /** The port's name, or an empty string if the port is unnamed. */
   readonly name: string;
   readonly port: number;
   readonly container: string;

@@ -3,31 +3,34 @@ import type { Probe } from './built-in.ts';
 import type { KubeObject } from './objects.ts';
 import { entriesOf, podSpecOf } from './pods.ts';
 
-/** A probe that sends the app a request. */
+/** A Kubernetes probe that sends an HTTP or gRPC request to the app. */
 export interface PodProbe {
   readonly container: string;
-  /** Without its query; of a gRPC probe, its method. */
+  /** The request path without its query string. For a gRPC probe, this is the method. */
   readonly path: string;
   readonly everyMs: Ms;
   readonly isStartup: boolean;
 }
 
-/** `SetDefaults_Probe` in kubernetes/kubernetes, pkg/apis/core/v1/defaults.go. */
+/**
+ * The default `periodSeconds` of a probe, from `SetDefaults_Probe` in kubernetes/kubernetes,
+ * pkg/apis/core/v1/defaults.go.
+ */
 const DEFAULT_PERIOD_SECONDS = 10;
 const URL_IN_COMMAND = /\b(?:curl|wget)\b.*?(?:localhost|127\.0\.0\.1)(?::\d+)?(\/[^\s'"]*)?/;
 
-const pathOf = ({ httpGet, grpc, exec }: Probe): string | null => {
+const findProbePath = ({ httpGet, grpc, exec }: Probe): string | null => {
   if (httpGet !== undefined) return httpGet.path ?? '/';
   if (grpc !== undefined) return 'grpc.health.v1.Health/Check';
-  const found = URL_IN_COMMAND.exec((exec?.command ?? []).join(' ').slice(0, 1_000));
-  return found === null ? null : (found[1] ?? '/');
+  const match = URL_IN_COMMAND.exec((exec?.command ?? []).join(' ').slice(0, 1_000));
+  return match === null ? null : (match[1] ?? '/');
 };
 
 export const podProbes = (pod: KubeObject): readonly PodProbe[] =>
   entriesOf(podSpecOf(pod).containers).flatMap((container) =>
     (['readinessProbe', 'livenessProbe', 'startupProbe'] as const).flatMap((kind) => {
       const probe = container[kind] ?? {};
-      const path = pathOf(probe);
+      const path = findProbePath(probe);
       if (path === null) return [];
       return {
         container: container.name,

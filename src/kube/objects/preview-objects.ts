@@ -1,7 +1,7 @@
 import type { Target } from '../../rollout/model/plan.ts';
 import { DEPLOYMENT, type ObjectRef, objectRef, SERVICE } from './objects.ts';
 
-/** The preview's Service and Deployment; none without a preview pod. */
+/** Lists the preview's Service and Deployment. The list is empty if the preview has no pod of its own. */
 export const previewObjects = ({ namespace, preview }: Pick<Target, 'namespace' | 'preview'>): readonly ObjectRef[] =>
   preview?.own == null
     ? []

@@ -1,5 +1,8 @@
-/** Suffixes of quantities (kubernetes.io/docs/reference/kubernetes-api/common-definitions/quantity). */
-const SUFFIXES: Readonly<Record<string, number>> = {
+/**
+ * The multiplier of each Kubernetes quantity suffix
+ * (kubernetes.io/docs/reference/kubernetes-api/common-definitions/quantity).
+ */
+const MULTIPLIER_BY_SUFFIX: Readonly<Record<string, number>> = {
   '': 1,
   n: 1e-9,
   u: 1e-6,
@@ -18,7 +21,10 @@ const SUFFIXES: Readonly<Record<string, number>> = {
   Ei: 2 ** 60,
 };
 
-/** `100m`, `1.5Gi`, `1e3` in cores, bytes or pieces; null for what is no quantity. */
+/**
+ * Parses a Kubernetes quantity such as `100m`, `1.5Gi` or `1e3` into cores, bytes or a count. Returns null if the value
+ * is not a quantity.
+ */
 export const quantityOf = (value: unknown): number | null => {
   if (typeof value === 'number') return Number.isFinite(value) ? value : null;
   if (typeof value !== 'string') return null;
@@ -27,5 +33,5 @@ export const quantityOf = (value: unknown): number | null => {
       value,
     ) ?? [];
   if (number === '') return null;
-  return Number(`${number}${exponent ?? ''}`) * (SUFFIXES[suffix] ?? 1);
+  return Number(`${number}${exponent ?? ''}`) * (MULTIPLIER_BY_SUFFIX[suffix] ?? 1);
 };

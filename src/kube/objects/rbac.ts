@@ -1,17 +1,17 @@
 import { shortHash } from './fencing-tokens.ts';
 import type { Permission } from './objects.ts';
 
-const LIFE: readonly string[] = ['get', 'create', 'patch', 'delete'];
-const ORDER: readonly string[] = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
+const LIFECYCLE_VERBS: readonly string[] = ['get', 'create', 'patch', 'delete'];
+const VERB_ORDER: readonly string[] = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
 
-/** What every rollout needs, whatever its router and workload. */
+/** The RBAC permissions that every rollout needs, regardless of its router and workload. */
 export const OWN_PERMISSIONS: readonly Permission[] = [
-  { group: '', resource: 'configmaps', verbs: LIFE, why: "save the rollout's state" },
+  { group: '', resource: 'configmaps', verbs: LIFECYCLE_VERBS, why: "save the rollout's state" },
   { group: '', resource: 'configmaps', verbs: [], optional: ['watch'], why: 'receive commands without polling' },
   {
     group: 'coordination.k8s.io',
     resource: 'leases',
-    verbs: LIFE,
+    verbs: LIFECYCLE_VERBS,
     why: 'lock the Deployment against concurrent rollouts',
   },
   { group: '', resource: 'pods/log', verbs: ['get'], why: 'show the last log lines of failing canary pods' },
@@ -25,10 +25,10 @@ export const OWN_PERMISSIONS: readonly Permission[] = [
 ];
 
 /**
- * GET through the API server's proxy to one port of one Service. RBAC compares `resourceNames` with the path segment as it is
- * sent, `[https:]NAME:PORT`, so the bare name of the Service matches nothing (kubernetes/kubernetes: `NewRequestInfo` in
- * apiserver/pkg/endpoints/request/requestinfo.go at 008b365, `ResourceNameMatches` in pkg/apis/rbac/v1/evaluation_helpers.go
- * at 03bf11a).
+ * Builds the permission to GET one port of one Service through the API server's proxy. RBAC compares `resourceNames`
+ * with the whole path segment, `[https:]NAME:PORT`, so the Service's bare name does not match (kubernetes/kubernetes:
+ * `NewRequestInfo` in apiserver/pkg/endpoints/request/requestinfo.go at 008b365, `ResourceNameMatches` in
+ * pkg/apis/rbac/v1/evaluation_helpers.go at 03bf11a).
  */
 export const serviceProxyPermission = (
   { name, port, scheme }: { readonly name: string; readonly port: string; readonly scheme?: 'https' },
@@ -41,31 +41,36 @@ export const serviceProxyPermission = (
   why,
 });
 
-const keyOf = ({ namespace, group, resource, name }: Permission): string =>
+const getPermissionKey = ({ namespace, group, resource, name }: Permission): string =>
   `${namespace ?? ''}/${group}/${resource}/${name ?? ''}`;
 
-const inOrder = (...lists: readonly (readonly string[])[]): readonly string[] =>
-  ORDER.filter((verb) => lists.some((list) => list.includes(verb)));
+const mergeVerbsInOrder = (...lists: readonly (readonly string[])[]): readonly string[] =>
+  VERB_ORDER.filter((verb) => lists.some((list) => list.includes(verb)));
 
-const merge = (one: Permission, other: Permission): Permission => {
-  const { optional: _optional, ...rest } = one;
-  const verbs = inOrder(one.verbs, other.verbs);
-  const optional = inOrder(one.optional ?? [], other.optional ?? []).filter((verb) => !verbs.includes(verb));
-  const why = [...new Set([...one.why.split('; '), ...other.why.split('; ')])].join('; ');
+const mergePermissionPair = (permission: Permission, other: Permission): Permission => {
+  const { optional: _optional, ...rest } = permission;
+  const verbs = mergeVerbsInOrder(permission.verbs, other.verbs);
+  const optional = mergeVerbsInOrder(permission.optional ?? [], other.optional ?? []).filter(
+    (verb) => !verbs.includes(verb),
+  );
+  const why = [...new Set([...permission.why.split('; '), ...other.why.split('; ')])].join('; ');
   return { ...rest, verbs, why, ...(optional.length === 0 ? {} : { optional }) };
 };
 
-/** One entry a resource, verbs in the order of the Kubernetes documentation, in the order of first mention. */
+/**
+ * Merges permissions into one entry per resource, in order of first appearance. Verbs are sorted as in the Kubernetes
+ * documentation.
+ */
 export const mergePermissions = (permissions: readonly Permission[]): readonly Permission[] => {
   const merged = new Map<string, Permission>();
   for (const permission of permissions) {
-    const before = merged.get(keyOf(permission));
-    merged.set(keyOf(permission), merge(before ?? permission, permission));
+    const existing = merged.get(getPermissionKey(permission));
+    merged.set(getPermissionKey(permission), mergePermissionPair(existing ?? permission, permission));
   }
   return [...merged.values()];
 };
 
-/** The same permission, needed only under a condition that could not be checked. */
+/** Returns a copy of the permission that is needed only under a condition that could not be checked. */
 export const conditional = ({ verbs, optional = [], ...rest }: Permission, why: string): Permission => ({
   ...rest,
   verbs: [],
@@ -80,69 +85,95 @@ export interface PermissionTiers {
   readonly optional: readonly Permission[];
 }
 
-/** Each verb once, as `verbs` of the highest tier that has it. */
+/**
+ * Splits permissions into required, conditional and optional ones. Each verb appears once, in the `verbs` of the
+ * highest tier that needs it.
+ */
 export const tiersOf = (permissions: readonly Permission[]): PermissionTiers => {
-  const tier = (verbsOf: (one: Permission) => readonly string[], above: readonly Permission[]): readonly Permission[] =>
+  const buildPermissionTier = (
+    selectVerbs: (permission: Permission) => readonly string[],
+    higherTiers: readonly Permission[],
+  ): readonly Permission[] =>
     mergePermissions(
-      permissions.flatMap((one) => {
-        const { optional: _optional, isConditional: _isConditional, ...rest } = one;
-        const isAbove = (verb: string): boolean =>
-          above.some((other) => keyOf(other) === keyOf(one) && other.verbs.includes(verb));
-        const verbs = verbsOf(one).filter((verb) => !isAbove(verb));
+      permissions.flatMap((permission) => {
+        const { optional: _optional, isConditional: _isConditional, ...rest } = permission;
+        const isVerbInHigherTier = (verb: string): boolean =>
+          higherTiers.some(
+            (other) => getPermissionKey(other) === getPermissionKey(permission) && other.verbs.includes(verb),
+          );
+        const verbs = selectVerbs(permission).filter((verb) => !isVerbInHigherTier(verb));
         return verbs.length === 0 ? [] : [{ ...rest, verbs }];
       }),
     );
-  const required = tier(({ verbs }) => verbs, []);
-  const conditional = tier(({ isConditional, optional = [] }) => (isConditional ? optional : []), required);
-  return { required, conditional, optional: tier(({ optional = [] }) => optional, [...required, ...conditional]) };
+  const required = buildPermissionTier(({ verbs }) => verbs, []);
+  const conditional = buildPermissionTier(
+    ({ isConditional, optional = [] }) => (isConditional ? optional : []),
+    required,
+  );
+  return {
+    required,
+    conditional,
+    optional: buildPermissionTier(({ optional = [] }) => optional, [...required, ...conditional]),
+  };
 };
 
-const ruleText = ({ group, resource, name, verbs }: Permission): string => {
+const formatPolicyRule = ({ group, resource, name, verbs }: Permission): string => {
   const names = name === undefined ? '' : `, resourceNames: [${JSON.stringify(name)}]`;
   return `  - { apiGroups: ["${group}"], resources: ["${resource}"]${names}, verbs: [${verbs.join(', ')}] }`;
 };
 
-const tierLines = (heading: string, mark: string, rules: readonly Permission[]): readonly string[] =>
-  rules.length === 0 ? [] : [`  # ${heading}`, ...rules.map((one) => `${ruleText(one)} # ${mark}${one.why}`)];
+const formatPermissionTier = (
+  heading: string,
+  commentPrefix: string,
+  rules: readonly Permission[],
+): readonly string[] =>
+  rules.length === 0
+    ? []
+    : [
+        `  # ${heading}`,
+        ...rules.map((permission) => `${formatPolicyRule(permission)} # ${commentPrefix}${permission.why}`),
+      ];
 
-const inNamespace = (permissions: readonly Permission[], namespace: string): readonly Permission[] =>
-  permissions.filter((one) => (one.namespace ?? namespace) === namespace).map((one) => ({ ...one, namespace }));
+const selectPermissionsInNamespace = (permissions: readonly Permission[], namespace: string): readonly Permission[] =>
+  permissions
+    .filter((permission) => (permission.namespace ?? namespace) === namespace)
+    .map((permission) => ({ ...permission, namespace }));
 
 /**
- * The Role that allows these permissions in one namespace, as YAML to paste. Those of other namespaces are left out.
- * Conditional and optional rules are listed apart, each with its condition or purpose.
+ * Formats the Role that grants these permissions in one namespace, as YAML to paste. Permissions for other namespaces
+ * are left out. Conditional and optional rules are listed separately, each with its condition or purpose.
  */
 export const roleYaml = (permissions: readonly Permission[], namespace: string, name = 'canary-rollout'): string => {
-  const { required, conditional, optional } = tiersOf(inNamespace(permissions, namespace));
+  const { required, conditional, optional } = tiersOf(selectPermissionsInNamespace(permissions, namespace));
   return [
     'apiVersion: rbac.authorization.k8s.io/v1',
     'kind: Role',
     `metadata: { name: ${name}, namespace: ${JSON.stringify(namespace)} }`,
     'rules:',
-    ...required.map(ruleText),
-    ...tierLines(
+    ...required.map(formatPolicyRule),
+    ...formatPermissionTier(
       'These depend on facts that could not be checked. Delete those that do not apply.',
       'needed ',
       conditional,
     ),
-    ...tierLines('A release works without these.', 'optional: ', optional),
+    ...formatPermissionTier('A release works without these.', 'optional: ', optional),
     '',
   ].join('\n');
 };
 
-/** The permissions by namespace, the rollout's first. */
+/** Groups permissions by namespace, with the rollout's namespace first. */
 export const byNamespace = (
   permissions: readonly Permission[],
   namespace: string,
 ): readonly (readonly [namespace: string, permissions: readonly Permission[]])[] =>
-  [...Map.groupBy(permissions, (one) => one.namespace ?? namespace)].sort(
-    ([one], [other]) => Number(other === namespace) - Number(one === namespace),
+  [...Map.groupBy(permissions, (permission) => permission.namespace ?? namespace)].sort(
+    ([a], [b]) => Number(b === namespace) - Number(a === namespace),
   );
 
-/** One Role for each namespace. */
+/** Formats a YAML document with one Role for each namespace. */
 export const rolesYaml = (permissions: readonly Permission[], namespace: string): string =>
   byNamespace(permissions, namespace)
-    .map(([one, own]) => roleYaml(own, one))
+    .map(([roleNamespace, rolePermissions]) => roleYaml(rolePermissions, roleNamespace))
     .join('---\n');
 
 export const serviceAccountYaml = (name: string, namespace: string): string => `apiVersion: v1
@@ -150,16 +181,16 @@ kind: ServiceAccount
 metadata: { name: ${JSON.stringify(name)}, namespace: ${JSON.stringify(namespace)} }
 `;
 
-const SERVICE_ACCOUNT = /^system:serviceaccount:([^:]+):([^:]+)$/;
+const SERVICE_ACCOUNT_USERNAME = /^system:serviceaccount:([^:]+):([^:]+)$/;
 
-/** The authenticated user as a RoleBinding subject, or a placeholder if unknown. */
-const subjectText = (user: string | null, namespace: string): string => {
+/** Formats the authenticated user as a RoleBinding subject, or a placeholder if the user is unknown. */
+const formatRoleBindingSubject = (user: string | null, namespace: string): string => {
   if (user === null)
     return `  # Replace this placeholder with the kubeconfig's identity (see \`kubectl auth whoami\`).\n  - { kind: ServiceAccount, name: YOUR-ACCOUNT, namespace: ${JSON.stringify(namespace)} }`;
-  const [, home, name] = SERVICE_ACCOUNT.exec(user) ?? [];
-  return home === undefined
+  const [, accountNamespace, name] = SERVICE_ACCOUNT_USERNAME.exec(user) ?? [];
+  return accountNamespace === undefined
     ? `  - { kind: User, apiGroup: rbac.authorization.k8s.io, name: ${JSON.stringify(user)} }`
-    : `  - { kind: ServiceAccount, name: ${JSON.stringify(name)}, namespace: ${JSON.stringify(home)} }`;
+    : `  - { kind: ServiceAccount, name: ${JSON.stringify(name)}, namespace: ${JSON.stringify(accountNamespace)} }`;
 };
 
 /**
@@ -170,10 +201,10 @@ export const grantYaml = (
   permissions: readonly Permission[],
   namespace: string,
   user: string | null,
-  named?: string,
+  customName?: string,
 ): string => {
-  const subject = subjectText(user, namespace);
-  const name = named ?? `canary-rollout-${shortHash(`${roleYaml(permissions, namespace)}${subject}`)}`;
+  const subject = formatRoleBindingSubject(user, namespace);
+  const name = customName ?? `canary-rollout-${shortHash(`${roleYaml(permissions, namespace)}${subject}`)}`;
   return `${roleYaml(permissions, namespace, name)}---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -2,7 +2,7 @@ import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { asKind } from './built-in.ts';
 import type { KubeObject } from './objects.ts';
 
-/** A map of strings; entries of another type are left out. */
+/** Reads a value as a map of strings, and drops entries of any other type. */
 export const texts = (value: unknown): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(fieldsOf(value)).filter((entry): entry is [string, string] => textOf(entry[1]) !== null),
@@ -24,13 +24,15 @@ export const selectorOf = (value: unknown): LabelSelector => ({
     .map((expression) => ({
       key: textOf(expression['key']) ?? '',
       operator: textOf(expression['operator']) ?? '',
-      values: Array.isArray(expression['values']) ? expression['values'].filter((one) => typeof one === 'string') : [],
+      values: Array.isArray(expression['values'])
+        ? expression['values'].filter((item) => typeof item === 'string')
+        : [],
     })),
 });
 
 export type Labels = Readonly<Record<string, string>>;
 
-const matchesExpression = (expression: LabelSelector['matchExpressions'][number], labels: Labels): boolean => {
+const matchesLabelExpression = (expression: LabelSelector['matchExpressions'][number], labels: Labels): boolean => {
   const value = labels[expression.key];
   switch (expression.operator) {
     case 'In':
@@ -42,17 +44,20 @@ const matchesExpression = (expression: LabelSelector['matchExpressions'][number]
     case 'DoesNotExist':
       return value === undefined;
     default:
-      // An operator of a later API version: taken as a match, which can only make the rollout more careful.
+      // An unknown operator from a later API version counts as a match, which can only make the rollout more cautious.
       return true;
   }
 };
 
-/** As Kubernetes matches: every label and every expression. An empty selector matches everything. */
+/**
+ * True if the labels satisfy every `matchLabels` entry and every expression, as in Kubernetes. An empty selector
+ * matches everything.
+ */
 export const matches = (selector: LabelSelector, labels: Labels): boolean =>
   Object.entries(selector.matchLabels).every(([key, value]) => labels[key] === value) &&
-  selector.matchExpressions.every((expression) => matchesExpression(expression, labels));
+  selector.matchExpressions.every((expression) => matchesLabelExpression(expression, labels));
 
-/** null for a Service that selects nothing by itself: without a selector, or an ExternalName. */
+/** Returns null for a Service that selects no pods, because it has no selector or is of type ExternalName. */
 export const serviceSelector = (service: KubeObject): LabelSelector | null => {
   const { spec } = asKind('Service', service);
   const matchLabels = texts(spec?.selector);

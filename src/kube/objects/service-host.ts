@@ -1,32 +1,46 @@
 import type { KubeObject } from './objects.ts';
 
-/** A Service as a host name stands for it. */
+/** The name and namespace of the Service that a host name refers to. */
 export interface ServiceHost {
   readonly name: string;
   readonly namespace: string;
 }
 
-const LABEL = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/i;
+const DNS_LABEL = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/i;
 
 /**
- * `checkout`, `checkout.shop`, `checkout.shop.svc` and `checkout.shop.svc.cluster.local`, whatever the cluster's domain is.
- * A short one is of the namespace of the object that it stands in. null: it is the host of no Service.
+ * Parses a Service's DNS name: `checkout`, `checkout.shop`, `checkout.shop.svc` or `checkout.shop.svc.cluster.local`,
+ * with any cluster domain. A bare name is resolved in `namespace`. Returns null if the host is not a Service's DNS
+ * name.
  */
 export const serviceOfHost = (host: string, namespace: string): ServiceHost | null => {
-  const [name = '', inNamespace = namespace, svc = 'svc', ...domain] = host.split('.');
-  const isWhole = host.length <= 253 && [name, inNamespace, ...domain].every((part) => LABEL.test(part));
-  return isWhole && svc === 'svc' ? { name, namespace: inNamespace } : null;
+  const [name = '', hostNamespace = namespace, svc = 'svc', ...domain] = host.split('.');
+  const isValidHost = host.length <= 253 && [name, hostNamespace, ...domain].every((part) => DNS_LABEL.test(part));
+  return isValidHost && svc === 'svc' ? { name, namespace: hostNamespace } : null;
 };
 
-/** The host of another Service of the same namespace, in the same form. */
+/** Builds the host name of another Service in the same namespace, keeping the form of `host`. */
 export const hostForService = (host: string, service: string): string =>
   [service, ...host.split('.').slice(1)].join('.');
 
-/** Fields that describe callers and matches, where a Gateway or host may have the same name as the Service. */
-const OF_CALLERS = ['parentRefs', 'gateways', 'hostnames', 'matches', 'match', 'secretName', 'ingressClassName'];
+/**
+ * These route fields describe callers and matches, not backends. They are skipped because a Gateway or a host may have
+ * the same name as the Service.
+ */
+const NON_BACKEND_FIELDS = [
+  'parentRefs',
+  'gateways',
+  'hostnames',
+  'matches',
+  'match',
+  'secretName',
+  'ingressClassName',
+];
 
-/** Whether the Service stands in the object's spec as a value, or as a DNS name or tag that begins with it. */
+/** True if the object's spec contains the Service's name as a string value, or as the start of a DNS name or tag. */
 export const namesService = (object: KubeObject, { namespace, name }: ServiceHost): boolean => {
-  const text = JSON.stringify(object['spec'] ?? {}, (key, value: unknown) => (OF_CALLERS.includes(key) ? null : value));
-  return [`"${name}"`, `"${name}.${namespace}`, `"${name}_${namespace}_svc`].some((one) => text.includes(one));
+  const text = JSON.stringify(object['spec'] ?? {}, (key, value: unknown) =>
+    NON_BACKEND_FIELDS.includes(key) ? null : value,
+  );
+  return [`"${name}"`, `"${name}.${namespace}`, `"${name}_${namespace}_svc`].some((needle) => text.includes(needle));
 };

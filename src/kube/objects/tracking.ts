@@ -5,74 +5,83 @@ import type { Labels } from './selecting.ts';
 
 export const INSTANCE = 'app.kubernetes.io/instance';
 
-/** Marks by which a delivery tool finds what it owns, as prefixes or whole keys, on objects and in templates. */
-const TRACKING = [
+/**
+ * The label and annotation keys, or key prefixes, that delivery tools use to track the objects they own. They occur on
+ * objects and in pod templates.
+ */
+const TRACKING_KEY_PREFIXES = [
   'argocd.argoproj.io/',
   'applications.argoproj.io/',
   'kustomize.toolkit.fluxcd.io/',
   'helm.toolkit.fluxcd.io/',
   'meta.helm.sh/',
   'helm.sh/',
-  // Rancher and k3s delete what has the hash of their set and is not in it (github.com/rancher/wrangler, pkg/apply).
+  // Rancher and k3s prune any object that has their object set's hash but is not in the set
+  // (github.com/rancher/wrangler, pkg/apply).
   'objectset.rio.cattle.io/',
-  // Carvel, in selectors and templates too (github.com/carvel-dev/kapp, pkg/kapp/config/default.go).
+  // Carvel's kapp also adds its labels to selectors and pod templates (github.com/carvel-dev/kapp,
+  // pkg/kapp/config/default.go).
   'kapp.k14s.io/',
-  // Config Sync of GKE.
+  // The next three keys belong to GKE's Config Sync.
   'configmanagement.gke.io/',
   'configsync.gke.io/',
   'config.k8s.io/owning-inventory',
 ] as const;
 
 /**
- * By these a Service's endpoints become backends of a balancer of Google. A copy would put the canary there, and take stable out:
- * github.com/GoogleCloudPlatform/gke-autoneg-controller, controllers/autoneg.go, `ReconcileStatus`.
+ * The autoneg annotations register a Service's endpoints as backends of a Google Cloud load balancer. On a copied
+ * Service they would register the canary and remove stable (github.com/GoogleCloudPlatform/gke-autoneg-controller,
+ * controllers/autoneg.go, `ReconcileStatus`).
  */
 export const AUTONEG = ['controller.autoneg.dev/', 'anthos.cft.dev/autoneg'] as const;
 
-/** What belongs to the one object it was written for. */
-const OF_ONE_OBJECT = [
+/** The prefixes of labels and annotations that apply only to the original object, and must not be copied. */
+const OBJECT_SPECIFIC_KEY_PREFIXES = [
   'kubectl.kubernetes.io/last-applied-configuration',
   'deployment.kubernetes.io/',
-  // A DNS name of stable's would get a second target that no route weighs.
+  // With these DNS annotations on a copy, stable's DNS name would get a second target that bypasses the route's
+  // weights.
   'external-dns.alpha.kubernetes.io/',
   'external-dns.kubernetes.io/',
   'dns.alpha.kubernetes.io/',
   'dns.gardener.cloud/',
   'coredns.io/hostname',
-  // A group of endpoints of GKE has one Service, and may have a name.
+  // A GKE network endpoint group (NEG) belongs to one Service, and may have a fixed name.
   'cloud.google.com/neg',
   ...AUTONEG,
-  // Emissary would have stable's Mappings twice.
+  // With this annotation on a copy, Emissary would load stable's Mappings twice.
   'getambassador.io/config',
-  // A device of its own for each Service.
+  // Tailscale would create a separate device for each copied Service.
   'tailscale.com/',
-  // OpenShift would write the image of a stream into the copy, and look for the certificate of its name.
+  // OpenShift would overwrite the copy's image from an ImageStream, and expect a serving certificate for the copy's
+  // name.
   'image.openshift.io/triggers',
   'service.beta.openshift.io/',
   'service.alpha.openshift.io/',
-  // Keel raises the images of whatever has this.
+  // Keel would update the images of any copy that has its labels or annotations.
   'keel.sh/',
   MARK_PREFIX,
 ] as const;
 
-const startsWithOne = (key: string, prefixes: readonly string[]): boolean =>
+const startsWithAnyPrefix = (key: string, prefixes: readonly string[]): boolean =>
   prefixes.some((prefix) => key.startsWith(prefix));
 
-/** Whether a copy never carries this label or annotation. */
-export const isOfOriginal = (key: string): boolean => startsWithOne(key, [...TRACKING, ...OF_ONE_OBJECT]);
+/** True for a label or annotation that is never copied to the canary's objects. */
+export const isOfOriginal = (key: string): boolean =>
+  startsWithAnyPrefix(key, [...TRACKING_KEY_PREFIXES, ...OBJECT_SPECIFIC_KEY_PREFIXES]);
 
-const dropped = (entries: Labels, drop: (key: string) => boolean): Labels =>
-  Object.fromEntries(Object.entries(entries).filter(([key]) => !drop(key)));
+const omitMatchingKeys = (entries: Labels, shouldOmit: (key: string) => boolean): Labels =>
+  Object.fromEntries(Object.entries(entries).filter(([key]) => !shouldOmit(key)));
 
-/** Labels or annotations of a pod template without what a tool or the old object owns. */
-export const untracked = (entries: Labels): Labels => dropped(entries, isOfOriginal);
+/** Removes the labels or annotations that belong to a delivery tool or apply only to the original object. */
+export const untracked = (entries: Labels): Labels => omitMatchingKeys(entries, isOfOriginal);
 
 /**
- * Argo CD's label tracking takes every object with `app.kubernetes.io/instance` for one of its own and prunes what is
- * not in git. The label is kept only where something shows that it is not that: Argo CD's annotation tracking, a Helm
- * release, Flux. (Pods have an owner, so in templates the label is never tracking.)
+ * With label tracking, Argo CD prunes every object that has its `app.kubernetes.io/instance` label and is not in Git. A
+ * copy therefore keeps that label only if the original uses Argo CD's annotation tracking, or belongs to Helm or Flux.
+ * In a pod template the label is harmless, because pods have an owner.
  */
-const instanceMayBeTracking = (object: KubeObject): boolean => {
+const mayArgoTrackByInstanceLabel = (object: KubeObject): boolean => {
   const keys = [...Object.keys(object.metadata.annotations ?? {}), ...Object.keys(object.metadata.labels ?? {})];
   return !keys.some(
     (key) =>
@@ -84,29 +93,30 @@ const instanceMayBeTracking = (object: KubeObject): boolean => {
 };
 
 /**
- * Labels for a created object: stable's, so that label selectors (a ServiceMonitor) find the copy too, minus ownership
- * labels.
+ * A copied object gets stable's labels, so that label selectors such as a ServiceMonitor's match it too. Ownership
+ * labels are left out.
  */
 export const copiedLabels = (object: KubeObject): Labels => ({
-  ...dropped(
+  ...omitMatchingKeys(
     untracked(object.metadata.labels ?? {}),
-    (key) => key === MANAGED_BY || (key === INSTANCE && instanceMayBeTracking(object)),
+    (key) => key === MANAGED_BY || (key === INSTANCE && mayArgoTrackByInstanceLabel(object)),
   ),
   [MANAGED_BY]: MANAGER,
 });
 
 /**
- * A controller's status annotation, such as `…/neg-status`. On a copy, the controller would skip its work or undo it on
- * deletion.
+ * Matches a controller's status annotation, such as `…/neg-status`. If it were copied, the controller would skip its
+ * work for the copy, or undo the original's when the copy is deleted.
  */
-const isStatus = (key: string): boolean => /\/(?:[\w.-]*[-_.])?status$/.test(key);
+const isStatusAnnotation = (key: string): boolean => /\/(?:[\w.-]*[-_.])?status$/.test(key);
 
 export const copiedAnnotations = (object: KubeObject): Labels =>
-  dropped(untracked(object.metadata.annotations ?? {}), isStatus);
+  omitMatchingKeys(untracked(object.metadata.annotations ?? {}), isStatusAnnotation);
 
 /**
- * The annotations for a Service copy that exists only to be scraped. Others could give it a DNS name, a load balancer
- * or a catalog entry. A probe would fail while it has no pods.
+ * Keeps only the scrape annotations, for a Service copy that exists only to be scraped. Other annotations could give it
+ * a DNS name, a load balancer or a catalog entry. `prometheus.io/probe` is dropped because the probe would fail while
+ * the Service has no pods.
  */
 export const ofScraping = (annotations: Labels): Labels =>
-  dropped(annotations, (key) => !key.startsWith('prometheus.io/') || key === 'prometheus.io/probe');
+  omitMatchingKeys(annotations, (key) => !key.startsWith('prometheus.io/') || key === 'prometheus.io/probe');

@@ -2,30 +2,30 @@ import { fieldsOf, isFields } from '../../util/shape.ts';
 import { changedPaths } from './changed-paths.ts';
 
 /**
- * The paths at which a live object differs from its manifest. Omitted and null fields are server defaults, and are
- * ignored.
+ * Lists the paths at which a live object differs from its manifest. Fields that the manifest omits or sets to null are
+ * ignored, because the API server defaults them.
  */
-export const writtenPaths = (live: unknown, written: unknown, path: string): readonly string[] => {
-  const spoken = withoutNulls(written);
-  return changedPaths(spokenOf(live, spoken), spoken, path);
+export const writtenPaths = (live: unknown, manifest: unknown, path: string): readonly string[] => {
+  const manifestWithoutNulls = withoutNullFields(manifest);
+  return changedPaths(pickFieldsSetInManifest(live, manifestWithoutNulls), manifestWithoutNulls, path);
 };
 
-const withoutNulls = (written: unknown): unknown => {
-  if (Array.isArray(written)) return written.map(withoutNulls);
-  if (!isFields(written)) return written;
-  const entries = Object.entries(written).filter(([, value]) => value !== null && value !== undefined);
-  return Object.fromEntries(entries.map(([key, value]) => [key, withoutNulls(value)]));
+const withoutNullFields = (manifest: unknown): unknown => {
+  if (Array.isArray(manifest)) return manifest.map(withoutNullFields);
+  if (!isFields(manifest)) return manifest;
+  const entries = Object.entries(manifest).filter(([, value]) => value !== null && value !== undefined);
+  return Object.fromEntries(entries.map(([key, value]) => [key, withoutNullFields(value)]));
 };
 
-/** Of the live value, the parts that the written one speaks of. */
-const spokenOf = (live: unknown, written: unknown): unknown => {
-  if (Array.isArray(live) && Array.isArray(written) && live.length === written.length)
-    return live.map((one, index) => spokenOf(one, written[index]));
-  if (!isFields(written)) return live;
-  const known = Object.keys(written).filter((key) => fieldsOf(live)[key] !== undefined);
+/** Reduces a live value to the fields that the manifest sets. */
+const pickFieldsSetInManifest = (live: unknown, manifest: unknown): unknown => {
+  if (Array.isArray(live) && Array.isArray(manifest) && live.length === manifest.length)
+    return live.map((item, index) => pickFieldsSetInManifest(item, manifest[index]));
+  if (!isFields(manifest)) return live;
+  const sharedKeys = Object.keys(manifest).filter((key) => fieldsOf(live)[key] !== undefined);
   return isFields(live)
-    ? Object.fromEntries(known.map((key) => [key, spokenOf(live[key], written[key])]))
-    : // What has no such part at all has nothing written in it.
+    ? Object.fromEntries(sharedKeys.map((key) => [key, pickFieldsSetInManifest(live[key], manifest[key])]))
+    : // If the live object lacks this whole map, it is compared as an empty map.
       live === undefined
       ? {}
       : live;
