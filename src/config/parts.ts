@@ -1,4 +1,4 @@
-// Reads each input by itself. Rules between inputs are in release-spec.ts and control-spec.ts.
+// Parses each input on its own. Checks that involve several inputs are in release-spec.ts and control-spec.ts.
 
 import type { ProviderSpec } from '../rollout/model/providers-spec.ts';
 import {
@@ -32,27 +32,28 @@ import { quote, suggestion } from './text/words.ts';
 import { queryWarnings, withCost, withNeeds } from './vendors/queries.ts';
 import { readVendor } from './vendors/vendor.ts';
 
-// `drift`, `NetworkPolicy/deny-all`: a word, or a kind and the name of an object.
-const ALLOWED = /^[A-Za-z][A-Za-z0-9-]*(?:\/[a-z0-9](?:[-a-z0-9.:]*[a-z0-9])?)?$/;
+// Matches an entry of `allow`, which is either a word such as `drift`, or a kind and object name such as
+// `NetworkPolicy/deny-all`.
+const ALLOW_ENTRY = /^[A-Za-z][A-Za-z0-9-]*(?:\/[a-z0-9](?:[-a-z0-9.:]*[a-z0-9])?)?$/;
 
-/** Reads the cluster options. */
-const readClusterOptions = (reading: Reading): ClusterOptionsSpec => ({
-  allow: listOf(reading, 'allow', (part) => {
-    // Accepts the form used in error messages: `NetworkPolicy "deny-all"`.
+/** Reads the `allow`, `copy` and `promote-at` inputs. */
+const readClusterOptions = (reader: Reading): ClusterOptionsSpec => ({
+  allow: readListInput(reader, 'allow', (part) => {
+    // An `allow` entry may also be pasted in the form that error messages use: `NetworkPolicy "deny-all"`.
     const text = part.text.replace(/^([A-Za-z]+)\s+"?([^"\s]+)"?$/, '$1/$2');
-    if (ALLOWED.test(text)) return text;
-    reading.report(
+    if (ALLOW_ENTRY.test(text)) return text;
+    reader.report(
       part.place,
       `Invalid \`allow\` entry ${quote(part.text)}. Use the value shown in the pre-flight error, such as \`NetworkPolicy/deny-all\` or \`drift\``,
     );
     return null;
   }),
-  copy: listOf(reading, 'copy', (part) => copiedKind(reading, part)),
-  promoteAt: choiceOf(reading, 'promote-at', ['100', 'last-step'], '100') === '100' ? 'all-traffic' : 'last-step',
+  copy: readListInput(reader, 'copy', (part) => parseCopiedKind(reader, part)),
+  promoteAt: choiceOf(reader, 'promote-at', ['100', 'last-step'], '100') === '100' ? 'all-traffic' : 'last-step',
 });
 
-/** `kubectl api-resources` */
-const SHORT: Readonly<Record<string, string>> = {
+/** The short names of policy kinds, as listed by `kubectl api-resources`. */
+const KIND_SHORT_NAMES: Readonly<Record<string, string>> = {
   netpol: 'networkpolicy',
   pdb: 'poddisruptionbudget',
   smon: 'servicemonitor',
@@ -60,42 +61,57 @@ const SHORT: Readonly<Record<string, string>> = {
   dr: 'destinationrule',
 };
 
-const copiedKind = (reading: Reading, { text, place }: Part): CopiedKind | null => {
-  const lower = text.toLowerCase();
-  const word = SHORT[lower] ?? lower.replace(/ies$/, 'y').replace(/([a-z])s$/, '$1');
-  const kind = COPIED_KINDS.find((known) => known.toLowerCase() === word || known.toLowerCase() === lower);
+const parseCopiedKind = (reader: Reading, { text, place }: Part): CopiedKind | null => {
+  const lowerCaseText = text.toLowerCase();
+  const singularName = KIND_SHORT_NAMES[lowerCaseText] ?? lowerCaseText.replace(/ies$/, 'y').replace(/([a-z])s$/, '$1');
+  const kind = COPIED_KINDS.find(
+    (candidate) => candidate.toLowerCase() === singularName || candidate.toLowerCase() === lowerCaseText,
+  );
   if (kind === undefined)
-    reading.report(place, `Objects of kind ${quote(text)} cannot be copied${suggestion(text, COPIED_KINDS)}`);
+    reader.report(place, `Objects of kind ${quote(text)} cannot be copied${suggestion(text, COPIED_KINDS)}`);
   return kind ?? null;
 };
 
-/** Each once, in the order written. */
-const listOf = <Value>(reading: Reading, name: string, read: (part: Part) => Value | null): readonly Value[] => {
-  const tree = soundOf(reading, name);
+/** Parses each item of a list input, in order. Duplicates and invalid items are dropped. */
+const readListInput = <Value>(
+  reader: Reading,
+  name: string,
+  parseItem: (part: Part) => Value | null,
+): readonly Value[] => {
+  const tree = soundOf(reader, name);
   const parts = tree === null ? [] : piecesOf(tree);
-  return [...new Set(parts.flatMap((part) => read(part) ?? []))];
+  return [...new Set(parts.flatMap((part) => parseItem(part) ?? []))];
 };
 
-/** Read `store` first, because it sets the query language. Metrics cannot be parsed for an unknown provider. */
-const readMetricsAndVendor = (
-  reading: Reading,
+/**
+ * Reads `store` before `metrics`, because the provider determines the query language. Metrics are not parsed if the
+ * provider is unknown.
+ */
+const readMetricsAndProvider = (
+  reader: Reading,
   { presets, stores = [] }: Catalogue,
 ): { readonly metrics: readonly AskedMetric[] | null; readonly store: ProviderSpec | null } => {
-  const store = readVendor(reading, stores);
-  if (store === null && reading.given('store') !== null) return { metrics: null, store };
-  const tree = soundOf(reading, 'metrics');
-  const metrics = tree === null ? [] : readMetrics(tree, presets, reading, store);
-  if (store === null) return { metrics, store };
+  const provider = readVendor(reader, stores);
+  if (provider === null && reader.given('store') !== null) return { metrics: null, store: provider };
+  const tree = soundOf(reader, 'metrics');
+  const metrics = tree === null ? [] : readMetrics(tree, presets, reader, provider);
+  if (provider === null) return { metrics, store: provider };
   if (metrics?.every((metric) => metric.store === undefined))
-    reading.warn(
+    reader.warn(
       'store-unused',
       '`store` is unused, because no metric has `requests` and `failures`, or `query`, in its query language',
     );
-  for (const warning of queryWarnings(metrics ?? [], store.kind)) reading.warn(...warning);
-  return { metrics: metrics && withCost(metrics, store), store: store.spec && withNeeds(store.spec, metrics ?? []) };
+  for (const warning of queryWarnings(metrics ?? [], provider.kind)) reader.warn(...warning);
+  return {
+    metrics: metrics && withCost(metrics, provider),
+    store: provider.spec && withNeeds(provider.spec, metrics ?? []),
+  };
 };
 
-/** Reads the inputs that do not depend on the command, without requiring any. null: not set, or already reported. */
+/**
+ * The parsed inputs before any command's requirements are checked. A field is null if its input is unset, or is invalid
+ * and was reported.
+ */
 export type Parts = Omit<Spec, 'command' | 'images' | 'deployment' | 'namespace' | 'steps' | 'metrics' | 'sources'> & {
   readonly images: readonly ImageChange[] | null;
   readonly splitBy: 'router' | 'replicas';
@@ -104,52 +120,52 @@ export type Parts = Omit<Spec, 'command' | 'images' | 'deployment' | 'namespace'
   readonly store: ProviderSpec | null;
 };
 
-export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
-  const image = soundOf(reading, 'image');
-  const route = routeOf(reading, catalogue);
-  const cohort = readCohorts(under('invalid-traffic-match', reading));
-  const mirror = readMirror(under('invalid-mirror', reading));
+export const readParts = (reader: Reading, catalogue: Catalogue): Parts => {
+  const image = soundOf(reader, 'image');
+  const route = readRouteInput(reader, catalogue);
+  const cohort = readCohorts(under('invalid-traffic-match', reader));
+  const mirror = readMirror(under('invalid-mirror', reader));
   const splitBy = route?.kind === 'replicas' ? 'replicas' : 'router';
-  const steps = readSteps(under('invalid-steps', reading), route?.kind === 'selector' ? route.kind : splitBy);
-  const images = image === null ? null : readImages(image, under('invalid-image', reading));
+  const steps = readSteps(under('invalid-steps', reader), route?.kind === 'selector' ? route.kind : splitBy);
+  const images = image === null ? null : readImages(image, under('invalid-image', reader));
   return {
     images,
-    ...readApplication(reading, images),
-    service: nameOf(reading, 'service', 'label'),
+    ...readApplication(reader, images),
+    service: nameOf(reader, 'service', 'label'),
     route,
     splitBy,
     steps,
-    ...readSelectorFallback(reading, route, steps),
-    ...readCanarySize(reading, splitBy),
+    ...readSelectorFallback(reader, route, steps),
+    ...readCanarySize(reader, splitBy),
     ...withPodsApart({
-      ...readMetricsAndVendor(under('invalid-metric', reading), catalogue),
-      judgement: readAnalysis(under('invalid-analysis', reading)),
+      ...readMetricsAndProvider(under('invalid-metric', reader), catalogue),
+      judgement: readAnalysis(under('invalid-analysis', reader)),
     }),
-    timeoutMs: durationOf(reading, 'timeout', 300 * MINUTE, SECOND),
-    readyTimeoutMs: durationOf(reading, 'ready-timeout', 5 * MINUTE, SECOND),
-    drainMs: durationOf(reading, 'drain', 30 * SECOND, 0),
-    noDataTimeoutMs: durationOf(reading, 'no-data-timeout', 5 * MINUTE, SECOND),
-    podLogs: choiceOf(reading, 'pod-logs', ['summary', 'comment', 'off'], 'auto'),
-    failOnRollback: flagOf(reading, 'fail-on-rollback'),
-    ...readOthers(reading),
-    ...readEngine(reading),
-    conduct: readRolloutPolicy(reading),
-    watchdog: readWatchdog(under('invalid-watchdog', reading)),
-    // Read once the target Deployment is known.
+    timeoutMs: durationOf(reader, 'timeout', 300 * MINUTE, SECOND),
+    readyTimeoutMs: durationOf(reader, 'ready-timeout', 5 * MINUTE, SECOND),
+    drainMs: durationOf(reader, 'drain', 30 * SECOND, 0),
+    noDataTimeoutMs: durationOf(reader, 'no-data-timeout', 5 * MINUTE, SECOND),
+    podLogs: choiceOf(reader, 'pod-logs', ['summary', 'comment', 'off'], 'auto'),
+    failOnRollback: flagOf(reader, 'fail-on-rollback'),
+    ...readOthers(reader),
+    ...readEngine(reader),
+    conduct: readRolloutPolicy(reader),
+    watchdog: readWatchdog(under('invalid-watchdog', reader)),
+    // The manifest is read later, once the target Deployment is known.
     manifest: null,
-    canaryDeployment: nameOf(reading, 'canary-deployment', 'subdomain'),
-    surroundings: readClusterOptions(reading),
-    ...readChecks(under('invalid-check', reading)),
-    ...readLoad(under('invalid-load', reading)),
+    canaryDeployment: nameOf(reader, 'canary-deployment', 'subdomain'),
+    surroundings: readClusterOptions(reader),
+    ...readChecks(under('invalid-check', reader)),
+    ...readLoad(under('invalid-load', reader)),
     ...cohort,
     ...(mirror === null ? {} : { mirror }),
-    ...(choiceOf(reading, 'sticky', ['true', 'false'], 'false') === 'true' && { sticky: true }),
+    ...(choiceOf(reader, 'sticky', ['true', 'false'], 'false') === 'true' && { sticky: true }),
   };
 };
 
-/** `auto` is what happens without it. */
-const routeOf = (reading: Reading, catalogue: Catalogue): RouteChoice | null => {
-  const tree = soundOf(reading, 'route');
-  const isFound = tree?.kind === 'scalar' && tree.text.trim().toLowerCase() === 'auto';
-  return tree === null || isFound ? null : readRoute(tree, catalogue, under('invalid-route', reading).report);
+/** Returns null if `route` is unset or `auto`, which both mean that the route is discovered. */
+const readRouteInput = (reader: Reading, catalogue: Catalogue): RouteChoice | null => {
+  const tree = soundOf(reader, 'route');
+  const isAuto = tree?.kind === 'scalar' && tree.text.trim().toLowerCase() === 'auto';
+  return tree === null || isAuto ? null : readRoute(tree, catalogue, under('invalid-route', reader).report);
 };

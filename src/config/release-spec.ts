@@ -1,4 +1,4 @@
-// Assembles the spec of a release, and refuses inputs that conflict with each other or with the kind of release.
+// Builds the spec for a release, and rejects inputs that conflict with each other or with the kind of release.
 
 import { atInput } from '../findings/position.ts';
 import type { ImageChange, RouteChoice, Spec } from '../rollout/model/spec.ts';
@@ -18,11 +18,11 @@ import { nameOf, type Reading, releasedKind, requireInput } from './text/fields.
 import { under } from './text/tree.ts';
 import { listed, quote } from './text/words.ts';
 
-/** The word of its route, and of itself. */
-const KNATIVE = 'ksvc';
+/** The short kind of a Knative Service, as written in both the `deployment` and `route` inputs. */
+const KNATIVE_SERVICE_KIND = 'ksvc';
 
-/** What a Deployment needs, and what keeps and splits its versions itself has no use for. */
-const OF_DEPLOYMENTS = {
+/** Inputs that only apply to Deployments, each with the reason why a Knative Service does not support it. */
+const DEPLOYMENT_ONLY_INPUTS = {
   'canary-deployment': 'it manages its own revisions',
   service: 'it splits traffic with its own `spec.traffic`',
   manifest: 'it can only be released with `image`',
@@ -30,157 +30,184 @@ const OF_DEPLOYMENTS = {
   load: 'its pods scale to zero without users',
 } as const;
 
-const placeOf = (reading: Reading, name: string) => reading.given(name)?.tree.place ?? atInput(name);
+const locateInput = (reader: Reading, name: string) => reader.given(name)?.tree.place ?? atInput(name);
 
-const reportOthers = (reading: Reading, { conduct, surroundings }: Parts, what: string): void => {
-  for (const [name, why] of Object.entries(OF_DEPLOYMENTS))
-    if (reading.given(name) !== null)
-      reading.report(placeOf(reading, name), `This input is not supported for a ${what}, because ${why}. Remove it`);
+const reportDeploymentOnlyInputs = (reader: Reading, { conduct, surroundings }: Parts, workloadTitle: string): void => {
+  for (const [name, reason] of Object.entries(DEPLOYMENT_ONLY_INPUTS))
+    if (reader.given(name) !== null)
+      reader.report(
+        locateInput(reader, name),
+        `This input is not supported for a ${workloadTitle}, because ${reason}. Remove it`,
+      );
   if (conduct.until?.kind === 'promotion')
-    reading.report(
-      placeOf(reading, 'until'),
-      `\`until: promotion\` is not supported for a ${what}, because a deploy step would have nothing to update. Use a weight`,
+    reader.report(
+      locateInput(reader, 'until'),
+      `\`until: promotion\` is not supported for a ${workloadTitle}, because a deploy step would have nothing to update. Use a weight`,
     );
   if (surroundings.promoteAt === 'last-step')
-    reading.report(
-      placeOf(reading, 'promote-at'),
-      `This input is not supported for a ${what}, because the canary revision becomes stable. Remove it`,
+    reader.report(
+      locateInput(reader, 'promote-at'),
+      `This input is not supported for a ${workloadTitle}, because the canary revision becomes stable. Remove it`,
     );
 };
 
-const isOwn = (route: RouteChoice | null, name: string | null): boolean =>
+const isWorkloadItsOwnRoute = (route: RouteChoice | null, name: string | null): boolean =>
   route === null ||
-  (route.kind === 'objects' && route.routes.every((one) => one.kind === KNATIVE && one.name === name));
+  (route.kind === 'objects' &&
+    route.routes.every((routeRef) => routeRef.kind === KNATIVE_SERVICE_KIND && routeRef.name === name));
 
-/** A workload that splits its own traffic is its own route. Reports conflicting inputs. Returns {} for a Deployment. */
-const ownRoute = (
-  reading: Reading,
+/**
+ * A Knative Service splits its own traffic, so it is its own route. Reports inputs that conflict with that, and returns
+ * an empty object for a Deployment.
+ */
+const resolveKnativeRoute = (
+  reader: Reading,
   parts: Parts,
   command: Spec['command'],
   name: string | null,
 ): Partial<Pick<Spec, 'workload' | 'route'>> => {
-  const other = releasedKind(reading);
+  const workloadKind = releasedKind(reader);
   const { route } = parts;
-  const place = placeOf(reading, 'route');
-  if (other?.workload === undefined) {
-    if (route?.kind === 'objects' && route.routes.some(({ kind }) => kind === KNATIVE))
-      reading.report(
+  const place = locateInput(reader, 'route');
+  if (workloadKind?.workload === undefined) {
+    if (route?.kind === 'objects' && route.routes.some(({ kind }) => kind === KNATIVE_SERVICE_KIND))
+      reader.report(
         place,
         'A Knative Service only routes to its own revisions. Release it with `deployment: ksvc/NAME`',
       );
     return {};
   }
-  reportOthers(reading, parts, other.title);
+  reportDeploymentOnlyInputs(reader, parts, workloadKind.title);
   if (command === 'rollback')
-    reading.report(
-      placeOf(reading, 'command'),
+    reader.report(
+      locateInput(reader, 'command'),
       '`rollback` only supports Deployments. Use `run` with the previous image',
     );
-  if (!isOwn(route, name))
-    reading.report(
+  if (!isWorkloadItsOwnRoute(route, name))
+    reader.report(
       place,
-      `A ${other.title} splits its own traffic. Remove \`route\`, or set it to ${quote(`${KNATIVE}/${name}`)}`,
+      `A ${workloadKind.title} splits its own traffic. Remove \`route\`, or set it to ${quote(`${KNATIVE_SERVICE_KIND}/${name}`)}`,
     );
-  return { workload: other.workload, route: { kind: 'objects', routes: [{ kind: KNATIVE, name: name ?? '' }] } };
+  return {
+    workload: workloadKind.workload,
+    route: { kind: 'objects', routes: [{ kind: KNATIVE_SERVICE_KIND, name: name ?? '' }] },
+  };
 };
 
-/** The two Deployments of a pair, and what else would say what the canary is. */
-const reportPair = (reading: Reading, deployment: string | null, canary: string | null): void => {
-  const given = reading.given('canary-deployment');
-  if (given === null || canary === null) return;
-  const { place } = given.tree;
+/**
+ * Reports a `canary-deployment` that equals `deployment`, or that is combined with `manifest`, which would also define
+ * the canary's pods.
+ */
+const reportCanaryDeploymentConflicts = (reader: Reading, deployment: string | null, canary: string | null): void => {
+  const input = reader.given('canary-deployment');
+  if (input === null || canary === null) return;
+  const { place } = input.tree;
   if (canary === deployment)
-    reading.report(place, '`canary-deployment` is the same as `deployment`. Name a different Deployment');
-  if (reading.given('manifest') !== null)
-    reading.report(
+    reader.report(place, '`canary-deployment` is the same as `deployment`. Name a different Deployment');
+  if (reader.given('manifest') !== null)
+    reader.report(
       place,
       '`canary-deployment` cannot be combined with `manifest`, which would replace its pod template. Use `image`, or remove `canary-deployment`',
     );
 };
 
-/** Updated in place, stable has users all the time: what needs all of them on the canary does not go with it. */
-const reportInPlace = (
-  reading: Reading,
+/**
+ * With `promote-at: last-step`, stable serves traffic throughout. Reports settings that need all traffic on the canary.
+ */
+const reportPromoteAtLastStepConflicts = (
+  reader: Reading,
   { steps, splitBy, conduct, surroundings }: Pick<Parts, 'steps' | 'splitBy' | 'conduct' | 'surroundings'>,
 ): void => {
-  // Where pods are the weight, stable is always updated in place.
+  // With `route: replicas`, stable is always updated in place, so these conflicts do not apply.
   if (surroundings.promoteAt !== 'last-step' || steps === null || splitBy === 'replicas') return;
   const weights = steps.map(({ weight }) => weight);
-  const placeOf = (name: string) => reading.given(name)?.tree.place ?? atInput(name);
+  const getPosition = (name: string) => reader.given(name)?.tree.place ?? atInput(name);
   if (conduct.until?.kind === 'promotion')
-    reading.report(
-      placeOf('until'),
+    reader.report(
+      getPosition('until'),
       `\`until: promotion\` pauses with all traffic on the canary, which never happens with \`promote-at: last-step\`. Use one of the weights ${listed(weights.map(formatPercent))}, or remove \`promote-at\``,
     );
   if (weights.at(-1) === ALL_TRAFFIC)
-    reading.report(
-      placeOf('promote-at'),
+    reader.report(
+      getPosition('promote-at'),
       '`promote-at: last-step` updates stable while it serves traffic, but the last weight is 100%. End below 100, or remove `promote-at`',
     );
 };
 
-/** https://docs.github.com/en/enterprise-server@3.15/actions/writing-workflows/choosing-what-your-workflow-does/passing-information-between-jobs */
-const LOST =
+/**
+ * `image` may be empty because GitHub drops job outputs that contain a secret:
+ * https://docs.github.com/en/enterprise-server@3.15/actions/writing-workflows/choosing-what-your-workflow-does/passing-information-between-jobs
+ */
+const DROPPED_OUTPUT_HINT =
   '. If it comes from another job, note that GitHub drops outputs that contain a secret, such as a registry name';
 
-/** What `run`, `plan` and `rollback` need, with the rules between inputs. null: something is missing or wrong, and reported. */
-export const releaseSpec = (reading: Reading, parts: Parts, command: Spec['command']): Spec | null => {
-  const { splitBy, images: given, steps, metrics: written, store, ...rest } = parts;
-  const isFile = command !== 'rollback' && reading.given('manifest') !== null;
-  const needsImage = !isFile && !hasOwnVersion(reading);
-  if (command !== 'rollback' && needsImage) requireInput(reading, 'image', LOST);
+/**
+ * Builds the spec for `run`, `plan` or `rollback`, and checks the constraints between inputs. Returns null if a
+ * required input is missing or invalid, which is reported.
+ */
+export const releaseSpec = (reader: Reading, parts: Parts, command: Spec['command']): Spec | null => {
+  const { splitBy, images: inputImages, steps, metrics: parsedMetrics, store, ...rest } = parts;
+  const usesManifest = command !== 'rollback' && reader.given('manifest') !== null;
+  const needsImage = !usesManifest && !hasOwnVersion(reader);
+  if (command !== 'rollback' && needsImage) requireInput(reader, 'image', DROPPED_OUTPUT_HINT);
   const images =
     command === 'rollback'
-      ? noVersion(under('conflicting-inputs', reading))
-      : !needsImage && reading.given('image') === null
+      ? rejectVersionInputsForRollback(under('conflicting-inputs', reader))
+      : !needsImage && reader.given('image') === null
         ? []
-        : given;
-  const ofManifest = command === 'rollback' ? null : onlyDeployment(reading, images ?? []);
+        : inputImages;
+  const manifestDeployment = command === 'rollback' ? null : onlyDeployment(reader, images ?? []);
   const hint =
-    ofManifest === null && isFile && reading.given('deployment') === null ? deploymentsHint(reading, images ?? []) : '';
-  if (ofManifest === null && hint !== null) requireInput(reading, 'deployment', hint);
-  const deployment = ofManifest ?? nameOf(reading, 'deployment', 'subdomain');
-  const namespace = namespaceOf(reading);
-  const imagePlace = reading.given('image')?.tree.place ?? atInput('image');
-  const wanted = deployment === null ? null : { deployment, namespace, images: images ?? [], imagePlace };
-  const manifest = isFile ? readManifest(under('invalid-manifest', reading), wanted) : null;
-  const sources = { ...readSources(under('invalid-provider', reading)), ...(store && { store }) };
+    manifestDeployment === null && usesManifest && reader.given('deployment') === null
+      ? deploymentsHint(reader, images ?? [])
+      : '';
+  if (manifestDeployment === null && hint !== null) requireInput(reader, 'deployment', hint);
+  const deployment = manifestDeployment ?? nameOf(reader, 'deployment', 'subdomain');
+  const namespace = namespaceOf(reader);
+  const imagePlace = reader.given('image')?.tree.place ?? atInput('image');
+  const manifestTarget = deployment === null ? null : { deployment, namespace, images: images ?? [], imagePlace };
+  const manifest = usesManifest ? readManifest(under('invalid-manifest', reader), manifestTarget) : null;
+  const sources = { ...readSources(under('invalid-provider', reader)), ...(store && { store }) };
   const metrics =
-    written &&
-    withNameChecks(belowWeb(under('invalid-provider', reading), written, sources.web), deployment, reading.warn);
-  warnOfNoMetrics(reading);
+    parsedMetrics &&
+    withNameChecks(belowWeb(under('invalid-provider', reader), parsedMetrics, sources.web), deployment, reader.warn);
+  warnOfNoMetrics(reader);
   if (parts.judgement.pods === undefined || metrics?.length !== 0)
-    reportWithoutSource(under('metrics-provider-missing', reading), metrics);
-  reportUnusedAnalysis(under('conflicting-inputs', reading), parts);
-  // Direct scraping separates the versions anyway.
-  if (sources.scrape === null && parts.judgement.mode !== 'dry-run') reportSameCounts(reading, metrics ?? []);
-  if (reading.follows !== true) reportBetween(under('conflicting-inputs', reading), parts);
-  reportPair(under('conflicting-inputs', reading), deployment, parts.canaryDeployment);
-  reportApplicationConflicts(under('conflicting-inputs', reading), parts.conduct);
-  reportInPlace(under('conflicting-inputs', reading), parts);
-  const own = {
-    ...ownRoute(under('conflicting-inputs', reading), parts, command, deployment),
-    ...readFollowed(reading, manifest),
+    reportWithoutSource(under('metrics-provider-missing', reader), metrics);
+  reportIneffectiveAnalysisInputs(under('conflicting-inputs', reader), parts);
+  // This check is skipped with `scrape`, because direct scraping separates canary from stable regardless of the
+  // selector.
+  if (sources.scrape === null && parts.judgement.mode !== 'dry-run') reportSelfComparingMetrics(reader, metrics ?? []);
+  if (reader.follows !== true) reportStepRelatedConflicts(under('conflicting-inputs', reader), parts);
+  reportCanaryDeploymentConflicts(under('conflicting-inputs', reader), deployment, parts.canaryDeployment);
+  reportApplicationConflicts(under('conflicting-inputs', reader), parts.conduct);
+  reportPromoteAtLastStepConflicts(under('conflicting-inputs', reader), parts);
+  const workloadFields = {
+    ...resolveKnativeRoute(under('conflicting-inputs', reader), parts, command, deployment),
+    ...readFollowed(reader, manifest),
   };
   if (images === null || deployment === null || steps === null || metrics === null) return null;
-  if (isFile && manifest === null) return null;
-  return { command, images, deployment, namespace, steps, metrics, sources, ...rest, manifest, ...own };
+  if (usesManifest && manifest === null) return null;
+  return { command, images, deployment, namespace, steps, metrics, sources, ...rest, manifest, ...workloadFields };
 };
 
-/** A version in the shared config file is only a warning. As an input of this job, it is an error. */
-const noVersion = (reading: Reading): readonly ImageChange[] => {
-  for (const [name, what] of [
+/**
+ * `rollback` does not take `image` or `manifest`. Either is an error as an input of this job, but only a warning in the
+ * shared config file.
+ */
+const rejectVersionInputsForRollback = (reader: Reading): readonly ImageChange[] => {
+  for (const [name, noun] of [
     ['image', 'image'],
     ['manifest', 'file'],
   ] as const) {
-    const given = reading.given(name);
-    if (given?.source === 'input')
-      reading.report(
-        given.tree.place,
-        `\`${name}\` cannot be combined with \`rollback\`, which restores the previous version. Remove it, or use \`run\` to release this ${what}`,
+    const input = reader.given(name);
+    if (input?.source === 'input')
+      reader.report(
+        input.tree.place,
+        `\`${name}\` cannot be combined with \`rollback\`, which restores the previous version. Remove it, or use \`run\` to release this ${noun}`,
       );
-    if (given?.source === 'file')
-      reading.warn(
+    if (input?.source === 'file')
+      reader.warn(
         'rollback-ignores-version',
         `\`rollback\` restores the previous version and ignores \`${name}\` in the config file`,
       );
@@ -188,65 +215,68 @@ const noVersion = (reading: Reading): readonly ImageChange[] => {
   return [];
 };
 
-/** `*` is not for what works on one Deployment. */
-export const namespaceOf = (reading: Reading): string | null => {
-  const given = reading.given('namespace')?.tree;
-  if (given?.kind !== 'scalar' || given.text.trim() !== '*') return nameOf(reading, 'namespace', 'label');
-  reading.report(given.place, "`namespace: *` is only valid with `status` and `sweep`. Use the Deployment's namespace");
+/** Reads `namespace` for a command on one Deployment, which does not accept `*`. */
+export const namespaceOf = (reader: Reading): string | null => {
+  const tree = reader.given('namespace')?.tree;
+  if (tree?.kind !== 'scalar' || tree.text.trim() !== '*') return nameOf(reader, 'namespace', 'label');
+  reader.report(tree.place, "`namespace: *` is only valid with `status` and `sweep`. Use the Deployment's namespace");
   return null;
 };
 
-const warnOfNoMetrics = (reading: Reading): void => {
-  if (reading.given('metrics') === null && !reading.unread('metrics') && reading.given('load') === null)
-    reading.warn('metrics-not-configured', NO_METRICS_WARNING.message);
-};
-
-/** The analysis inputs need a metric to apply to. */
-const reportUnusedAnalysis = (reading: Reading, { metrics, judgement }: Parts): void => {
-  if (metrics === null || (reading.given('metrics') === null && reading.unread('metrics'))) return;
-  const evidence = metrics.filter(({ kind }) => kind !== 'measured');
-  const place = reading.given('require-evidence')?.tree.place;
-  if (judgement.requireEvidence !== null && place !== undefined && evidence.every(({ dryRun }) => dryRun)) {
-    const found = evidence.length === 0 ? 'none is configured' : 'all of them have `dry-run: true`';
-    reading.report(
-      place,
-      `\`require-evidence\` needs a metric with \`requests\` and \`failures\`, \`histogram\` or \`preset\`, but ${found}`,
-    );
-  }
-  if (judgement.mode === 'dry-run' && metrics.length > 0)
-    reading.warn('analysis-dry-run', 'With `mode: dry-run`, metrics are reported but cannot trigger a rollback');
+const warnOfNoMetrics = (reader: Reading): void => {
+  if (reader.given('metrics') === null && !reader.unread('metrics') && reader.given('load') === null)
+    reader.warn('metrics-not-configured', NO_METRICS_WARNING.message);
 };
 
 /**
- * If the only metric compares the same counters with themselves, any version would pass. `ceiling` does not help,
- * because it only applies while stable is below it.
+ * Reports `require-evidence` without a metric that it applies to, and warns that `mode: dry-run` cannot trigger a
+ * rollback.
  */
-const reportSameCounts = (reading: Reading, metrics: NonNullable<Parts['metrics']>): void => {
-  const deciding = metrics.filter(({ dryRun }) => !dryRun);
-  const isBlind = (metric: (typeof metrics)[number]): boolean =>
+const reportIneffectiveAnalysisInputs = (reader: Reading, { metrics, judgement }: Parts): void => {
+  if (metrics === null || (reader.given('metrics') === null && reader.unread('metrics'))) return;
+  const comparedMetrics = metrics.filter(({ kind }) => kind !== 'measured');
+  const place = reader.given('require-evidence')?.tree.place;
+  if (judgement.requireEvidence !== null && place !== undefined && comparedMetrics.every(({ dryRun }) => dryRun)) {
+    const reason = comparedMetrics.length === 0 ? 'none is configured' : 'all of them have `dry-run: true`';
+    reader.report(
+      place,
+      `\`require-evidence\` needs a metric with \`requests\` and \`failures\`, \`histogram\` or \`preset\`, but ${reason}`,
+    );
+  }
+  if (judgement.mode === 'dry-run' && metrics.length > 0)
+    reader.warn('analysis-dry-run', 'With `mode: dry-run`, metrics are reported but cannot trigger a rollback');
+};
+
+/**
+ * Reports if every deciding metric reads the same counters for canary and stable, because any version would then pass.
+ * A `ceiling` does not help, because it only applies while stable is below it.
+ */
+const reportSelfComparingMetrics = (reader: Reading, metrics: NonNullable<Parts['metrics']>): void => {
+  const decidingMetrics = metrics.filter(({ dryRun }) => !dryRun);
+  const comparesWithItself = (metric: (typeof metrics)[number]): boolean =>
     (metric.kind === 'counted' || metric.kind === 'latency') &&
-    [metric.store, metric.endpoint].every((other) => other == null) &&
+    [metric.store, metric.endpoint].every((source) => source == null) &&
     !(metric.kind === 'counted' ? [metric.requests, metric.failures] : [metric.histogram]).some(selectsByVersion);
-  const [first] = deciding;
-  if (first === undefined || !deciding.every(isBlind)) return;
-  reading.reportBlind(
+  const [firstMetric] = decidingMetrics;
+  if (firstMetric === undefined || !decidingMetrics.every(comparesWithItself)) return;
+  reader.reportBlind(
     'metric-compares-with-itself',
-    reading.given('metrics')?.tree.place ?? atInput('metrics'),
-    `No metric can detect a bad version. Metric ${quote(first.name)} reads the same data for canary and stable. Select by \`{{pods}}\`, or use \`preset: auto\``,
+    reader.given('metrics')?.tree.place ?? atInput('metrics'),
+    `No metric can detect a bad version. Metric ${quote(firstMetric.name)} reads the same data for canary and stable. Select by \`{{pods}}\`, or use \`preset: auto\``,
   );
 };
 
-const reportBetween = (reading: Reading, { steps, metrics, splitBy, timeoutMs, conduct }: Parts): void => {
+const reportStepRelatedConflicts = (reader: Reading, { steps, metrics, splitBy, timeoutMs, conduct }: Parts): void => {
   if (steps === null) return;
-  reportTooLong(steps, timeoutMs, reading);
-  if (conduct.onFailure === 'hold' && (splitBy === 'replicas' || releasedKind(reading)?.workload !== undefined))
-    reading.report(
-      placeOf(reading, 'on-failure'),
+  reportTooLong(steps, timeoutMs, reader);
+  if (conduct.onFailure === 'hold' && (splitBy === 'replicas' || releasedKind(reader)?.workload !== undefined))
+    reader.report(
+      locateInput(reader, 'on-failure'),
       '`on-failure: hold` needs a Deployment behind a route that can send its pods no traffic. Remove `on-failure`',
     );
-  warnOfRare(metrics ?? [], Math.min(...steps.map((step) => step.intervalMs)), reading.warn);
-  warnOfTolerance(metrics ?? [], Math.max(...steps.map((step) => step.intervalMs)), reading.warn);
-  warnOfLateApproval(steps, conduct.approval.timeoutMs, timeoutMs, reading.warn);
-  const place = reading.given('until')?.tree.place ?? atInput('until');
-  if (conduct.until !== null) reportUnreachable(conduct.until, steps, { place, report: reading.report });
+  warnOfRare(metrics ?? [], Math.min(...steps.map((step) => step.intervalMs)), reader.warn);
+  warnOfTolerance(metrics ?? [], Math.max(...steps.map((step) => step.intervalMs)), reader.warn);
+  warnOfLateApproval(steps, conduct.approval.timeoutMs, timeoutMs, reader.warn);
+  const place = reader.given('until')?.tree.place ?? atInput('until');
+  if (conduct.until !== null) reportUnreachable(conduct.until, steps, { place, report: reader.report });
 };

@@ -19,8 +19,8 @@ export const readAnalysis = (reader: Reading): AnalysisSpec => ({
 });
 
 /**
- * Reads a multiplier such as `3` or `3x`. It has a minimum, because no amount of traffic could prove a smaller one, and
- * every release would wait until it times out.
+ * Reads a multiplier such as `3` or `3x`. Values below the smallest multiple that the analysis tests are rejected,
+ * because they could never be proven and would block every release.
  */
 const readMultiplierInput = (reader: Reading, name: string): number | null => {
   const tree = scalarOf(reader, name);

@@ -1,4 +1,4 @@
-// Reads `metrics`, with the thresholds of each: `min`, `max`, `max-increase`, `ceiling`, `slo`.
+// Parses the `metrics` input, including each metric's thresholds: `min`, `max`, `max-increase`, `ceiling` and `slo`.
 import { constantOf } from '../../promql/arithmetic.ts';
 import { isOperator, parseQuery } from '../../promql/expression.ts';
 import { PODS } from '../../rollout/model/pod-health.ts';
@@ -41,8 +41,8 @@ import { isOfPods, reportPodsKeys } from './pods-preset.ts';
 import { withQueryChecks } from './query-checks.ts';
 import { type PromqlUse, promqlProblems } from './syntax.ts';
 
-/** Other names of what a preset is for, and of what it finds. */
-const WORDS: Readonly<Record<string, string>> = {
+/** Maps alternative names of routers, frameworks and instrumentation to the preset that covers them. */
+const PRESET_ALIASES: Readonly<Record<string, string>> = {
   'ingress-nginx': 'nginx',
   'nginx-ingress': 'nginx',
   opentelemetry: 'otel',
@@ -63,29 +63,31 @@ const WORDS: Readonly<Record<string, string>> = {
   ktor: 'frameworks',
 };
 
-/** The preset that a user names, in its own spelling. */
-const presetNamed = (text: string): string => {
-  const lower = text.trim().toLowerCase();
-  return Object.hasOwn(WORDS, lower) ? (WORDS[lower] ?? lower) : lower;
+/** Returns the canonical, lowercase name of the preset that the user wrote. */
+const resolvePresetAlias = (text: string): string => {
+  const lowerCaseName = text.trim().toLowerCase();
+  return Object.hasOwn(PRESET_ALIASES, lowerCaseName)
+    ? (PRESET_ALIASES[lowerCaseName] ?? lowerCaseName)
+    : lowerCaseName;
 };
 
-const EVERY_DEFAULT_MS = 10_000;
-const SHORTEST_EVERY_MS = 1_000;
-const LIMITS = ['min', 'max', 'max-increase', 'max-decrease'];
+const DEFAULT_EVERY_MS = 10_000;
+const MIN_EVERY_MS = 1_000;
+const THRESHOLD_KEYS = ['min', 'max', 'max-increase', 'max-decrease'];
 
-type Limits = Pick<
+type QueryThresholds = Pick<
   MeasuredSpec,
   'min' | 'max' | 'maxIncrease' | 'maxDecrease' | 'failureLimit' | 'failedChecks' | 'everyMs'
 >;
 
 /** Reads a query's thresholds. Invalid values are reported and replaced by defaults. */
-const readMeasuredLimits = (fields: MetricFields): Limits => {
+const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
   const { tree, number, report } = fields;
   const [min, max] = [number('min'), number('max')];
-  if (!LIMITS.some((key) => entryOf(tree, key) !== null))
+  if (!THRESHOLD_KEYS.some((key) => entryOf(tree, key) !== null))
     report(
       tree.place,
-      `A \`query\` metric needs a threshold. Set at least one of ${listed(LIMITS)}${limitWithin(fields.scalar('query')?.text ?? '')}`,
+      `A \`query\` metric needs a threshold. Set at least one of ${listed(THRESHOLD_KEYS)}${suggestThresholdFromComparison(fields.scalar('query')?.text ?? '')}`,
     );
   reportAmbiguousUnit(fields, ['min', 'max']);
   if (min !== null && max !== null && min > max)
@@ -98,32 +100,35 @@ const readMeasuredLimits = (fields: MetricFields): Limits => {
   return {
     min,
     max,
-    maxIncrease: readIncrease(fields),
-    ...readDecrease(fields),
+    maxIncrease: readMaxIncrease(fields),
+    ...readMaxDecrease(fields),
     failureLimit: number('failure-limit') ?? 0,
     failedChecks: number('failed-checks'),
-    everyMs: readEvery(fields),
+    everyMs: readMeasurementInterval(fields),
   };
 };
 
-/** An alert's comparison describes failure, a condition's describes success. Only the user knows which this is. */
-const limitWithin = (query: string): string => {
-  const whole = parseQuery(query) ?? undefined;
-  const limit = isOperator(whole, '>', '>=', '<', '<=') ? constantOf(whole?.args[1]) : null;
+/**
+ * Advises moving a comparison out of the query and into `min` or `max`. Both are suggested, because an alert's
+ * comparison describes failure and a success condition's describes success.
+ */
+const suggestThresholdFromComparison = (query: string): string => {
+  const expression = parseQuery(query) ?? undefined;
+  const limit = isOperator(expression, '>', '>=', '<', '<=') ? constantOf(expression?.args[1]) : null;
   if (limit === null) return '';
-  const [alert, condition] = isOperator(whole, '>', '>=') ? ['max', 'min'] : ['min', 'max'];
-  return `. Remove the comparison from the query. Set \`${alert}: ${limit}\` if it describes a failure, as in an alert, or \`${condition}: ${limit}\` if it describes success`;
+  const [alertKey, conditionKey] = isOperator(expression, '>', '>=') ? ['max', 'min'] : ['min', 'max'];
+  return `. Remove the comparison from the query. Set \`${alertKey}: ${limit}\` if it describes a failure, as in an alert, or \`${conditionKey}: ${limit}\` if it describes success`;
 };
 
-const readEvery = ({ scalar, report }: MetricFields): number => {
+const readMeasurementInterval = ({ scalar, report }: MetricFields): number => {
   const tree = scalar('every');
-  const every = tree === null ? null : parseDuration(tree.text, SHORTEST_EVERY_MS);
+  const every = tree === null ? null : parseDuration(tree.text, MIN_EVERY_MS);
   if (tree !== null && every?.ok === false) report(tree.place, every.problem);
-  return every?.ok === true ? every.value : EVERY_DEFAULT_MS;
+  return every?.ok === true ? every.value : DEFAULT_EVERY_MS;
 };
 
-/** `20%` is 0.2. */
-const readIncrease = ({ scalar, report }: MetricFields): number | null => {
+/** Reads `max-increase` as a ratio, so `20%` becomes 0.2. */
+const readMaxIncrease = ({ scalar, report }: MetricFields): number | null => {
   const tree = scalar('max-increase');
   if (tree === null) return null;
   const increase = parsePercentage(tree.text.trim());
@@ -131,8 +136,8 @@ const readIncrease = ({ scalar, report }: MetricFields): number | null => {
   return increase;
 };
 
-/** A decrease of 100% or more could never fail. */
-const readDecrease = ({ scalar, report }: MetricFields): Pick<MeasuredSpec, 'maxDecrease'> => {
+/** `max-decrease` must be below 100%, because a larger decrease could never fail. */
+const readMaxDecrease = ({ scalar, report }: MetricFields): Pick<MeasuredSpec, 'maxDecrease'> => {
   const tree = scalar('max-decrease');
   if (tree === null) return {};
   const maxDecrease = parsePercentage(tree.text.trim());
@@ -141,57 +146,64 @@ const readDecrease = ({ scalar, report }: MetricFields): Pick<MeasuredSpec, 'max
   return {};
 };
 
-/** What burns the budget of 30 days in 50 hours: https://sre.google/workbook/alerting-on-slos/ */
-const BURN_RATE_DEFAULT = 14.4;
+/**
+ * At a burn rate of 14.4, a 30-day error budget is used up in 50 hours: https://sre.google/workbook/alerting-on-slos/
+ */
+const DEFAULT_BURN_RATE = 14.4;
 
-type EvidenceLimits = Pick<CountedSpec, 'ceiling' | 'floor' | 'slo'>;
+type ErrorRateLimits = Pick<CountedSpec, 'ceiling' | 'floor' | 'slo'>;
 
 /**
- * Absolute thresholds on the error rate, in addition to the comparison with stable. Invalid values are reported and
- * become null.
+ * Reads the absolute thresholds on the error rate, which apply in addition to the comparison with stable. Invalid
+ * values are reported and become null.
  */
-const readEvidenceLimits = (fields: MetricFields): EvidenceLimits => {
+const readErrorRateLimits = (fields: MetricFields): ErrorRateLimits => {
   const slo = readSlo(fields);
-  const given = readRatio(fields, 'ceiling');
-  const floor = readRatio(fields, 'floor');
-  const isGiven = (key: string): boolean => entryOf(fields.tree, key) !== null;
-  if (isGiven('slo') && isGiven('ceiling'))
+  const explicitCeiling = readRatioField(fields, 'ceiling');
+  const floor = readRatioField(fields, 'floor');
+  const hasKey = (key: string): boolean => entryOf(fields.tree, key) !== null;
+  if (hasKey('slo') && hasKey('ceiling'))
     fields.report(
       fields.placeOf('ceiling'),
       '`slo` and `ceiling` cannot be combined, because `slo` sets the ceiling. Remove one',
     );
-  if (isGiven('burn-rate') && !isGiven('slo')) fields.report(fields.placeOf('burn-rate'), '`burn-rate` requires `slo`');
-  const ceiling = slo === null ? given : ceilingOf(slo.objective, slo.burnRate);
-  reportBelow(fields, ceiling, floor, slo === null ? 'ceiling' : 'slo');
+  if (hasKey('burn-rate') && !hasKey('slo')) fields.report(fields.placeOf('burn-rate'), '`burn-rate` requires `slo`');
+  const ceiling = slo === null ? explicitCeiling : ceilingOf(slo.objective, slo.burnRate);
+  reportFloorAboveCeiling(fields, ceiling, floor, slo === null ? 'ceiling' : 'slo');
   return { ceiling, floor, slo };
 };
 
-const reportBelow = (fields: MetricFields, ceiling: number | null, floor: number | null, name: string): void => {
+const reportFloorAboveCeiling = (
+  fields: MetricFields,
+  ceiling: number | null,
+  floor: number | null,
+  name: string,
+): void => {
   if (ceiling === null || floor === null || floor < ceiling) return;
-  const [low, high] = [formatPercentage(floor), formatPercentage(ceiling)];
-  const of = name === 'slo' ? 'the ceiling derived from `slo`' : '`ceiling`';
-  fields.report(fields.placeOf('floor'), `\`floor\` (${low}) must be below ${of} (${high})`);
+  const [floorText, ceilingText] = [formatPercentage(floor), formatPercentage(ceiling)];
+  const ceilingLabel = name === 'slo' ? 'the ceiling derived from `slo`' : '`ceiling`';
+  fields.report(fields.placeOf('floor'), `\`floor\` (${floorText}) must be below ${ceilingLabel} (${ceilingText})`);
 };
 
-/** A number or a percentage, above 0 and below 1. */
-const readRatio = ({ scalar, report }: MetricFields, key: string): number | null => {
+/** Reads a ratio above 0 and below 1, written as a number or a percentage. */
+const readRatioField = ({ scalar, report }: MetricFields, key: string): number | null => {
   const tree = scalar(key);
   if (tree === null) return null;
   const text = tree.text.trim();
   const isText = typeof tree.value === 'string';
   const value = isText ? parsePercentage(text) : Number(tree.value);
   if (value !== null && isRatio(value)) return value;
-  const quoted = isText && text !== '' && isRatio(Number(text));
+  const isQuotedNumber = isText && text !== '' && isRatio(Number(text));
   report(
     tree.place,
-    quoted ? `Expected a number, got the string ${quote(text)}. Remove the quotes` : ratioProblem(text),
+    isQuotedNumber ? `Expected a number, got the string ${quote(text)}. Remove the quotes` : ratioProblem(text),
   );
   return null;
 };
 
-const readSlo = ({ scalar, number, placeOf, report }: MetricFields): EvidenceLimits['slo'] => {
+const readSlo = ({ scalar, number, placeOf, report }: MetricFields): ErrorRateLimits['slo'] => {
   const tree = scalar('slo');
-  const burnRate = number('burn-rate') ?? BURN_RATE_DEFAULT;
+  const burnRate = number('burn-rate') ?? DEFAULT_BURN_RATE;
   if (tree === null) return null;
   const objective = parsePercentage(tree.text.trim());
   if (objective === null || !isRatio(objective)) {
@@ -207,11 +219,14 @@ const readSlo = ({ scalar, number, placeOf, report }: MetricFields): EvidenceLim
   return null;
 };
 
-const LONGEST_NAME = 80;
-const LONGEST_UNIT = 16;
-const AUTO = 'auto';
+const MAX_METRIC_NAME_LENGTH = 80;
+const MAX_UNIT_LENGTH = 16;
+const AUTO_PRESET = 'auto';
 
-/** A metric that is measured less often than a weight is held may let a weight pass unmeasured. */
+/**
+ * Warns if a metric's `every` is longer than a step's interval, because that step could then pass without a
+ * measurement.
+ */
 export const warnOfRare = (metrics: readonly AskedMetric[], intervalMs: Ms, warn: Reports['warn']): void => {
   for (const metric of metrics) {
     if (metric.kind !== 'measured' || metric.store !== undefined || metric.everyMs <= intervalMs) continue;
@@ -223,161 +238,177 @@ export const warnOfRare = (metrics: readonly AskedMetric[], intervalMs: Ms, warn
   }
 };
 
-/** The metrics of a list, or null after reporting every mistake. `presets`: the names that `preset` takes. */
+/**
+ * Parses the list of metrics. Reports every error, and returns null if any metric is invalid. `presets` holds the valid
+ * values of `preset`.
+ */
 export const readMetrics = (
   tree: Tree,
   presets: readonly string[],
-  reports: Reports,
-  store: ProviderRead | null = null,
+  reporter: Reports,
+  provider: ProviderRead | null = null,
 ): readonly AskedMetric[] | null => {
   if (tree.kind !== 'list') return null;
   const metrics: AskedMetric[] = [];
   const names = new Map<string, Place>();
   for (const item of tree.items) {
-    if (item.kind !== 'map' || reportRule(item, reports.report)) continue;
+    if (item.kind !== 'map' || reportPastedAlertingRule(item, reporter.report)) continue;
     const metric = readMetric(
       item,
-      { names, presets, store: isForVendor(item) && !isOfEndpoint(item) ? store : null },
-      reports,
+      { names, presets, store: isForVendor(item) && !isOfEndpoint(item) ? provider : null },
+      reporter,
     );
     if (metric !== null) metrics.push(metric);
   }
   return metrics.length === tree.items.length ? metrics : null;
 };
 
-/** A whole rule of Prometheus is one mistake, whatever its keys: https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/ */
-const reportRule = (tree: MapTree, report: Report): boolean => {
-  const isRule = ['alert', 'expr', 'labels'].every((key) => entryOf(tree, key) !== null);
-  if (isRule)
+/**
+ * Reports a pasted Prometheus alerting rule as one error, instead of one for each unknown key, and returns true if it
+ * did. The rule format: https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/
+ */
+const reportPastedAlertingRule = (tree: MapTree, report: Report): boolean => {
+  const isAlertingRule = ['alert', 'expr', 'labels'].every((key) => entryOf(tree, key) !== null);
+  if (isAlertingRule)
     report(
       tree.place,
       'This is an alerting rule. Rename `alert` to `name` and `expr` to `query`, move the threshold to `min` or `max`, and remove `for`, `labels` and `annotations`',
     );
-  return isRule;
+  return isAlertingRule;
 };
 
-/** Unknown keys of a map, by the keys that it may have. */
-export const reportKeys = (tree: MapTree, of: Listed, known: readonly string[], report: Report): void => {
+/** Reports each key of a map that is not in `validKeys`, with a suggestion. */
+export const reportKeys = (tree: MapTree, entryKind: Listed, validKeys: readonly string[], report: Report): void => {
   for (const { key, place } of tree.entries) {
-    if (!known.includes(key))
+    if (!validKeys.includes(key))
       report(
         place,
-        `Unknown key ${quote(key)} in \`${tree.place.path}\`${keyInstead(key, of) ?? suggestion(key, known)}`,
+        `Unknown key ${quote(key)} in \`${tree.place.path}\`${keyInstead(key, entryKind) ?? suggestion(key, validKeys)}`,
       );
   }
 };
 
-interface Known {
-  /** The names so far, and where. */
+interface MetricListContext {
+  /** The metric names read so far, with their positions, to detect duplicates. */
   readonly names: Map<string, Place>;
   readonly presets: readonly string[];
   readonly store: ProviderRead | null;
 }
 
-const readMetric = (tree: MapTree, known: Known, reports: Reports): AskedMetric | null => {
-  let sound = true;
+const readMetric = (tree: MapTree, context: MetricListContext, reporter: Reports): AskedMetric | null => {
+  let isValid = true;
   const report: Report = (place, message) => {
-    sound = false;
-    reports.report(place, message);
+    isValid = false;
+    reporter.report(place, message);
   };
-  const fields = fieldsOf(tree, report, reports.broken, () => {
-    sound = false;
+  const fields = fieldsOf(tree, report, reporter.broken, () => {
+    isValid = false;
   });
   reportKeys(tree, 'metric', METRIC_KEYS, report);
   const kind = kindOf(withQuery(tree), report);
   const endpoint = readEndpoint(fields);
-  const name = readName(fields, known.names);
+  const name = readMetricName(fields, context.names);
   const metric =
     kind === null
       ? null
-      : metricOf(kind, { name: name ?? '', ...commonOf(fields, reports) }, { ...fields, store: known.store?.kind });
-  if (metric?.kind === 'preset') reportPreset(fields, known.presets);
+      : buildMetricSpec(
+          kind,
+          { name: name ?? '', ...readCommonMetricFields(fields, reporter) },
+          { ...fields, store: context.store?.kind },
+        );
+  if (metric?.kind === 'preset') reportUnknownPreset(fields, context.presets);
   if (isOfPods(metric)) reportPodsKeys(fields);
-  if (!sound || name === null || metric === null) return null;
-  const isPromql = endpoint === null && known.store === null;
-  const warn: Warn = (rule, text) => reports.warn(rule, `Metric ${quote(name)}: ${text}`);
+  if (!isValid || name === null || metric === null) return null;
+  const isPromql = endpoint === null && context.store === null;
+  const warn: Warn = (rule, text) => reporter.warn(rule, `Metric ${quote(name)}: ${text}`);
   for (const text of isPromql ? corrections(fields) : []) warn('query-normalised', text);
   for (const warning of metric.kind === 'preset' ? [] : unitWarnings(fields)) warn(...warning);
-  if (endpoint !== null) return atEndpoint(metric, endpoint, fields, reports);
-  if (known.store !== null) return asVendorMetric(metric, known.store, reports.warn);
-  return withQueryChecks(metric, fields, reports);
+  if (endpoint !== null) return atEndpoint(metric, endpoint, fields, reporter);
+  if (context.store !== null) return asVendorMetric(metric, context.store, reporter.warn);
+  return withQueryChecks(metric, fields, reporter);
 };
 
-type Common = Pick<AskedMetric, 'name' | 'onNoData' | 'dryRun' | 'replicaLabels'>;
+type CommonMetricFields = Pick<AskedMetric, 'name' | 'onNoData' | 'dryRun' | 'replicaLabels'>;
 
-const commonOf = ({ tree, scalar, report }: MetricFields, { broken }: Reports): Omit<Common, 'name'> => {
+const readCommonMetricFields = (
+  { tree, scalar, report }: MetricFields,
+  { broken }: Reports,
+): Omit<CommonMetricFields, 'name'> => {
   const labels = entryOf(tree, 'replica-labels')?.value;
   const noData = scalar('on-no-data')?.text;
-  const isSound = labels !== undefined && !broken(labels.place.path);
+  const hasValidLabels = labels !== undefined && !broken(labels.place.path);
   return {
     onNoData: noData === 'fail' || noData === 'ignore' ? noData : 'wait',
     dryRun: scalar('dry-run')?.value === true,
-    replicaLabels: isSound ? readReplicaLabels(labels, report) : REPLICA_LABELS_DEFAULT,
+    replicaLabels: hasValidLabels ? readReplicaLabels(labels, report) : DEFAULT_REPLICA_LABELS,
   };
 };
 
-/** The result is only usable if no error was reported. */
-const metricOf = (kind: AskedMetric['kind'], common: Common, fields: MetricFields): AskedMetric => {
-  const query = (key: string, use: PromqlUse): string => {
+/** Builds the spec for a metric of the given kind. The result is only usable if no error was reported. */
+const buildMetricSpec = (kind: AskedMetric['kind'], common: CommonMetricFields, fields: MetricFields): AskedMetric => {
+  const readQueryField = (key: string, use: PromqlUse): string => {
     if (isOfEndpoint(fields.tree)) return readEndpointQuery(fields, key);
-    return fields.store === undefined ? readQuery(fields, key, use) : readVendorQuery(fields, key, fields.store);
+    return fields.store === undefined ? readPromqlField(fields, key, use) : readVendorQuery(fields, key, fields.store);
   };
   switch (kind) {
     case 'counted': {
-      const selectors = { requests: query('requests', 'counter'), failures: query('failures', 'counter') };
-      return { kind, ...common, ...selectors, ...readEvidenceLimits(fields) };
+      const selectors = {
+        requests: readQueryField('requests', 'counter'),
+        failures: readQueryField('failures', 'counter'),
+      };
+      return { kind, ...common, ...selectors, ...readErrorRateLimits(fields) };
     }
     case 'latency': {
-      const histogram = query('histogram', 'histogram');
-      reportBoundless(fields);
+      const histogram = readQueryField('histogram', 'histogram');
+      reportMissingLatencyBound(fields);
       reportAmbiguousUnit(fields, ['bound']);
       const bound = fields.number('bound');
-      return { kind, ...common, histogram, bound, unit: readUnit(fields), ...readEvidenceLimits(fields) };
+      return { kind, ...common, histogram, bound, unit: readMetricUnit(fields), ...readErrorRateLimits(fields) };
     }
     case 'measured':
       return {
         kind,
         ...common,
-        query: query('query', 'expression'),
-        unit: readUnit(fields),
-        ...readMeasuredLimits(fields),
+        query: readQueryField('query', 'expression'),
+        unit: readMetricUnit(fields),
+        ...readQueryThresholds(fields),
         ...conversionsOf(fields),
       };
     case 'preset': {
-      const preset = presetNamed(fields.scalar('preset')?.text ?? '');
-      const off = SIGNALS.filter((signal) => fields.scalar(signal)?.value === false);
+      const preset = resolvePresetAlias(fields.scalar('preset')?.text ?? '');
+      const disabledSignals = SIGNALS.filter((signal) => fields.scalar(signal)?.value === false);
       return {
         kind,
         ...common,
         preset,
         bound: fields.number('bound'),
         ...unitOfBound(fields.tree),
-        ...(off.length > 0 && { off }),
-        ...readEvidenceLimits(fields),
+        ...(disabledSignals.length > 0 && { off: disabledSignals }),
+        ...readErrorRateLimits(fields),
       };
     }
   }
 };
 
-/** A preset has a name already; every other metric is given one. */
-const readName = ({ tree, scalar, report }: MetricFields, names: Map<string, Place>): string | null => {
-  const given = scalar('name');
-  if (given === null && entryOf(tree, 'name') !== null) return null;
-  const source = given ?? scalar('preset');
+/** Reads a metric's unique name. A preset defaults to the preset's name, and every other metric must set `name`. */
+const readMetricName = ({ tree, scalar, report }: MetricFields, names: Map<string, Place>): string | null => {
+  const nameNode = scalar('name');
+  if (nameNode === null && entryOf(tree, 'name') !== null) return null;
+  const source = nameNode ?? scalar('preset');
   if (source === null) {
     if (entryOf(tree, 'preset') === null)
       report({ ...tree.place, path: below(tree.place.path, 'name') }, '`name` is missing');
     return null;
   }
   const name = source.text.trim();
-  const first = names.get(name);
-  if (given !== null && name === '') report(given.place, 'The name is empty');
-  else if (name.length > LONGEST_NAME || /\p{Cc}/u.test(name))
-    report(source.place, `The name must be one line of at most ${LONGEST_NAME} characters`);
-  else if (first !== undefined)
+  const firstUse = names.get(name);
+  if (nameNode !== null && name === '') report(nameNode.place, 'The name is empty');
+  else if (name.length > MAX_METRIC_NAME_LENGTH || /\p{Cc}/u.test(name))
+    report(source.place, `The name must be one line of at most ${MAX_METRIC_NAME_LENGTH} characters`);
+  else if (firstUse !== undefined)
     report(
       source.place,
-      `Duplicate metric name ${quote(name)}, first used by ${quote(first.path)}${given === null ? '. Set a different `name` on this metric' : ''}`,
+      `Duplicate metric name ${quote(name)}, first used by ${quote(firstUse.path)}${nameNode === null ? '. Set a different `name` on this metric' : ''}`,
     );
   else {
     names.set(name, tree.place);
@@ -386,18 +417,21 @@ const readName = ({ tree, scalar, report }: MetricFields, names: Map<string, Pla
   return null;
 };
 
-const reportPreset = ({ scalar, report }: MetricFields, presets: readonly string[]): void => {
-  const given = scalar('preset');
-  const name = given?.text.trim() ?? '';
-  const known = [AUTO, ...presets, PODS];
-  if (given === null || known.includes(presetNamed(name))) return;
-  const wrong = name === '' ? '`preset` is empty' : `Unknown preset ${quote(name)}`;
-  const near = suggestion(name, known);
-  report(given.place, `${wrong}${near}${near.endsWith('?') ? '' : '. Use `auto` to detect the preset'}`);
+const reportUnknownPreset = ({ scalar, report }: MetricFields, presets: readonly string[]): void => {
+  const presetNode = scalar('preset');
+  const name = presetNode?.text.trim() ?? '';
+  const validPresets = [AUTO_PRESET, ...presets, PODS];
+  if (presetNode === null || validPresets.includes(resolvePresetAlias(name))) return;
+  const error = name === '' ? '`preset` is empty' : `Unknown preset ${quote(name)}`;
+  const hint = suggestion(name, validPresets);
+  report(presetNode.place, `${error}${hint}${hint.endsWith('?') ? '' : '. Use `auto` to detect the preset'}`);
 };
 
-/** Without `bound`, there is no single share of slow requests for a threshold to apply to. */
-const reportBoundless = ({ tree, report }: MetricFields): void => {
+/**
+ * A latency metric needs `bound` to use `ceiling`, `floor` or `slo`, because they apply to the fraction of requests
+ * that are slower than `bound`.
+ */
+const reportMissingLatencyBound = ({ tree, report }: MetricFields): void => {
   if (entryOf(tree, 'bound') !== null) return;
   for (const key of ['ceiling', 'floor', 'slo']) {
     const entry = entryOf(tree, key);
@@ -409,61 +443,65 @@ const reportBoundless = ({ tree, report }: MetricFields): void => {
   }
 };
 
-const readUnit = ({ scalar, report }: MetricFields): string | null => {
+const readMetricUnit = ({ scalar, report }: MetricFields): string | null => {
   const unit = scalar('unit');
-  if (unit !== null && (unit.text.length > LONGEST_UNIT || /\p{Cc}/u.test(unit.text)))
-    report(unit.place, `The unit must be one line of at most ${LONGEST_UNIT} characters`);
+  if (unit !== null && (unit.text.length > MAX_UNIT_LENGTH || /\p{Cc}/u.test(unit.text)))
+    report(unit.place, `The unit must be one line of at most ${MAX_UNIT_LENGTH} characters`);
   return unit === null || unit.text.trim() === '' ? null : unit.text.trim();
 };
 
-const readQuery = ({ scalar, report }: MetricFields, key: string, use: PromqlUse): string => {
-  const given = scalar(key);
-  if (given === null) return '';
-  const query = normalisedQuery(given.text, use);
+const readPromqlField = ({ scalar, report }: MetricFields, key: string, use: PromqlUse): string => {
+  const queryNode = scalar(key);
+  if (queryNode === null) return '';
+  const query = normalisedQuery(queryNode.text, use);
   for (const { offset, message } of promqlProblems(query, use)) {
-    const place = given.at(offset);
-    // Where escapes or folding hide the place in the file, the place in the query is what helps.
-    const hidden = offset > 0 && place.line === given.place.line && place.column === given.place.column;
-    report(place, hidden ? `${message} (character ${offset + 1} of the query)` : message);
+    const place = queryNode.at(offset);
+    // If YAML escapes or line folding prevent an exact position in the file, the message gives the offset within the
+    // query instead.
+    const isPositionInexact =
+      offset > 0 && place.line === queryNode.place.line && place.column === queryNode.place.column;
+    report(place, isPositionInexact ? `${message} (character ${offset + 1} of the query)` : message);
   }
   return query.trim();
 };
 
 /** `failure-limit` resets at each step, so it can never be exceeded if no step has more measurements than that. */
-export const warnOfTolerance = (metrics: readonly AskedMetric[], longestMs: Ms, warn: Warn): void => {
+export const warnOfTolerance = (metrics: readonly AskedMetric[], longestStepMs: Ms, warn: Warn): void => {
   for (const metric of metrics) {
     if (metric.kind !== 'measured' || metric.store !== undefined || metric.dryRun) continue;
-    const most = Math.floor(longestMs / metric.everyMs) + 1;
-    if (metric.failureLimit < most) continue;
+    const maxMeasurements = Math.floor(longestStepMs / metric.everyMs) + 1;
+    if (metric.failureLimit < maxMeasurements) continue;
     warn(
       'failure-limit-unreachable',
-      `Metric ${quote(metric.name)} may never fail. \`failure-limit: ${metric.failureLimit}\` resets at each step, and a \`${formatDuration(longestMs)}\` step only has time for ${most === 1 ? 'one measurement' : `${most} measurements`}. Use \`failed-checks: ${metric.failureLimit + 1}\` instead, which holds the step while a measurement fails`,
+      `Metric ${quote(metric.name)} may never fail. \`failure-limit: ${metric.failureLimit}\` resets at each step, and a \`${formatDuration(longestStepMs)}\` step only has time for ${maxMeasurements === 1 ? 'one measurement' : `${maxMeasurements} measurements`}. Use \`failed-checks: ${metric.failureLimit + 1}\` instead, which holds the step while a measurement fails`,
     );
   }
 };
 
-/** The replica labels of Prometheus Operator, Thanos and Mimir. */
-const REPLICA_LABELS_DEFAULT: CountedSpec['replicaLabels'] = ['prometheus_replica', 'replica'];
+/** The labels that Prometheus Operator, Thanos and Mimir use to identify a Prometheus replica. */
+const DEFAULT_REPLICA_LABELS: CountedSpec['replicaLabels'] = ['prometheus_replica', 'replica'];
 
-// https://prometheus.io/docs/concepts/data_model/#metric-names-and-labels
-const LABEL = /^[a-zA-Z_][a-zA-Z0-9_]*$/;
-/** Without them series of different things would be taken for one. */
-const DISTINGUISHES_SERIES = ['__name__', 'namespace', 'pod', 'container', 'instance', 'le'];
+// The syntax of a Prometheus label name: https://prometheus.io/docs/concepts/data_model/#metric-names-and-labels
+const PROMETHEUS_LABEL_NAME = /^[a-zA-Z_][a-zA-Z0-9_]*$/;
+/** These labels cannot be replica labels, because deduplicating on them would merge unrelated series. */
+const SERIES_IDENTITY_LABELS = ['__name__', 'namespace', 'pod', 'container', 'instance', 'le'];
 
-/** Unique label names; an empty list is valid. Invalid names are reported and omitted. */
+/**
+ * Reads `replica-labels` as a list of unique label names, which may be empty. Invalid names are reported and omitted.
+ */
 const readReplicaLabels = (tree: Tree, report: Report): readonly string[] => {
   const labels = piecesOf(tree).flatMap(({ text, place }) => {
-    const wrong = labelProblem(text);
-    if (wrong !== null) report(place, wrong);
-    return wrong === null ? [text] : [];
+    const error = findReplicaLabelProblem(text);
+    if (error !== null) report(place, error);
+    return error === null ? [text] : [];
   });
   return [...new Set(labels)];
 };
 
-const labelProblem = (label: string): string | null => {
+const findReplicaLabelProblem = (label: string): string | null => {
   if (label === '') return 'A label is missing between two commas';
-  if (!LABEL.test(label)) return `Invalid label name ${quote(label)}`;
-  return DISTINGUISHES_SERIES.includes(label)
+  if (!PROMETHEUS_LABEL_NAME.test(label)) return `Invalid label name ${quote(label)}`;
+  return SERIES_IDENTITY_LABELS.includes(label)
     ? `${quote(label)} identifies series that must be counted separately. List only labels that differ between Prometheus replicas`
     : null;
 };

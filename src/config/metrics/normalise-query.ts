@@ -2,21 +2,30 @@ import { nodesOf, readable } from '../../promql/tree.ts';
 import type { MetricFields } from './metric-fields.ts';
 import { LONGEST_QUERY, onlySelector, type PromqlUse, promqlProblems } from './syntax.ts';
 
-/** The time that a dashboard or Flagger looks at: https://grafana.com/docs/grafana/latest/datasources/prometheus/template-variables/ */
-const OTHER_WINDOWS =
+/**
+ * Matches the range variables of Grafana and Flagger, which are rewritten as `[{{window}}]`:
+ * https://grafana.com/docs/grafana/latest/datasources/prometheus/template-variables/
+ */
+const FOREIGN_RANGE_VARIABLES =
   /\[\s*(?:\$__(?:rate_interval|interval|range)|\$\{__(?:rate_interval|interval|range)\}|\{\{\s*interval\s*\}\})\s*\]/g;
-/** Compared as a text, or without its quotes. */
-const PODS_AS_TEXT = /(!?)=\s*(["'`])(\{\{\s*pods\s*\}\})\2/g;
+/**
+ * `{{pods}}` expands to a regular expression. These patterns find it compared with `=` or `!=`, or written without
+ * quotes.
+ */
+const PODS_WITH_EQUALITY_MATCHER = /(!?)=\s*(["'`])(\{\{\s*pods\s*\}\})\2/g;
 const PODS_WITHOUT_QUOTES = /(=~|!~)\s*(\{\{\s*pods\s*\}\})/g;
 
-const spelt = (query: string): string =>
+const fixPlaceholderSyntax = (query: string): string =>
   query
-    .replace(OTHER_WINDOWS, '[{{window}}]')
-    .replace(PODS_AS_TEXT, (_, not: string, quote: string, pods: string) => `${not || '='}~${quote}${pods}${quote}`)
+    .replace(FOREIGN_RANGE_VARIABLES, '[{{window}}]')
+    .replace(
+      PODS_WITH_EQUALITY_MATCHER,
+      (_, negation: string, quote: string, pods: string) => `${negation || '='}~${quote}${pods}${quote}`,
+    )
     .replace(PODS_WITHOUT_QUOTES, '$1"$2"');
 
-const OF_COUNTERS = ['Sum', 'Rate', 'Irate', 'Increase'];
-const OTHERWISE = [
+const COUNTER_WRAPPER_NODES = ['Sum', 'Rate', 'Irate', 'Increase'];
+const VALUE_CHANGING_NODES = [
   'BinaryExpr',
   'UnaryExpr',
   'OffsetExpr',
@@ -25,80 +34,99 @@ const OTHERWISE = [
   'NumberDurationLiteral',
 ];
 
-/** Where nothing has failed yet, nothing is counted as 0 anyway. */
-const FILLED_IN = /\s+or\s+(?:on\s*\(\s*\)\s*)?vector\(\s*0\s*\)\s*$/i;
+/**
+ * A trailing `or vector(0)` can be dropped from a counter query, because a missing series already counts as 0 failures.
+ */
+const OR_VECTOR_ZERO_SUFFIX = /\s+or\s+(?:on\s*\(\s*\)\s*)?vector\(\s*0\s*\)\s*$/i;
 
-/** Unwraps a dashboard's `sum(rate(x[1m]))` to `x`, whose increase is computed anyway. */
-const counterIn = (text: string): string => {
-  const query = text.replace(FILLED_IN, '');
+/**
+ * Unwraps a dashboard query such as `sum(rate(x[1m]))` to the selector `x`, because the analysis computes increases
+ * from the raw counter.
+ */
+const unwrapCounterSelector = (text: string): string => {
+  const query = text.replace(OR_VECTOR_ZERO_SUFFIX, '');
   const { top } = readable(query);
-  const isOfCounter = nodesOf(top).every(
+  const isPlainCounterQuery = nodesOf(top).every(
     ({ name, firstChild, parent }) =>
-      (!OTHERWISE.includes(name) || parent?.name === 'MatrixSelector') &&
-      (!['FunctionIdentifier', 'AggregateOp'].includes(name) || OF_COUNTERS.includes(firstChild?.name ?? '')),
+      (!VALUE_CHANGING_NODES.includes(name) || parent?.name === 'MatrixSelector') &&
+      (!['FunctionIdentifier', 'AggregateOp'].includes(name) || COUNTER_WRAPPER_NODES.includes(firstChild?.name ?? '')),
   );
-  return (isOfCounter ? onlySelector(top, query) : null) ?? query;
+  return (isPlainCounterQuery ? onlySelector(top, query) : null) ?? query;
 };
 
-/** Those that PromQL knows: https://prometheus.io/docs/prometheus/latest/querying/basics/#string-literals */
-const UNKNOWN_ESCAPE = /\\(?:([abfnrtv\\"'0-7xuU])|(.))/gs;
+/**
+ * Matches a backslash escape. The first group captures an escape that PromQL supports, and the second captures any
+ * other: https://prometheus.io/docs/prometheus/latest/querying/basics/#string-literals
+ */
+const ESCAPE_SEQUENCE = /\\(?:([abfnrtv\\"'0-7xuU])|(.))/gs;
 
-/** PromQL rejects the `\d` in `code=~"5\d\d"`: it needs a second backslash. */
-const escaped = (query: string): string =>
+/** Doubles the backslash of escapes that PromQL rejects, such as the `\d` in `code=~"5\d\d"`. */
+const fixQueryStringEscapes = (query: string): string =>
   nodesOf(readable(query).top)
     .filter(({ name, from }) => name === 'StringLiteral' && query.charAt(from) !== '`')
     .reduceRight(
-      (text, { from, to }) => text.slice(0, from) + withEscapes(text.slice(from, to)) + text.slice(to),
+      (text, { from, to }) => text.slice(0, from) + doubleUnknownEscapes(text.slice(from, to)) + text.slice(to),
       query,
     );
 
-const withEscapes = (literal: string): string =>
-  literal.replace(UNKNOWN_ESCAPE, (whole: string, _known?: string, other?: string) =>
-    other === undefined ? whole : `\\\\${other}`,
+const doubleUnknownEscapes = (literal: string): string =>
+  literal.replace(ESCAPE_SEQUENCE, (sequence: string, _validEscape?: string, invalidEscape?: string) =>
+    invalidEscape === undefined ? sequence : `\\\\${invalidEscape}`,
   );
 
-/** An `expr` copied from dashboard JSON, with escaped inner quotes and optional outer quotes. */
-const IN_JSON = /^"?((?:[^"\\]|\\["\\/nrt]|\\u[0-9a-f]{4})*?)(?:",?)?$/i;
+/** Matches an `expr` copied from Grafana dashboard JSON, with escaped inner quotes and optional outer quotes. */
+const JSON_ESCAPED_QUERY = /^"?((?:[^"\\]|\\["\\/nrt]|\\u[0-9a-f]{4})*?)(?:",?)?$/i;
 
-const fromJson = (text: string): string => {
-  const inner = /[=~]\s*\\"/.test(text) && text.length <= LONGEST_QUERY ? IN_JSON.exec(text.trim())?.[1] : undefined;
+const unescapeDashboardJson = (text: string): string => {
+  const inner =
+    /[=~]\s*\\"/.test(text) && text.length <= LONGEST_QUERY ? JSON_ESCAPED_QUERY.exec(text.trim())?.[1] : undefined;
   return inner === undefined ? text : String(JSON.parse(`"${inner.replace(/\p{Cc}/gu, ' ')}"`));
 };
 
-/** Without what the place that it was copied from has done to it: JSON's escapes, the quotes and spaces of a page, a `;`. */
-const uncopied = (text: string): string =>
-  fromJson(text).replace(/[“”„]/g, '"').replace(/[‘’]/g, "'").replaceAll('\u00a0', ' ').trimEnd().replace(/;$/, '');
+/**
+ * Removes copy-and-paste artefacts from a query: JSON escapes, curly quotes, non-breaking spaces and a trailing `;`.
+ */
+const removeCopyPasteArtefacts = (text: string): string =>
+  unescapeDashboardJson(text)
+    .replace(/[“”„]/g, '"')
+    .replace(/[‘’]/g, "'")
+    .replaceAll('\u00a0', ' ')
+    .trimEnd()
+    .replace(/;$/, '');
 
 /**
- * A valid query is returned as it is. An invalid one is returned with the fewest corrections that make it valid, or else as it
- * was written, so that errors point to the right place.
+ * Returns a valid query unchanged, and an invalid one with the fewest corrections that make it valid. If no correction
+ * helps, the query is returned as written, so that errors point to the right position.
  */
 export const normalisedQuery = (text: string, use: PromqlUse): string => {
   if (text.length > LONGEST_QUERY) return text;
-  const query = escaped(text);
+  const query = fixQueryStringEscapes(text);
   if (promqlProblems(query, use).length === 0) return query;
-  const corrected = [query, escaped(uncopied(text))].map((one) =>
-    use === 'expression' ? spelt(one) : counterIn(spelt(one)),
+  const candidates = [query, fixQueryStringEscapes(removeCopyPasteArtefacts(text))].map((candidate) =>
+    use === 'expression' ? fixPlaceholderSyntax(candidate) : unwrapCounterSelector(fixPlaceholderSyntax(candidate)),
   );
-  return corrected.find((one) => promqlProblems(one, use).length === 0) ?? query;
+  return candidates.find((candidate) => promqlProblems(candidate, use).length === 0) ?? query;
 };
 
-const LONGEST_SHOWN = 300;
+const MAX_SHOWN_QUERY_LENGTH = 300;
 
-const USES: Readonly<Record<string, PromqlUse>> = {
+const PROMQL_USE_BY_KEY: Readonly<Record<string, PromqlUse>> = {
   query: 'expression',
   requests: 'counter',
   failures: 'counter',
   histogram: 'histogram',
 };
 
-/** One warning for each query that is not sent as it was written. */
+/** Returns a warning for each query of a metric that had to be rewritten to be valid. */
 export const corrections = ({ scalar }: MetricFields): readonly string[] =>
-  Object.entries(USES).flatMap(([key, use]) => {
-    const written = scalar(key)?.text.trim() ?? '';
-    const intended = normalisedQuery(written, use).trim();
-    if (intended === written) return [];
-    const line = intended.replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ');
-    const shown = line.length > LONGEST_SHOWN || line.includes('`') ? 'shown by `command: plan`' : `\`${line}\``;
-    return [`\`${key}\` is not valid as written, and was rewritten as ${shown}. Use that form to remove this warning`];
+  Object.entries(PROMQL_USE_BY_KEY).flatMap(([key, use]) => {
+    const originalQuery = scalar(key)?.text.trim() ?? '';
+    const rewrittenQuery = normalisedQuery(originalQuery, use).trim();
+    if (rewrittenQuery === originalQuery) return [];
+    const line = rewrittenQuery.replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ');
+    const displayText =
+      line.length > MAX_SHOWN_QUERY_LENGTH || line.includes('`') ? 'shown by `command: plan`' : `\`${line}\``;
+    return [
+      `\`${key}\` is not valid as written, and was rewritten as ${displayText}. Use that form to remove this warning`,
+    ];
   });

@@ -13,19 +13,22 @@ export const reportPodsKeys = ({ tree, report }: MetricFields): void => {
     );
 };
 
-interface Analysed {
+interface MetricsAndAnalysis {
   readonly metrics: readonly AskedMetric[] | null;
   readonly judgement: AnalysisSpec;
 }
 
-/** Pods are always analysed and need no metrics provider, so their entry is only a setting. */
-export const withPodsApart = <Read extends Analysed>(read: Read): Read => {
-  const { metrics, judgement } = read;
-  const entry = metrics?.find(isOfPods);
-  if (metrics === null || entry === undefined) return read;
+/**
+ * Moves `preset: pods` from the metrics to the analysis settings. Pod health is always analysed and needs no metrics
+ * provider, so the entry only selects its mode.
+ */
+export const withPodsApart = <Config extends MetricsAndAnalysis>(config: Config): Config => {
+  const { metrics, judgement } = config;
+  const podsPreset = metrics?.find(isOfPods);
+  if (metrics === null || podsPreset === undefined) return config;
   return {
-    ...read,
-    metrics: metrics.filter((one) => !isOfPods(one)),
-    judgement: { ...judgement, pods: entry.dryRun ? 'dry-run' : 'decide' },
+    ...config,
+    metrics: metrics.filter((metric) => !isOfPods(metric)),
+    judgement: { ...judgement, pods: podsPreset.dryRun ? 'dry-run' : 'decide' },
   };
 };

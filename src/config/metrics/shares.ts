@@ -4,78 +4,92 @@ import type { Matcher } from '../../promql/matcher.ts';
 import { COUNTER_FUNCTIONS } from '../../promql/ranges.ts';
 import { type Outcome, outcomeOf } from '../../promql/statuses.ts';
 
-/** A query that provably divides some series of a counter by all of them. */
+/** A query that provably divides a subset of a counter's series by all of them, such as an error rate. */
 export interface Share {
-  /** Its value when the numerator selects no request, and when it selects all. */
+  /** The query's value when the numerator selects no requests, and when it selects all of them. */
   readonly ends: readonly [none: number, all: number];
-  /** What the numerator selects, going by its status matchers: a guess. */
+  /** Whether the numerator counts successes or failures, as guessed from its status code matchers. */
   readonly selects: Outcome | null;
-  /** Numerator and denominator are the same. */
+  /** True if the numerator and denominator select the same series. */
   readonly isConstant: boolean;
-  /** The only label that narrows the numerator is kept by `by (…)`, so that each group is divided by itself. */
+  /** Set if `by (…)` groups by the same label that filters the numerator, so that each group is divided by itself. */
   readonly keptLabel: string | null;
 }
 
-/** `a / b` with any arithmetic on numbers round it: `100 * a / b`, `(1 - a / b) * 100`. null: it may be anything. */
+/**
+ * Recognises a counter ratio `a / b` with any constant arithmetic around it, such as `100 * a / b` or `(1 - a / b) *
+ * 100`. Returns null for any other expression.
+ */
 export const shareOf = (expression: Expression | null): Share | null => {
   if (expression === null) return null;
   const { offset, factor, of } = linearOf(expression);
-  const share = isOperator(of, '/') ? quotientOf(of) : guardedShare(of);
-  if (share === null) return null;
-  const [none, all] = share.ends;
-  return { ...share, ends: [rounded(offset + factor * none), rounded(offset + factor * all)] };
+  const ratio = isOperator(of, '/') ? parseCounterDivision(of) : parseGuardedRatio(of);
+  if (ratio === null) return null;
+  const [valueForNone, valueForAll] = ratio.ends;
+  return { ...ratio, ends: [rounded(offset + factor * valueForNone), rounded(offset + factor * valueForAll)] };
 };
 
-/** The value for all requests of a fraction (1) or a percentage (100); null: the share is scaled in another way. */
+/** Returns 1 if the query is a ratio from 0 to 1, or 100 if it is a percentage. Returns null for any other range. */
 export const wholeOf = ({ ends }: Share): 1 | 100 | null => {
-  const most = Math.max(...ends);
-  return Math.min(...ends) === 0 && (most === 1 || most === 100) ? most : null;
+  const maxValue = Math.max(...ends);
+  return Math.min(...ends) === 0 && (maxValue === 1 || maxValue === 100) ? maxValue : null;
 };
 
-/** The responses with which the value rises. */
-export const risesWith = ({ ends: [none, all], selects }: Share): Outcome | null => {
-  if (selects === null || all > none) return selects;
+/** Returns whether the query's value rises with successes or with failures, or null if that is unknown. */
+export const risesWith = ({ ends: [valueForNone, valueForAll], selects }: Share): Outcome | null => {
+  if (selects === null || valueForAll > valueForNone) return selects;
   return selects === 'failures' ? 'successes' : 'failures';
 };
 
-/** `x > 0` and `x or vector(N)` handle missing data or traffic. `value`: that N. */
-const guardOf = (expression: Expression): { readonly of: Expression; readonly value: number | null } | null => {
-  const [of, right] = expression.args;
+/**
+ * Recognises `x > 0` and `x or vector(N)`, which guard against no traffic and missing data. `value` is N, or null for
+ * the first form.
+ */
+const parseNoDataGuard = (
+  expression: Expression,
+): { readonly of: Expression; readonly value: number | null } | null => {
+  const [operand, right] = expression.args;
   const number = constantOf(right);
-  if (expression.kind !== 'binary' || expression.isBool || of === undefined || number === null) return null;
-  if (expression.operator === 'or') return { of, value: number };
-  return expression.operator === '>' && number === 0 ? { of, value: null } : null;
+  if (expression.kind !== 'binary' || expression.isBool || operand === undefined || number === null) return null;
+  if (expression.operator === 'or') return { of: operand, value: number };
+  return expression.operator === '>' && number === 0 ? { of: operand, value: null } : null;
 };
 
-const guardedShare = (expression: Expression): Share | null => {
-  const guard = guardOf(expression);
-  const share = shareOf(guard?.of ?? null);
-  if (share === null || guard?.value == null) return share;
-  return Math.min(...share.ends) <= guard.value && guard.value <= Math.max(...share.ends) ? share : null;
+const parseGuardedRatio = (expression: Expression): Share | null => {
+  const guard = parseNoDataGuard(expression);
+  const ratio = shareOf(guard?.of ?? null);
+  if (ratio === null || guard?.value == null) return ratio;
+  return Math.min(...ratio.ends) <= guard.value && guard.value <= Math.max(...ratio.ends) ? ratio : null;
 };
 
-interface Counter {
+interface CounterTerm {
   readonly factor: number;
   readonly selector: Selector;
-  /** The functions and the range round the selector, outermost first. */
+  /** The functions and the range that wrap the selector, outermost first. */
   readonly around: readonly Expression[];
 }
 
-/** A multiple of one selector's sum, rate or increase. `defaults`: the values that `or vector(…)` may put in its place. */
-const counterOf = (expression: Expression | undefined, defaults: readonly number[]): Counter | null => {
+/**
+ * Recognises a constant multiple of one selector's sum, rate or increase. `defaults` lists the values that are accepted
+ * in an `or vector(…)` fallback.
+ */
+const parseCounterTerm = (expression: Expression | undefined, defaults: readonly number[]): CounterTerm | null => {
   if (expression === undefined) return null;
   const { offset, factor, of } = linearOf(expression);
   if (offset !== 0) return null;
   if (of.kind === 'selector') return { factor, selector: of, around: [] };
-  const guard = guardOf(of);
+  const guard = parseNoDataGuard(of);
   const isGuard = guard !== null && (guard.value === null || defaults.includes(guard.value));
   const isCounting = isCall(of, 'sum', ...COUNTER_FUNCTIONS) || (of.kind === 'range' && of.duration !== null);
-  const inner = isGuard || isCounting ? counterOf(of.args[0], defaults) : null;
+  const inner = isGuard || isCounting ? parseCounterTerm(of.args[0], defaults) : null;
   return inner && { ...inner, factor: factor * inner.factor, around: isGuard ? inner.around : [of, ...inner.around] };
 };
 
-/** An increase over a longer range may be above that over a shorter one. */
-const shapeOf = ({ around, selector }: Counter): string =>
+/**
+ * Builds a key from a counter's metric, functions and range. Numerator and denominator must have the same key, because
+ * with different ranges their ratio could exceed 1.
+ */
+const buildCounterSignature = ({ around, selector }: CounterTerm): string =>
   JSON.stringify([
     selector.metric,
     around.map((part) =>
@@ -85,27 +99,44 @@ const shapeOf = ({ around, selector }: Counter): string =>
     ),
   ]);
 
-const lacking = (matchers: readonly Matcher[], from: Selector): readonly Matcher[] =>
+const listMatchersMissingFrom = (matchers: readonly Matcher[], selector: Selector): readonly Matcher[] =>
   matchers.filter(
     ({ label, operator, value }) =>
-      !from.matchers.some((one) => one.label === label && one.operator === operator && one.value === value),
+      !selector.matchers.some(
+        (matcher) => matcher.label === label && matcher.operator === operator && matcher.value === value,
+      ),
   );
 
-const quotientOf = ({ args }: Expression): Share | null => {
-  const [part, all] = [counterOf(args[0], [0]), counterOf(args[1], [0, 1])];
-  if (part === null || all === null || part.selector.metric === null || shapeOf(part) !== shapeOf(all)) return null;
-  if (lacking(all.selector.matchers, part.selector).length > 0) return null;
-  const own = lacking(part.selector.matchers, all.selector);
-  const [outcome = null, ...others] = new Set(own.flatMap((matcher) => outcomeOf(matcher) ?? []));
-  const selects = others.length === 0 ? outcome : null;
-  const kept = keptLabelOf(part, own);
-  // A group of failures only exists while there are some, so its presence says something.
-  const keptLabel = selects === 'successes' || kept === 'le' ? kept : null;
-  return { ends: [0, part.factor / all.factor], selects, isConstant: own.length === 0, keptLabel };
+const parseCounterDivision = ({ args }: Expression): Share | null => {
+  const [numerator, denominator] = [parseCounterTerm(args[0], [0]), parseCounterTerm(args[1], [0, 1])];
+  if (
+    numerator === null ||
+    denominator === null ||
+    numerator.selector.metric === null ||
+    buildCounterSignature(numerator) !== buildCounterSignature(denominator)
+  )
+    return null;
+  if (listMatchersMissingFrom(denominator.selector.matchers, numerator.selector).length > 0) return null;
+  const numeratorMatchers = listMatchersMissingFrom(numerator.selector.matchers, denominator.selector);
+  const [outcome = null, ...otherOutcomes] = new Set(numeratorMatchers.flatMap((matcher) => outcomeOf(matcher) ?? []));
+  const selects = otherOutcomes.length === 0 ? outcome : null;
+  const groupedLabel = findFilterLabelInGrouping(numerator, numeratorMatchers);
+  // Grouping by a failure status is not reported. Such a group only exists while there are failures, so its presence is
+  // still a signal.
+  const keptLabel = selects === 'successes' || groupedLabel === 'le' ? groupedLabel : null;
+  return {
+    ends: [0, numerator.factor / denominator.factor],
+    selects,
+    isConstant: numeratorMatchers.length === 0,
+    keptLabel,
+  };
 };
 
-const keptLabelOf = ({ around }: Counter, own: readonly Matcher[]): string | null => {
-  const [sum, ...others] = around.filter((part) => isCall(part, 'sum'));
-  const by = sum?.kind === 'call' && others.length === 0 && sum.grouping?.isExcluding === false ? sum.grouping : null;
-  return by !== null && own.every(({ label }) => by.labels.includes(label)) ? (own[0]?.label ?? null) : null;
+const findFilterLabelInGrouping = ({ around }: CounterTerm, numeratorMatchers: readonly Matcher[]): string | null => {
+  const [sum, ...otherSums] = around.filter((part) => isCall(part, 'sum'));
+  const grouping =
+    sum?.kind === 'call' && otherSums.length === 0 && sum.grouping?.isExcluding === false ? sum.grouping : null;
+  return grouping !== null && numeratorMatchers.every(({ label }) => grouping.labels.includes(label))
+    ? (numeratorMatchers[0]?.label ?? null)
+    : null;
 };

@@ -1,4 +1,4 @@
-// Errors in a user's PromQL that need no metrics provider to find.
+// Finds the errors in a user's PromQL that can be detected without querying a metrics provider.
 
 import { parseQuery, VERSION_PLACEHOLDERS } from '../../promql/expression.ts';
 import { unquote } from '../../promql/matcher.ts';
@@ -7,15 +7,15 @@ import { isPlaceholder, placeholdersIn, unclosedPlaceholders } from '../../rollo
 import { PLACEHOLDERS } from '../../rollout/model/spec.ts';
 import { nearest, quote } from '../text/words.ts';
 
-const TEXT_OR_COMMENT = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\n]*/gs;
+const STRING_OR_COMMENT = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\n]*/gs;
 
-/** With nothing within its quotes and comments, and of the same length. */
-const syntaxOf = (query: string): string =>
-  query.replace(TEXT_OR_COMMENT, (text) =>
+/** Blanks out the contents of strings and comments in a query, and keeps its length so that offsets stay valid. */
+const blankOutStringsAndComments = (query: string): string =>
+  query.replace(STRING_OR_COMMENT, (text) =>
     text.startsWith('#') ? ' '.repeat(text.length) : `"${'_'.repeat(text.length - 2)}"`,
   );
 
-const CLASSES: Readonly<Record<string, string>> = {
+const STATUS_REGEX_BY_COMPARISON: Readonly<Record<string, string>> = {
   '>=500': '=~"5.."',
   '>499': '=~"5.."',
   '>=400': '=~"[45].."',
@@ -26,27 +26,35 @@ const CLASSES: Readonly<Record<string, string>> = {
   '<=399': '!~"[45].."',
 };
 
-/** Within braces, where a matcher begins. */
-const matcher = (rest: string): RegExp => new RegExp(String.raw`(?<=\{(?:[^{}]*,)?\s*)(\w+)\s*${rest}`, 'd');
+/** Builds a regular expression that matches a label name at the start of a matcher inside `{…}`, followed by `rest`. */
+const buildLabelMatcherRegex = (rest: string): RegExp =>
+  new RegExp(String.raw`(?<=\{(?:[^{}]*,)?\s*)(\w+)\s*${rest}`, 'd');
 
-/** Labels have four operators, and texts for values: https://prometheus.io/docs/prometheus/latest/querying/basics/#instant-vector-selectors */
-const HINTS: readonly (readonly [found: RegExp, hint: (parts: readonly string[]) => string])[] = [
+/**
+ * Patterns for common PromQL syntax mistakes, each with a hint. Label matchers only have four operators, and their
+ * values are always strings: https://prometheus.io/docs/prometheus/latest/querying/basics/#instant-vector-selectors
+ */
+const SYNTAX_HINTS: readonly (readonly [found: RegExp, hint: (parts: readonly string[]) => string])[] = [
   [
+    // Matches template variables of other tools, such as prometheus-adapter's `<<.LabelMatchers>>`:
     // https://github.com/kubernetes-sigs/prometheus-adapter/issues/300
     /<<\s*\.\w+\s*>>|%(?:\(\w+\))?s\b|\[\[\w+\]\]/d,
-    ([whole = '']) =>
-      `The template variable ${quote(whole)} is not expanded. Use its value, or \`pod=~"{{pods}}"\` for each version's pods`,
+    ([matchedText = '']) =>
+      `The template variable ${quote(matchedText)} is not expanded. Use its value, or \`pod=~"{{pods}}"\` for each version's pods`,
   ],
   [/\[\s*\$\{?\w+\}?\s*\]/d, () => 'Variables are not expanded. Use `[{{window}}]` for the range'],
-  [/\$\{?\w+/d, ([whole = '']) => `The variable ${quote(whole.replace('{', ''))} is not expanded. Use its value`],
   [
-    matcher(String.raw`([<>]=?)\s*("_*"|\d+)`),
-    ([, label, operator, value = '']) =>
-      `Label values are strings and cannot be compared as numbers. Use a regular expression, such as ${quote(`${label}${CLASSES[`${operator}${value.replace(/\D/g, '')}`] ?? '=~"5.."'}`)}`,
+    /\$\{?\w+/d,
+    ([matchedText = '']) => `The variable ${quote(matchedText.replace('{', ''))} is not expanded. Use its value`,
   ],
-  [matcher('(?:==|:|~=?|<>|!==|!=~)\\s*"'), () => 'Label matchers use `=`, `!=`, `=~` or `!~`'],
   [
-    matcher(String.raw`(=~?|![=~])\s*([\w.*|-]+)\s*[,}]`),
+    buildLabelMatcherRegex(String.raw`([<>]=?)\s*("_*"|\d+)`),
+    ([, label, operator, value = '']) =>
+      `Label values are strings and cannot be compared as numbers. Use a regular expression, such as ${quote(`${label}${STATUS_REGEX_BY_COMPARISON[`${operator}${value.replace(/\D/g, '')}`] ?? '=~"5.."'}`)}`,
+  ],
+  [buildLabelMatcherRegex('(?:==|:|~=?|<>|!==|!=~)\\s*"'), () => 'Label matchers use `=`, `!=`, `=~` or `!~`'],
+  [
+    buildLabelMatcherRegex(String.raw`(=~?|![=~])\s*([\w.*|-]+)\s*[,}]`),
     ([, label, operator, value]) => `Label values need quotes, as in ${quote(`${label}${operator}"${value}"`)}`,
   ],
   [/"\s+(?:and\s+)?\w+\s*(?:=~?|![=~])\s*"/di, () => 'Separate matchers with commas'],
@@ -59,117 +67,150 @@ const HINTS: readonly (readonly [found: RegExp, hint: (parts: readonly string[])
 ];
 
 /**
- * The parser only reports where it stopped, often after the mistake. Returns a sentence to append for common mistakes,
- * otherwise nothing. `bound` is the query with sample values for its placeholders.
+ * Returns a hint to append to a syntax error for common mistakes, or the empty string. The parser alone only reports
+ * where it stopped, often after the mistake. `sampleQuery` is the query with sample values for its placeholders.
  */
-const syntaxHint = (query: string, bound: string): string => {
-  const syntax = syntaxOf(bound);
-  for (const [pattern, hint] of HINTS) {
-    const places = pattern.exec(syntax)?.indices;
-    if (places !== undefined) return `. ${hint([...places].map((place) => query.slice(...(place ?? [0, 0]))))}`;
+const suggestPromqlSyntaxFix = (query: string, sampleQuery: string): string => {
+  const syntax = blankOutStringsAndComments(sampleQuery);
+  for (const [pattern, hint] of SYNTAX_HINTS) {
+    const ranges = pattern.exec(syntax)?.indices;
+    if (ranges !== undefined) return `. ${hint([...ranges].map((range) => query.slice(...(range ?? [0, 0]))))}`;
   }
   return '';
 };
 
 export interface PromqlProblem {
-  /** Offset in the text as the user wrote it. */
+  /** The error's offset in the query as the user wrote it. */
   readonly offset: number;
   readonly message: string;
   readonly isUnknownFunction?: true;
 }
 
-const KNOWN = PLACEHOLDERS.map((name) => `\`{{${name}}}\``).join(' ');
+const VALID_PLACEHOLDERS_TEXT = PLACEHOLDERS.map((name) => `\`{{${name}}}\``).join(' ');
 export const LONGEST_QUERY = 10_000;
-/** Of a selector in a message. */
-const LONGEST_SHOWN = 200;
+/** A selector longer than this is not quoted in an error message. */
+const MAX_SHOWN_SELECTOR_LENGTH = 200;
 
-/** Counter metrics take a selector. A `query` metric takes any expression that returns one value. */
+/**
+ * The role of a PromQL string. Counters and histograms must be plain selectors, and a `query` may be any expression
+ * that returns one value.
+ */
 export type PromqlUse = 'counter' | 'histogram' | 'expression';
 
-/** The checks that need no metrics provider: placeholders, syntax and result type. */
+/** Checks a query's placeholders, syntax and result type, none of which needs a metrics provider. */
 export const promqlProblems = (query: string, use: PromqlUse): readonly PromqlProblem[] => {
   if (query.trim() === '') return [{ offset: 0, message: 'The query is empty' }];
   if (query.length > LONGEST_QUERY)
     return [{ offset: 0, message: `The query is longer than ${LONGEST_QUERY} characters` }];
-  const { top, text: bound } = readable(query);
+  const { top, text: sampleQuery } = readable(query);
   const isInQuery = ({ offset }: PromqlProblem): boolean => !isInComment(top, offset);
-  const wrong = placeholderProblems(query).filter(isInQuery);
-  if (wrong.length > 0) return wrong;
-  const syntax = syntaxProblem(top, query, bound);
-  if (syntax !== null) return use === 'expression' && isLeftToProvider(syntax, bound) ? [] : [syntax];
+  const placeholderErrors = findPlaceholderProblems(query).filter(isInQuery);
+  if (placeholderErrors.length > 0) return placeholderErrors;
+  const syntax = findPromqlSyntaxError(top, query, sampleQuery);
+  if (syntax !== null) return use === 'expression' && mayBePromqlExtension(syntax, sampleQuery) ? [] : [syntax];
   return [
-    ...placementProblems(top, query).filter(isInQuery),
-    ...kindProblems(top, use, query),
-    ...(use === 'histogram' ? bucketProblems(top, bound) : []),
+    ...findMisplacedPlaceholders(top, query).filter(isInQuery),
+    ...findResultTypeProblems(top, use, query),
+    ...(use === 'histogram' ? findBucketMatcherProblems(top, sampleQuery) : []),
   ];
 };
 
 const isInComment = (top: SyntaxNode, offset: number): boolean => top.resolveInner(offset, 1).name === 'LineComment';
 
-/** What Flagger calls them: https://docs.flagger.app/usage/metrics#custom-metrics */
-const ELSEWHERE: Readonly<Record<string, string>> = { interval: 'window', target: 'deployment', ingress: 'route' };
-
-/** `args.service-name` of Argo Rollouts: https://argo-rollouts.readthedocs.io/en/stable/features/analysis/ */
-const ARGUMENT = /^args\.(.+?)(?:-name)?$/;
-
-/** How a chart keeps Helm from filling it in: https://github.com/prometheus-community/helm-charts/issues/2450 */
-const KEPT_FROM_HELM = /^\{\{-?\s*(?:printf\s+)?["`](\{\{[^{}]*\}\})/;
-
-const unclosed = (rest: string): string => {
-  const kept = KEPT_FROM_HELM.exec(rest)?.[1];
-  return kept === undefined
-    ? 'The placeholder has no closing `}}`'
-    : `Placeholders do not need Helm escaping here. Use ${quote(kept)}`;
+/**
+ * Maps Flagger's template variables to the equivalent placeholders:
+ * https://docs.flagger.app/usage/metrics#custom-metrics
+ */
+const FLAGGER_PLACEHOLDERS: Readonly<Record<string, string>> = {
+  interval: 'window',
+  target: 'deployment',
+  ingress: 'route',
 };
 
-/** Of `.Release.Namespace` in a chart and `.Interval` in another template of Go, the last word. */
-const FIELD = /^\$?(?:\.\w+)*\.(\w+)$/;
+/**
+ * Matches an Argo Rollouts template argument such as `args.service-name`:
+ * https://argo-rollouts.readthedocs.io/en/stable/features/analysis/
+ */
+const ARGO_ARGUMENT = /^args\.(.+?)(?:-name)?$/;
 
-const placeholderProblems = (query: string): readonly PromqlProblem[] => [
-  ...unclosedPlaceholders(query).map((offset) => ({ offset, message: unclosed(query.slice(offset)) })),
+/**
+ * Matches a placeholder that is escaped so that Helm does not expand it, as in queries copied from a chart:
+ * https://github.com/prometheus-community/helm-charts/issues/2450
+ */
+const HELM_ESCAPED_PLACEHOLDER = /^\{\{-?\s*(?:printf\s+)?["`](\{\{[^{}]*\}\})/;
+
+const describeUnclosedPlaceholder = (rest: string): string => {
+  const placeholder = HELM_ESCAPED_PLACEHOLDER.exec(rest)?.[1];
+  return placeholder === undefined
+    ? 'The placeholder has no closing `}}`'
+    : `Placeholders do not need Helm escaping here. Use ${quote(placeholder)}`;
+};
+
+/** Captures the last name of a Go template field, such as `.Release.Namespace` in a Helm chart, or `.Interval`. */
+const GO_TEMPLATE_FIELD = /^\$?(?:\.\w+)*\.(\w+)$/;
+
+const findPlaceholderProblems = (query: string): readonly PromqlProblem[] => [
+  ...unclosedPlaceholders(query).map((offset) => ({
+    offset,
+    message: describeUnclosedPlaceholder(query.slice(offset)),
+  })),
   ...placeholdersIn(query)
-    .filter((use) => !isPlaceholder(use.name))
-    .map((use) => {
-      const name = FIELD.exec(use.name)?.[1]?.toLowerCase() ?? use.name.replace(ARGUMENT, '$1');
+    .filter((occurrence) => !isPlaceholder(occurrence.name))
+    .map((occurrence) => {
+      const name =
+        GO_TEMPLATE_FIELD.exec(occurrence.name)?.[1]?.toLowerCase() ?? occurrence.name.replace(ARGO_ARGUMENT, '$1');
       if (/hash$/i.test(name))
         return {
-          offset: use.from,
-          message: `Unknown placeholder ${quote(`{{${use.name}}}`)}. Use \`pod=~"{{pods}}"\` to select each version's pods`,
+          offset: occurrence.from,
+          message: `Unknown placeholder ${quote(`{{${occurrence.name}}}`)}. Use \`pod=~"{{pods}}"\` to select each version's pods`,
         };
-      const best = (Object.hasOwn(ELSEWHERE, name) ? ELSEWHERE[name] : null) ?? nearest(name, PLACEHOLDERS);
-      const known =
-        best === null ? `. Valid values: ${KNOWN}` : `. Did you mean \`{{${best}}}\`? Valid values: ${KNOWN}`;
-      return { offset: use.from, message: `Unknown placeholder ${quote(`{{${use.name}}}`)}${known}` };
+      const closestName =
+        (Object.hasOwn(FLAGGER_PLACEHOLDERS, name) ? FLAGGER_PLACEHOLDERS[name] : null) ?? nearest(name, PLACEHOLDERS);
+      const hint =
+        closestName === null
+          ? `. Valid values: ${VALID_PLACEHOLDERS_TEXT}`
+          : `. Did you mean \`{{${closestName}}}\`? Valid values: ${VALID_PLACEHOLDERS_TEXT}`;
+      return { offset: occurrence.from, message: `Unknown placeholder ${quote(`{{${occurrence.name}}}`)}${hint}` };
     }),
 ];
 
-/** Words of MetricsQL where PromQL has none; `or` stands between matchers, `5i` is a number of steps. */
-const METRICSQL = /^\s*(?:(?:default|if|ifnot|keep_metric_names|limit|or)\b|i\s*[\]:])/;
+/**
+ * Matches MetricsQL syntax that PromQL lacks, including `or` between label matchers and durations in steps such as
+ * `5i`.
+ */
+const METRICSQL_EXTENSION = /^\s*(?:(?:default|if|ifnot|keep_metric_names|limit|or)\b|i\s*[\]:])/;
 
 /**
- * What VictoriaMetrics has beyond PromQL, other stores refuse in words of their own before anything is written:
- * https://docs.victoriametrics.com/victoriametrics/metricsql/. So are functions that this parser does not know yet.
+ * Returns true for MetricsQL syntax and for functions that this parser does not know. They are passed on to the metrics
+ * provider, which rejects unsupported queries during pre-flight:
+ * https://docs.victoriametrics.com/victoriametrics/metricsql/
  */
-const isLeftToProvider = ({ offset, isUnknownFunction }: PromqlProblem, query: string): boolean =>
-  isUnknownFunction === true || METRICSQL.test(query.slice(offset));
+const mayBePromqlExtension = ({ offset, isUnknownFunction }: PromqlProblem, query: string): boolean =>
+  isUnknownFunction === true || METRICSQL_EXTENSION.test(query.slice(offset));
 
-/** https://prometheus.io/docs/guides/utf8/#querying */
-const dotted = (name: string, isLabel: boolean): string => {
+/**
+ * Explains how to write a metric or label name that contains dots. Prometheus 3 requires such names in quotes:
+ * https://prometheus.io/docs/guides/utf8/#querying
+ */
+const describeDottedNameFix = (name: string, isLabel: boolean): string => {
   const form = isLabel ? `"${name}"` : `{"${name}", …}`;
   return `Use the metric name as Prometheus stores it, usually with \`_\` for each \`.\`. If Prometheus 3 keeps the dots, use ${quote(form)}. For another query language, set \`store\``;
 };
 
-/** As an offset it moves the points of a panel, and the window in its place would read another time than the step's. */
-const ofGrafana = (before: string): string =>
+/**
+ * Suggests `{{window}}` for a Grafana variable, except in an `offset`. There it would shift the query to a time outside
+ * the current step, so the advice is to remove the offset.
+ */
+const describeGrafanaVariable = (before: string): string =>
   `Grafana variables are not expanded. ${/\boffset\s*-?\s*$/i.test(before) ? 'Remove this `offset`' : 'Use `{{window}}` for the range'}`;
 
-const syntaxProblem = (top: SyntaxNode, query: string, bound: string): PromqlProblem | null => {
-  const broken = nodesOf(top).find((node) => node.type.isError);
-  if (broken === undefined) return null;
-  const offset = broken.from;
-  const rest = bound.slice(offset);
+const findPromqlSyntaxError = (top: SyntaxNode, query: string, sampleQuery: string): PromqlProblem | null => {
+  const errorNode = nodesOf(top).find((node) => node.type.isError);
+  if (errorNode === undefined) return null;
+  const offset = errorNode.from;
+  const rest = sampleQuery.slice(offset);
   if (rest.trim() === '') return { offset, message: 'Invalid PromQL: unexpected end of input' };
-  const call = /([A-Za-z_][A-Za-z0-9_]*)\s*$/.exec(bound.slice(0, offset));
+  const call = /([A-Za-z_][A-Za-z0-9_]*)\s*$/.exec(sampleQuery.slice(0, offset));
   if (call !== null && rest.trimStart().startsWith('(')) {
     return {
       offset: call.index,
@@ -177,105 +218,126 @@ const syntaxProblem = (top: SyntaxNode, query: string, bound: string): PromqlPro
       isUnknownFunction: true,
     };
   }
-  if (/^\$(?:__|\{__)/.test(rest)) return { offset, message: ofGrafana(bound.slice(0, offset)) };
-  const inserted = placeholdersIn(query).find((use) => use.from <= offset && offset < use.to);
-  const found = inserted === undefined ? (/^\s*([A-Za-z0-9_:.]+|.)/su.exec(rest)?.[1] ?? '') : `{{${inserted.name}}}`;
-  const start = bound.slice(0, offset).search(/\b\w+$/);
+  if (/^\$(?:__|\{__)/.test(rest)) return { offset, message: describeGrafanaVariable(sampleQuery.slice(0, offset)) };
+  const placeholder = placeholdersIn(query).find((occurrence) => occurrence.from <= offset && offset < occurrence.to);
+  const token =
+    placeholder === undefined ? (/^\s*([A-Za-z0-9_:.]+|.)/su.exec(rest)?.[1] ?? '') : `{{${placeholder.name}}}`;
+  const start = sampleQuery.slice(0, offset).search(/\b\w+$/);
   if (/^\.[A-Za-z_]/.test(rest) && start >= 0) {
-    const isLabel = /(?:\{[^}]*|\b(?:by|without|on|ignoring)\s*\([^)]*)$/.test(bound.slice(0, start));
-    const advice = dotted(bound.slice(start, offset) + found, isLabel);
-    return { offset, message: `Invalid PromQL: unexpected ${quote(found)}. ${advice}` };
+    const isLabel = /(?:\{[^}]*|\b(?:by|without|on|ignoring)\s*\([^)]*)$/.test(sampleQuery.slice(0, start));
+    const advice = describeDottedNameFix(sampleQuery.slice(start, offset) + token, isLabel);
+    return { offset, message: `Invalid PromQL: unexpected ${quote(token)}. ${advice}` };
   }
   const hint =
-    inserted === undefined || inserted.name === 'window' ? syntaxHint(query, bound) : '. Put the placeholder in quotes';
-  return { offset, message: `Invalid PromQL: unexpected ${quote(found)}${hint}` };
+    placeholder === undefined || placeholder.name === 'window'
+      ? suggestPromqlSyntaxFix(query, sampleQuery)
+      : '. Put the placeholder in quotes';
+  return { offset, message: `Invalid PromQL: unexpected ${quote(token)}${hint}` };
 };
 
-/** A name outside of quotes would be syntax, and the pods' expression matches nothing when compared by `=`. */
-const placementProblems = (top: SyntaxNode, query: string): readonly PromqlProblem[] =>
-  placeholdersIn(query).flatMap((use) => {
-    const node = top.resolveInner(use.from + 1, 0);
-    const quoted = node.name === 'StringLiteral';
-    const shown = `\`{{${use.name}}}\``;
-    if (use.name === 'window') {
-      return quoted ? [{ offset: use.from, message: `${shown} is a duration. Put it in \`[…]\`, without quotes` }] : [];
+/**
+ * Checks where placeholders appear. Names must be inside a quoted label value, and `{{window}}` must not be. `{{pods}}`
+ * is a regular expression, so it needs `=~` or `!~`.
+ */
+const findMisplacedPlaceholders = (top: SyntaxNode, query: string): readonly PromqlProblem[] =>
+  placeholdersIn(query).flatMap((occurrence) => {
+    const node = top.resolveInner(occurrence.from + 1, 0);
+    const isQuoted = node.name === 'StringLiteral';
+    const displayName = `\`{{${occurrence.name}}}\``;
+    if (occurrence.name === 'window') {
+      return isQuoted
+        ? [{ offset: occurrence.from, message: `${displayName} is a duration. Put it in \`[…]\`, without quotes` }]
+        : [];
     }
-    if (!quoted) return [{ offset: use.from, message: `${shown} must be inside a quoted label value` }];
+    if (!isQuoted) return [{ offset: occurrence.from, message: `${displayName} must be inside a quoted label value` }];
     const operator = node.parent?.getChild('MatchOp')?.firstChild?.name;
-    const exact = operator === 'EqlSingle' || operator === 'Neq';
-    if (use.name !== 'pods' || !exact) return [];
-    return [{ offset: use.from, message: `${shown} is a regular expression. Match it with \`=~\` or \`!~\`` }];
+    const isEqualityMatcher = operator === 'EqlSingle' || operator === 'Neq';
+    if (occurrence.name !== 'pods' || !isEqualityMatcher) return [];
+    return [
+      { offset: occurrence.from, message: `${displayName} is a regular expression. Match it with \`=~\` or \`!~\`` },
+    ];
   });
 
-/** A comment may come first. */
+/** Returns the query's top-level expression node, skipping any leading comment. */
 export const expressionOf = (top: SyntaxNode): SyntaxNode | null => childrenOf(top)[0] ?? null;
 
-const WRAPPERS = ['ParenExpr', 'OffsetExpr', 'StepInvariantExpr', 'UnaryExpr'];
+const WRAPPER_NODES = ['ParenExpr', 'OffsetExpr', 'StepInvariantExpr', 'UnaryExpr'];
 
-/** The expression within its parentheses. */
-const innermost = (node: SyntaxNode | null): SyntaxNode | null => {
-  if (node === null || !WRAPPERS.includes(node.name)) return node;
+/** Returns the expression inside any parentheses, signs, `offset` and `@` modifiers. */
+const unwrapExpressionNode = (node: SyntaxNode | null): SyntaxNode | null => {
+  if (node === null || !WRAPPER_NODES.includes(node.name)) return node;
   const inner = node.name === 'UnaryExpr' ? node.lastChild : node.firstChild;
-  return innermost(inner);
+  return unwrapExpressionNode(inner);
 };
 
-/** The one selector that an expression is made of, as the user wrote it. */
-export const onlySelector = (whole: SyntaxNode, query: string): string | null => {
-  const [selector, ...others] = nodesOf(whole).filter((node) => node.name === 'VectorSelector');
+/**
+ * Returns the text of an expression's only selector. Returns null if there is not exactly one, or if it is unsuitable
+ * for quoting in a message.
+ */
+export const onlySelector = (expression: SyntaxNode, query: string): string | null => {
+  const [selector, ...others] = nodesOf(expression).filter((node) => node.name === 'VectorSelector');
   const text = selector === undefined || others.length > 0 ? '' : query.slice(selector.from, selector.to);
-  return text === '' || text.length > LONGEST_SHOWN || /[`\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u.test(text) ? null : text;
+  return text === '' || text.length > MAX_SHOWN_SELECTOR_LENGTH || /[`\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u.test(text)
+    ? null
+    : text;
 };
 
-const kindProblems = (top: SyntaxNode, use: PromqlUse, query: string): readonly PromqlProblem[] => {
-  const whole = expressionOf(top);
-  if (whole === null) return [];
+const findResultTypeProblems = (top: SyntaxNode, use: PromqlUse, query: string): readonly PromqlProblem[] => {
+  const expression = expressionOf(top);
+  if (expression === null) return [];
   if (use !== 'expression') {
-    if (whole.name === 'VectorSelector') return [];
+    if (expression.name === 'VectorSelector') return [];
     const example = use === 'counter' ? 'http_requests_total' : 'http_request_duration_seconds_bucket';
-    const intended = onlySelector(whole, query);
-    const instead = intended === null ? '' : `. Use \`${intended}\``;
-    const message = `Expected a plain selector such as \`${example}{…}\`, without functions, operators, ranges or offsets. The action computes increases from the raw counters${instead}`;
-    return [{ offset: whole.from, message }];
+    const selectorText = onlySelector(expression, query);
+    const suggestion = selectorText === null ? '' : `. Use \`${selectorText}\``;
+    const message = `Expected a plain selector such as \`${example}{…}\`, without functions, operators, ranges or offsets. The action computes increases from the raw counters${suggestion}`;
+    return [{ offset: expression.from, message }];
   }
-  const kind = innermost(whole)?.name;
+  const kind = unwrapExpressionNode(expression)?.name;
   if (kind === 'MatrixSelector' || kind === 'SubqueryExpr') {
     return [
       {
-        offset: whole.from,
+        offset: expression.from,
         message: 'The query must return one value, but returns a range vector. Wrap it in a function such as `rate(…)`',
       },
     ];
   }
   return kind === 'StringLiteral'
-    ? [{ offset: whole.from, message: 'The query must return a number, but returns a string' }]
+    ? [{ offset: expression.from, message: 'The query must return a number, but returns a string' }]
     : [];
 };
 
-const LABEL_NAMES = ['LabelName', 'QuotedLabelName'];
+const LABEL_NAME_NODES = ['LabelName', 'QuotedLabelName'];
 
-/** The matchers of a selector by their label's name, which may be in quotes of any kind. */
-const matchersOf = (top: SyntaxNode, text: string): readonly { readonly label: string; readonly node: SyntaxNode }[] =>
+/** Lists a query's label matchers with their label names. Quoted label names are unquoted. */
+const listMatcherNodes = (
+  top: SyntaxNode,
+  text: string,
+): readonly { readonly label: string; readonly node: SyntaxNode }[] =>
   nodesOf(top)
-    .filter((node) => LABEL_NAMES.includes(node.name) && node.nextSibling?.name === 'MatchOp')
+    .filter((node) => LABEL_NAME_NODES.includes(node.name) && node.nextSibling?.name === 'MatchOp')
     .map((node) => ({
       label: node.name === 'LabelName' ? text.slice(node.from, node.to) : unquote(text.slice(node.from, node.to)),
       node,
     }));
 
-const bucketProblems = (top: SyntaxNode, text: string): readonly PromqlProblem[] =>
-  matchersOf(top, text)
+const findBucketMatcherProblems = (top: SyntaxNode, text: string): readonly PromqlProblem[] =>
+  listMatcherNodes(top, text)
     .filter(({ label }) => label === 'le')
     .map(({ node }) => ({
       offset: node.from,
       message: 'Remove the `le` matcher. All buckets are read, and `bound` selects the latency threshold',
     }));
 
-/** The name of the metric that a sound selector reads; null where an expression or nothing names it. */
+/**
+ * Returns the metric name of a valid selector. Returns null for any other expression, or if the selector does not name
+ * one metric.
+ */
 export const metricNameOf = (selector: string): string | null => {
   const expression = parseQuery(selector);
   return expression?.kind === 'selector' ? expression.metric : null;
 };
 
-/** Whether a query has a placeholder that differs between canary and stable. */
+/** Returns true if a query has a placeholder that expands differently for canary and stable. */
 export const selectsByVersion = (query: string): boolean =>
   placeholdersIn(query).some(({ name }) => VERSION_PLACEHOLDERS.includes(name));

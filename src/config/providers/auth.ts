@@ -16,91 +16,113 @@ interface CloudHost {
   readonly resource?: string;
 }
 
-/** No digits in the region's words: `monitoring.s3-us-west-2.amazonaws.com` is an S3 bucket that anyone can own. */
-const REGION = '[a-z]{2,4}(?:-[a-z]+){1,2}-\\d{1,2}';
+/**
+ * Matches an AWS region. Its words must not contain digits, because `monitoring.s3-us-west-2.amazonaws.com` is an S3
+ * bucket that anyone can own.
+ */
+const AWS_REGION_PATTERN = '[a-z]{2,4}(?:-[a-z]+){1,2}-\\d{1,2}';
 
-/** Service by service, never a whole domain: anybody can rent a server below amazonaws.com, googleapis.com or azure.com. */
-const OF_AMAZON: readonly (readonly [service: string, host: RegExp])[] = [
-  ['aps', new RegExp(`^aps-workspaces(?:-fips)?\\.(${REGION})\\.(.+)$`)],
-  ['monitoring', new RegExp(`^monitoring(?:-fips)?\\.(${REGION})\\.(.+)$`)],
-  ['es', new RegExp(`^[a-z0-9-]+\\.(${REGION})\\.es\\.(.+)$`)],
-  ['aoss', new RegExp(`^[a-z0-9-]+\\.(${REGION})\\.aoss\\.(.+)$`)],
+/**
+ * Host names are matched for each AWS service, never by a whole domain. Anyone can get a host under amazonaws.com,
+ * googleapis.com or azure.com.
+ */
+const AWS_SERVICE_HOSTS: readonly (readonly [service: string, host: RegExp])[] = [
+  ['aps', new RegExp(`^aps-workspaces(?:-fips)?\\.(${AWS_REGION_PATTERN})\\.(.+)$`)],
+  ['monitoring', new RegExp(`^monitoring(?:-fips)?\\.(${AWS_REGION_PATTERN})\\.(.+)$`)],
+  ['es', new RegExp(`^[a-z0-9-]+\\.(${AWS_REGION_PATTERN})\\.es\\.(.+)$`)],
+  ['aoss', new RegExp(`^[a-z0-9-]+\\.(${AWS_REGION_PATTERN})\\.aoss\\.(.+)$`)],
 ];
 
-/** `log_analytics_resource_id` in azure-cli-core 2.91.0, azure/cli/core/cloud.py. */
-const LOG_ANALYTICS: ReadonlyMap<string, string> = new Map([
+/**
+ * Maps each Azure Log Analytics host to its token resource. Source: `log_analytics_resource_id` in azure-cli-core
+ * 2.91.0, azure/cli/core/cloud.py.
+ */
+const LOG_ANALYTICS_RESOURCE_BY_HOST: ReadonlyMap<string, string> = new Map([
   ['api.loganalytics.azure.com', 'api.loganalytics.io'],
   ['api.loganalytics.io', 'api.loganalytics.io'],
   ['api.loganalytics.us', 'api.loganalytics.us'],
   ['api.loganalytics.azure.cn', 'api.loganalytics.azure.cn'],
 ]);
 
-/** null: not a managed provider, or not HTTPS on the default port. */
-const cloudHost = ({ protocol, host }: URL): CloudHost | null => {
+/**
+ * Detects a managed metrics provider from its URL. Returns null for an unknown host, or if the URL is not HTTPS on the
+ * default port.
+ */
+const detectCloudFromHost = ({ protocol, host }: URL): CloudHost | null => {
   if (protocol !== 'https:') return null;
   if (host === 'monitoring.googleapis.com') return { cloud: 'google' };
-  const resource = LOG_ANALYTICS.get(host) ?? /\.(prometheus\.monitor\.azure\.(?:com|us|cn))$/.exec(host)?.[1];
+  const resource =
+    LOG_ANALYTICS_RESOURCE_BY_HOST.get(host) ?? /\.(prometheus\.monitor\.azure\.(?:com|us|cn))$/.exec(host)?.[1];
   if (resource !== undefined) return { cloud: 'azure', resource: `https://${resource}` };
-  for (const [service, pattern] of OF_AMAZON) {
+  for (const [service, pattern] of AWS_SERVICE_HOSTS) {
     const [, region = '', domain = ''] = pattern.exec(host) ?? [];
     if (awsDomains(region).includes(domain)) return { cloud: 'aws', service, region };
   }
   return null;
 };
 
-/** The parsed authentication input. Its values are never quoted, because users paste keys here. */
-interface AuthWords {
+/**
+ * The parsed `prometheus-login` or `store-login` input. Its values are never quoted in messages, because users paste
+ * keys there by mistake.
+ */
+interface CloudAuthSettings {
   readonly cloud: Cloud;
   readonly values: ReadonlyMap<string, string>;
 }
 
-interface Form {
+interface SettingFormat {
   readonly fits: (text: string) => boolean;
   readonly expected: string;
 }
 
-const form = (pattern: RegExp, expected: string): Form => ({ fits: (text) => pattern.test(text), expected });
+const defineSettingFormat = (pattern: RegExp, expected: string): SettingFormat => ({
+  fits: (text) => pattern.test(text),
+  expected,
+});
 
-/** Traffic to this URL cannot be intercepted. */
-const isPrivateWay = ({ protocol, hostname }: URL): boolean =>
+/** Returns true if credentials sent to this URL cannot be intercepted on the network. */
+const isHttpsOrLoopback = ({ protocol, hostname }: URL): boolean =>
   protocol === 'https:' || (protocol === 'http:' && /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/.test(hostname));
 
-const OF_ALL: Readonly<Record<string, Form>> = {
-  audience: form(/^[!-~]+$/, 'the audience that the cloud provider trusts'),
+const COMMON_SETTING_FORMATS: Readonly<Record<string, SettingFormat>> = {
+  audience: defineSettingFormat(/^[!-~]+$/, 'the audience that the cloud provider trusts'),
   endpoint: {
-    fits: (text) => /^\w+:\/\/[^/@?#]+\/?$/.test(text) && URL.canParse(text) && isPrivateWay(new URL(text)),
+    fits: (text) => /^\w+:\/\/[^/@?#]+\/?$/.test(text) && URL.canParse(text) && isHttpsOrLoopback(new URL(text)),
     expected: '`https://HOST`',
   },
 };
 
-const FORMS: Readonly<Record<Cloud, Readonly<Record<string, Form>>>> = {
+const SETTING_FORMATS_BY_CLOUD: Readonly<Record<Cloud, Readonly<Record<string, SettingFormat>>>> = {
   aws: {
-    role: form(/^arn:aws[a-z-]*:iam::\d{12}:role\/[!-~]+$/, '`arn:aws:iam::ACCOUNT:role/NAME`'),
-    region: form(new RegExp(`^${REGION}$`), 'a region such as `eu-west-1`'),
-    service: form(/^[a-z][a-z0-9-]{1,30}$/, 'a name such as `aps`, `monitoring` or `es`'),
+    role: defineSettingFormat(/^arn:aws[a-z-]*:iam::\d{12}:role\/[!-~]+$/, '`arn:aws:iam::ACCOUNT:role/NAME`'),
+    region: defineSettingFormat(new RegExp(`^${AWS_REGION_PATTERN}$`), 'a region such as `eu-west-1`'),
+    service: defineSettingFormat(/^[a-z][a-z0-9-]{1,30}$/, 'a name such as `aps`, `monitoring` or `es`'),
     expires: {
       fits: (text) => /^\d{4}-.*T.*(?:Z|[+-]\d\d:\d\d)$/.test(text) && !Number.isNaN(Date.parse(text)),
       expected: 'a timestamp such as `2027-01-31T12:00:00Z`',
     },
-    ...OF_ALL,
+    ...COMMON_SETTING_FORMATS,
   },
   google: {
-    provider: form(
+    provider: defineSettingFormat(
       /^projects\/\d+\/locations\/[\w-]+\/workloadIdentityPools\/[\w-]+\/providers\/[\w-]+$/,
       '`projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME`',
     ),
-    'service-account': form(/^[\w.-]+@[\w.-]+$/, '`NAME@PROJECT.iam.gserviceaccount.com`'),
-    ...OF_ALL,
+    'service-account': defineSettingFormat(/^[\w.-]+@[\w.-]+$/, '`NAME@PROJECT.iam.gserviceaccount.com`'),
+    ...COMMON_SETTING_FORMATS,
   },
   azure: {
-    'client-id': form(/^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i, 'the GUID of an application or managed identity'),
-    'tenant-id': form(/^[a-z\d][a-z\d.-]+$/i, 'the GUID or domain of a tenant'),
-    resource: form(/^[\w.:/-]+$/, 'a URL such as `https://prometheus.monitor.azure.com`'),
-    ...OF_ALL,
+    'client-id': defineSettingFormat(
+      /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i,
+      'the GUID of an application or managed identity',
+    ),
+    'tenant-id': defineSettingFormat(/^[a-z\d][a-z\d.-]+$/i, 'the GUID or domain of a tenant'),
+    resource: defineSettingFormat(/^[\w.:/-]+$/, 'a URL such as `https://prometheus.monitor.azure.com`'),
+    ...COMMON_SETTING_FORMATS,
   },
 };
 
-const CLOUDS: ReadonlyMap<string, Cloud> = new Map([
+const CLOUD_BY_ALIAS: ReadonlyMap<string, Cloud> = new Map([
   ['aws', 'aws'],
   ['amazon', 'aws'],
   ['sigv4', 'aws'],
@@ -109,16 +131,18 @@ const CLOUDS: ReadonlyMap<string, Cloud> = new Map([
   ['azure', 'azure'],
 ]);
 
-/** As the clouds' own login actions call them. */
-const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
+/** Maps the input names of the cloud providers' own login actions to the setting names used here. */
+const SETTING_ALIASES: ReadonlyMap<string, string> = new Map([
   ['role-to-assume', 'role'],
   ['role-arn', 'role'],
   ['aws-region', 'region'],
   ['workload-identity-provider', 'provider'],
 ]);
 
-/** `name: value`, as it is copied from a login action, is `name=value`. */
-const wordsIn = (tree: ScalarTree): readonly Part[] =>
+/**
+ * Splits a login input into words. `name: value`, as copied from a cloud's login action, is normalised to `name=value`.
+ */
+const tokeniseLoginInput = (tree: ScalarTree): readonly Part[] =>
   linesOf(tree).flatMap(({ text, place }) =>
     text
       .replace(/^(aws|google|azure):(?=\s|$)/i, '$1')
@@ -128,115 +152,137 @@ const wordsIn = (tree: ScalarTree): readonly Part[] =>
       .map((word) => ({ text: word, place })),
   );
 
-const problemOf = (cloud: Cloud, name: string, value: string): string | null => {
-  const known = Object.keys(FORMS[cloud]);
-  const wanted = known.includes(name) ? FORMS[cloud][name] : undefined;
-  if (wanted !== undefined && value === '')
+const findAuthSettingProblem = (cloud: Cloud, name: string, value: string): string | null => {
+  const validNames = Object.keys(SETTING_FORMATS_BY_CLOUD[cloud]);
+  const format = validNames.includes(name) ? SETTING_FORMATS_BY_CLOUD[cloud][name] : undefined;
+  if (format !== undefined && value === '')
     return `\`${name}\` is empty. Check that its secret or variable is available to this job`;
-  if (wanted !== undefined) return wanted.fits(value) ? null : `\`${name}\` must be ${wanted.expected}`;
+  if (format !== undefined) return format.fits(value) ? null : `\`${name}\` must be ${format.expected}`;
   if (isCredentialName(name))
     return 'This input names an identity and must not contain keys. Pass keys as environment variables of the step';
   return name === ''
-    ? `Expected \`NAME=VALUE\` after \`${cloud}\`. Valid names: ${listed(known)}`
-    : `Unknown setting for \`${cloud}\`${suggestion(name, known)}`;
+    ? `Expected \`NAME=VALUE\` after \`${cloud}\`. Valid names: ${listed(validNames)}`
+    : `Unknown setting for \`${cloud}\`${suggestion(name, validNames)}`;
 };
 
-/** `implied`: the cloud, where its word is left out. null: there are mistakes, and all are reported. */
-const readAuthWords = (tree: ScalarTree, implied: Cloud | null, report: Report): AuthWords | null => {
-  const words = wordsIn(tree);
-  const first = words[0]?.text.toLowerCase() ?? '';
-  const cloud = CLOUDS.get(first) ?? (first.includes('=') ? implied : null);
+/**
+ * Parses a login input such as `aws role=…`. `impliedCloud` is used if the input does not start with a cloud name.
+ * Reports every error, and returns null if there is any.
+ */
+const parseCloudAuthSettings = (
+  tree: ScalarTree,
+  impliedCloud: Cloud | null,
+  report: Report,
+): CloudAuthSettings | null => {
+  const words = tokeniseLoginInput(tree);
+  const firstWord = words[0]?.text.toLowerCase() ?? '';
+  const cloud = CLOUD_BY_ALIAS.get(firstWord) ?? (firstWord.includes('=') ? impliedCloud : null);
   if (cloud === null) {
-    report(tree.place, `The value must start with a cloud provider${suggestion(first, Object.keys(FORMS))}`);
+    report(
+      tree.place,
+      `The value must start with a cloud provider${suggestion(firstWord, Object.keys(SETTING_FORMATS_BY_CLOUD))}`,
+    );
     return null;
   }
-  const settings = words.slice(CLOUDS.has(first) ? 1 : 0);
+  const settings = words.slice(CLOUD_BY_ALIAS.has(firstWord) ? 1 : 0);
   const values = new Map<string, string>();
   for (const { text, place } of settings) {
-    const [, written = '', value = ''] = /^([\w-]+)=(.*)$/.exec(text) ?? [];
-    const plain = written.toLowerCase().replaceAll('_', '-');
-    const name = OTHER_NAMES.get(plain) ?? plain;
-    const wrong = values.has(name) ? `\`${name}\` is set twice` : problemOf(cloud, name, unquoted(value));
-    if (wrong === null) values.set(name, unquoted(value));
-    else report(place, wrong);
+    const [, rawName = '', value = ''] = /^([\w-]+)=(.*)$/.exec(text) ?? [];
+    const normalisedName = rawName.toLowerCase().replaceAll('_', '-');
+    const name = SETTING_ALIASES.get(normalisedName) ?? normalisedName;
+    const error = values.has(name) ? `\`${name}\` is set twice` : findAuthSettingProblem(cloud, name, unquoted(value));
+    if (error === null) values.set(name, unquoted(value));
+    else report(place, error);
   }
   return values.size === settings.length ? { cloud, values } : null;
 };
 
 /**
- * The provider to authenticate to. `service`, `region` and `resource` are defaults, used if neither the host nor the
- * input sets them.
+ * The metrics provider to authenticate to. `service`, `region` and `resource` are defaults, used if neither the host
+ * name nor the login input sets them.
  */
 export interface AuthTarget extends Omit<CloudHost, 'cloud'> {
-  /** The input that holds its URL. */
+  /** The name of the input that holds the metrics provider's URL. */
   readonly input: string;
   readonly url: string;
   readonly headers?: readonly Header[];
   /**
-   * For a provider that always needs authentication. It applies without the input, unless the headers hold
-   * credentials.
+   * Set for a metrics provider that always needs cloud authentication. It is used even without a login input, unless
+   * the headers already hold credentials.
    */
   readonly cloud?: Cloud;
 }
 
-const hasAuthorization = ({ headers = [] }: AuthTarget): boolean =>
+const hasAuthorizationHeader = ({ headers = [] }: AuthTarget): boolean =>
   headers.some(([name]) => name.toLowerCase() === 'authorization');
 
-/** Parses the authentication input `name`. null: not set, or already reported. */
-export const readAuth = (reading: Reading, name: string, target: AuthTarget): AuthSpec | null => {
-  const tree = scalarOf(reading, name);
-  const host = cloudHost(new URL(target.url));
-  const words =
+/**
+ * Reads a login input such as `prometheus-login`. Returns null if no cloud authentication applies, or if the input is
+ * invalid, which is reported.
+ */
+export const readAuth = (reader: Reading, name: string, target: AuthTarget): AuthSpec | null => {
+  const tree = scalarOf(reader, name);
+  const host = detectCloudFromHost(new URL(target.url));
+  const authSettings =
     tree === null
-      ? unwritten(reading, name, target, host)
-      : readAuthWords(tree, target.cloud ?? host?.cloud ?? null, reading.report);
-  if (words === null) return null;
-  const problems = [...addressProblems(reading, words, target, host), ...settingProblems(words)];
-  const place = tree?.place ?? reading.given(target.input)?.tree.place ?? atInput(name);
-  for (const message of problems) reading.report(place, message);
-  return problems.length > 0 ? null : specOf(name, words, { ...target, ...host });
+      ? resolveDefaultCloudAuth(reader, name, target, host)
+      : parseCloudAuthSettings(tree, target.cloud ?? host?.cloud ?? null, reader.report);
+  if (authSettings === null) return null;
+  const problems = [
+    ...listAuthTargetProblems(reader, authSettings, target, host),
+    ...listAuthSettingConflicts(authSettings),
+  ];
+  const place = tree?.place ?? reader.given(target.input)?.tree.place ?? atInput(name);
+  for (const message of problems) reader.report(place, message);
+  return problems.length > 0 ? null : buildAuthSpec(name, authSettings, { ...target, ...host });
 };
 
-const unwritten = (reading: Reading, name: string, target: AuthTarget, host: CloudHost | null): AuthWords | null => {
-  if (hasAuthorization(target)) return null;
+const resolveDefaultCloudAuth = (
+  reader: Reading,
+  name: string,
+  target: AuthTarget,
+  host: CloudHost | null,
+): CloudAuthSettings | null => {
+  if (hasAuthorizationHeader(target)) return null;
   if (target.cloud !== undefined) return { cloud: target.cloud, values: new Map() };
-  // A domain of OpenSearch may be open to its network.
+  // There is no warning for an Amazon OpenSearch domain, because it may allow unauthenticated access from its own
+  // network.
   if (host !== null && host.service !== 'es')
-    reading.warn(
+    reader.warn(
       'provider-auth-missing',
       `The provider in \`${target.input}\` requires authentication. Add \`${name}: ${host.cloud}\``,
     );
   return null;
 };
 
-const addressProblems = (
-  reading: Reading,
-  { cloud }: AuthWords,
+const listAuthTargetProblems = (
+  reader: Reading,
+  { cloud }: CloudAuthSettings,
   target: AuthTarget,
   host: CloudHost | null,
 ): readonly string[] => {
   const input = `\`${target.input}\``;
-  const other = host?.cloud ?? cloud;
-  // An unknown host may be a proxy with its own authentication.
+  const hostCloud = host?.cloud ?? cloud;
+  // A mismatched cloud is only a warning for an unknown host, which may be a proxy with its own authentication.
   if (host === null && target.cloud !== undefined && target.cloud !== cloud)
-    reading.warn(
+    reader.warn(
       'provider-auth-other-cloud',
       `The provider in ${input} usually requires \`${target.cloud}\` authentication, but \`${cloud}\` is configured`,
     );
-  const isChosenByFile = host === null && reading.given(target.input)?.source !== 'input';
+  const isChosenByFile = host === null && reader.given(target.input)?.source !== 'input';
   return [
-    other !== cloud &&
-      `${input} is hosted by \`${other}\`, but \`${cloud}\` authentication is configured. Use \`${other}\``,
+    hostCloud !== cloud &&
+      `${input} is hosted by \`${hostCloud}\`, but \`${cloud}\` authentication is configured. Use \`${hostCloud}\``,
     isChosenByFile &&
       `${input} is set in the config file, which a pull request can change, and is not a known \`${cloud}\` endpoint. To send credentials there, set ${input} in the workflow`,
-    !isPrivateWay(new URL(target.url)) &&
+    !isHttpsOrLoopback(new URL(target.url)) &&
       `Cloud credentials are never sent over \`http://\`. Use \`https://…\` in ${input}`,
-    hasAuthorization(target) &&
+    hasAuthorizationHeader(target) &&
       `${input} already has credentials in its URL or \`Authorization\` header. Use only one authentication method`,
   ].filter((message) => message !== false);
 };
 
-const settingProblems = ({ values }: AuthWords): readonly string[] =>
+const listAuthSettingConflicts = ({ values }: CloudAuthSettings): readonly string[] =>
   [
     values.has('role') &&
       values.has('expires') &&
@@ -246,23 +292,23 @@ const settingProblems = ({ values }: AuthWords): readonly string[] =>
       '`service-account` requires `provider`. Set it, or remove both and run google-github-actions/auth in an earlier step',
   ].filter((message) => message !== false);
 
-const specOf = (input: string, { cloud, values }: AuthWords, target: AuthTarget): AuthSpec => {
-  const given = (name: string): string | null => values.get(name) ?? null;
-  const endpoint = given('endpoint')?.replace(/\/$/, '') ?? null;
-  const common = { input, origin: new URL(target.url).origin, audience: given('audience'), endpoint };
+const buildAuthSpec = (input: string, { cloud, values }: CloudAuthSettings, target: AuthTarget): AuthSpec => {
+  const getSetting = (name: string): string | null => values.get(name) ?? null;
+  const endpoint = getSetting('endpoint')?.replace(/\/$/, '') ?? null;
+  const commonFields = { input, origin: new URL(target.url).origin, audience: getSetting('audience'), endpoint };
   if (cloud === 'google')
-    return { ...common, cloud, provider: given('provider'), serviceAccount: given('service-account') };
+    return { ...commonFields, cloud, provider: getSetting('provider'), serviceAccount: getSetting('service-account') };
   if (cloud === 'azure') {
-    const resource = given('resource') ?? target.resource ?? 'https://prometheus.monitor.azure.com';
-    return { ...common, cloud, clientId: given('client-id'), tenantId: given('tenant-id'), resource };
+    const resource = getSetting('resource') ?? target.resource ?? 'https://prometheus.monitor.azure.com';
+    return { ...commonFields, cloud, clientId: getSetting('client-id'), tenantId: getSetting('tenant-id'), resource };
   }
-  const expires = given('expires');
+  const expires = getSetting('expires');
   return {
-    ...common,
+    ...commonFields,
     cloud,
-    role: given('role'),
-    region: given('region') ?? target.region ?? null,
-    service: given('service') ?? target.service ?? 'aps',
+    role: getSetting('role'),
+    region: getSetting('region') ?? target.region ?? null,
+    service: getSetting('service') ?? target.service ?? 'aps',
     expiresAt: expires === null ? null : Date.parse(expires),
   };
 };

@@ -6,218 +6,280 @@ import type { Report, ScalarTree } from '../text/tree.ts';
 import { nearest, quote } from '../text/words.ts';
 import type { Header } from './prometheus-headers.ts';
 
-/** `prometheus.monitoring.svc`, as charts print it; without a port they mean the one of HTTP. */
-const NAME_IN_CLUSTER = /^([a-z0-9-]+\.[a-z0-9-]+\.svc(?:\.[a-z0-9.-]+)?)(:\d+)?(\/[^?#@]*)?$/;
-/** `monitoring/prometheus:9090`, also with `svc://` before it. */
+/**
+ * Matches a Service's DNS name, such as `prometheus.monitoring.svc`, as Helm charts print it. If it has no port, port
+ * 80 is assumed.
+ */
+const SERVICE_DNS_NAME = /^([a-z0-9-]+\.[a-z0-9-]+\.svc(?:\.[a-z0-9.-]+)?)(:\d+)?(\/[^?#@]*)?$/;
+/** Matches a Service written as `monitoring/prometheus:9090`, with an optional `svc://` prefix. */
 const NAMESPACE_AND_NAME = /^(?:svc:\/\/)?([a-z0-9-]+\/[a-z0-9-]+:\w+(?:\/[^?#@]*)?)$/;
-/** As curl takes it. A name alone is one of the cluster, and does not say in which namespace. */
+/**
+ * Matches `host:port` without a scheme, as curl accepts it. A host without dots, other than localhost, does not match:
+ * it is an in-cluster Service whose namespace is unknown.
+ */
 const HOST_AND_PORT = /^(?:localhost|[a-z0-9-]+(?:\.[a-z0-9-]+)+):\d+(?:\/[^?#@]*)?$/i;
 
-/** Adds the scheme to a URL where only one is possible. Other text is unchanged. */
-const withScheme = (text: string): string => {
-  const [, name, port = ':80', path = ''] = NAME_IN_CLUSTER.exec(text) ?? [];
+/**
+ * Adds a scheme to a URL that has none, if its form shows which scheme is meant. Any other text is returned unchanged.
+ */
+const addMissingScheme = (text: string): string => {
+  const [, name, port = ':80', path = ''] = SERVICE_DNS_NAME.exec(text) ?? [];
   if (name !== undefined) return `service://${name}${port}${path}`;
-  const named = NAMESPACE_AND_NAME.exec(text)?.[1];
-  if (named !== undefined) return `service://${named}`;
+  const servicePath = NAMESPACE_AND_NAME.exec(text)?.[1];
+  if (servicePath !== undefined) return `service://${servicePath}`;
   return HOST_AND_PORT.test(text) ? `${/:443(?:\/|$)/.test(text) ? 'https' : 'http'}://${text}` : text;
 };
 
-/** UI paths copied from a browser: `/graph?g0.expr=…`, or `/query?g0.expr=…` in Prometheus 3. */
-const PAGE_OF_A_QUERY = /\/(?:graph|query)\?g0\./;
-/** UI pages of Prometheus, Thanos and VictoriaMetrics that are never a path prefix, and Prometheus's probe paths. */
-const PAGE =
+/** Matches a Prometheus UI link copied from a browser: `/graph?g0.expr=…`, or `/query?g0.expr=…` in Prometheus 3. */
+const QUERY_UI_PAGE = /\/(?:graph|query)\?g0\./;
+/**
+ * Matches UI pages of Prometheus, Thanos and VictoriaMetrics, and Prometheus's probe paths. None of these is treated as
+ * a path prefix.
+ */
+const UI_PAGE_PATH =
   /\/(?:graph|alerts|rules|targets|service-discovery|tsdb-status|stores|vmui|federate|-\/(?:ready|healthy))$/;
-/** API endpoints: queries, remote read, and the remote write paths of Prometheus and Amazon's service. */
-const API =
+/**
+ * Matches the Prometheus API endpoints for queries, remote read and remote write, including Amazon Managed Prometheus's
+ * write path.
+ */
+const API_PATH =
   /\/api\/v1(?:\/(?:query|query_range|query_exemplars|series|labels|label\/[^/]+\/values|metadata|targets|rules|alerts|write|remote_write|read))?$/;
-/** Of one query, and none for all: https://prometheus.io/docs/prometheus/latest/querying/api/ */
-const OF_ONE_QUERY = ['query', 'time', 'start', 'end', 'step', 'match[]'];
+/**
+ * These URL parameters belong to a single Prometheus query, and must not be sent with every query:
+ * https://prometheus.io/docs/prometheus/latest/querying/api/
+ */
+const PER_QUERY_PARAMETERS = ['query', 'time', 'start', 'end', 'step', 'match[]'];
 
 /**
- * Where metrics are sent to, and where they are asked for: https://grafana.com/docs/mimir/latest/references/http-api/ and, for
- * Grafana Cloud, https://grafana.com/docs/grafana-cloud/send-data/metrics/metrics-influxdb/push-from-telegraf/
+ * Maps the remote write paths of Mimir and Grafana Cloud to their query paths. See
+ * https://grafana.com/docs/mimir/latest/references/http-api/ and
+ * https://grafana.com/docs/grafana-cloud/send-data/metrics/metrics-influxdb/push-from-telegraf/
  */
-const SENT_TO: readonly (readonly [sent: RegExp, asked: string])[] = [
+const QUERY_PATH_BY_WRITE_PATH: readonly (readonly [sent: RegExp, asked: string])[] = [
   [/\/api\/prom\/push$/, '/api/prom'],
   [/\/api\/v1\/push$/, '/prometheus'],
 ];
 
-/** Reduces a UI or API URL to the base URL, without a trailing slash. */
-const baseUrl = ({ origin, pathname, search }: URL): string => {
+/** Reduces a Prometheus UI or API URL to the server's base URL, without a trailing slash. */
+const toPrometheusBaseUrl = ({ origin, pathname, search }: URL): string => {
   const path = pathname.replace(/\/+$/, '');
-  if (PAGE_OF_A_QUERY.test(`${path}${search}`)) return `${origin}${path.replace(/\/(?:graph|query)$/, '')}`;
-  const sent = SENT_TO.find(([pattern]) => pattern.test(path));
-  const base = sent === undefined ? path.replace(API.test(path) ? API : PAGE, '') : path.replace(...sent);
-  return `${origin}${base}${base === path ? search : withoutQuery(search)}`;
+  if (QUERY_UI_PAGE.test(`${path}${search}`)) return `${origin}${path.replace(/\/(?:graph|query)$/, '')}`;
+  const writePathMapping = QUERY_PATH_BY_WRITE_PATH.find(([pattern]) => pattern.test(path));
+  const base =
+    writePathMapping === undefined
+      ? path.replace(API_PATH.test(path) ? API_PATH : UI_PAGE_PATH, '')
+      : path.replace(...writePathMapping);
+  return `${origin}${base}${base === path ? search : removePerQueryParameters(search)}`;
 };
 
-/** Behind a `#` a page keeps what it shows, which no server ever sees: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/5203 */
-const isOfPage = ({ pathname, search, hash }: URL): boolean =>
-  hash.startsWith('#/') || PAGE.test(pathname.replace(/\/+$/, '')) || PAGE_OF_A_QUERY.test(`${pathname}${search}`);
+/**
+ * Returns true for a link to a web UI page. Such a link may keep UI state in its `#` fragment, which is never sent to
+ * the server: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/5203
+ */
+const isUiPageUrl = ({ pathname, search, hash }: URL): boolean =>
+  hash.startsWith('#/') ||
+  UI_PAGE_PATH.test(pathname.replace(/\/+$/, '')) ||
+  QUERY_UI_PAGE.test(`${pathname}${search}`);
 
-/** As it was written, where nothing of it belongs to one query. */
-const withoutQuery = (search: string): string => {
+/**
+ * Removes single-query parameters, such as `query` and `time`, from a query string. If it has none, it is returned
+ * exactly as written.
+ */
+const removePerQueryParameters = (search: string): string => {
   const parameters = new URLSearchParams(search);
-  if (!OF_ONE_QUERY.some((name) => parameters.has(name))) return search;
-  for (const name of OF_ONE_QUERY) parameters.delete(name);
+  if (!PER_QUERY_PARAMETERS.some((name) => parameters.has(name))) return search;
+  for (const name of PER_QUERY_PARAMETERS) parameters.delete(name);
   return parameters.size === 0 ? '' : `?${parameters}`;
 };
 
-const OF_GRAFANA = /\/(?:(?:connections\/)?datasources\/edit\/[\w-]+|d\/[\w-]+(?:\/[^/]*)?|explore)\/?$/;
+const GRAFANA_PAGE_PATH = /\/(?:(?:connections\/)?datasources\/edit\/[\w-]+|d\/[\w-]+(?:\/[^/]*)?|explore)\/?$/;
 
-/** The way that is named: https://grafana.com/docs/grafana/latest/developers/http_api/data_source/ */
+/**
+ * The advice recommends Grafana's data source proxy, which is documented at
+ * https://grafana.com/docs/grafana/latest/developers/http_api/data_source/
+ */
 const GRAFANA_ADVICE =
   "This looks like a Grafana page. Use the data source's URL, or `https://GRAFANA/api/datasources/proxy/uid/UID` with a service account token in the headers";
 
-const schemeWarning = (written: string): string | null => {
-  const [, name, port] = NAME_IN_CLUSTER.exec(written) ?? [];
+const findUrlSchemeWarning = (rawUrl: string): string | null => {
+  const [, name, port] = SERVICE_DNS_NAME.exec(rawUrl) ?? [];
   if (name !== undefined && port === undefined)
     return 'The URL has no port, so port 80 is used. Use `service://NAMESPACE/NAME:PORT`';
-  const isPlain = name === undefined && withScheme(written).startsWith('http://') && withScheme(written) !== written;
-  return isPlain ? 'The URL has no scheme, so `http://` is used. Add `http://` or `https://`' : null;
+  const assumesHttp =
+    name === undefined && addMissingScheme(rawUrl).startsWith('http://') && addMissingScheme(rawUrl) !== rawUrl;
+  return assumesHttp ? 'The URL has no scheme, so `http://` is used. Add `http://` or `https://`' : null;
 };
 
-/** `/api/v1/…` is the API itself, and needs no warning. Any other ending may be the path prefix of a server. */
-const pathWarning = ({ pathname, search }: URL): string | null => {
+/**
+ * Warns about a URL path that looks like a UI page or a remote write endpoint, because it might be the server's path
+ * prefix instead. A path under `/api/v1` is unambiguous and needs no warning.
+ */
+const findUrlPathWarning = ({ pathname, search }: URL): string | null => {
   const path = pathname.replace(/\/+$/, '');
-  if (OF_GRAFANA.test(path)) return GRAFANA_ADVICE;
-  if (PAGE_OF_A_QUERY.test(`${path}${search}`)) return null;
-  const [sent, asked] = SENT_TO.find(([pattern]) => pattern.test(path)) ?? [];
-  if (sent !== undefined)
-    return `The URL is a remote write endpoint, so \`${asked}\` is queried instead. Use that path`;
-  const page = API.test(path) ? undefined : PAGE.exec(path)?.[0];
+  if (GRAFANA_PAGE_PATH.test(path)) return GRAFANA_ADVICE;
+  if (QUERY_UI_PAGE.test(`${path}${search}`)) return null;
+  const [writePath, queryPath] = QUERY_PATH_BY_WRITE_PATH.find(([pattern]) => pattern.test(path)) ?? [];
+  if (writePath !== undefined)
+    return `The URL is a remote write endpoint, so \`${queryPath}\` is queried instead. Use that path`;
+  const page = API_PATH.test(path) ? undefined : UI_PAGE_PATH.exec(path)?.[0];
   return page === undefined
     ? null
     : `\`${page}\` looks like a UI page and was removed from the URL. Remove it, or append \`/api/v1\` if it is a path prefix`;
 };
 
-/** Warnings about inferred parts of a URL. The URL is not quoted, because it may hold a password. */
+/**
+ * Lists warnings about the parts of a metrics provider's URL that were inferred or removed. The URL is not quoted,
+ * because it may hold a password.
+ */
 export const addressWarnings = (text: string): readonly string[] => {
-  const url = URL.parse(withScheme(text.trim()));
-  const ofPath = url?.protocol.startsWith('http') === true ? pathWarning(url) : null;
-  return [schemeWarning(text.trim()), ofPath].filter((warning) => warning !== null);
+  const url = URL.parse(addMissingScheme(text.trim()));
+  const pathHint = url?.protocol.startsWith('http') === true ? findUrlPathWarning(url) : null;
+  return [findUrlSchemeWarning(text.trim()), pathHint].filter((warning) => warning !== null);
 };
 
-/** Without a scheme: what it probably is. null: it may be anything. */
-const normalisedAddress = (text: string): string | null => {
+/** Guesses the full URL for an address without a scheme. Returns null if there is no likely guess. */
+const guessIntendedUrl = (text: string): string | null => {
   if (/^[a-z0-9-]+:\d+$/.test(text)) return `service://NAMESPACE/${text}`;
   return /^[a-z0-9-]+(?:\.[a-z0-9-]+)+(?:\/[\w/-]*)?$/i.test(text) ? `https://${text}` : null;
 };
 
-type Address = PrometheusSpec['address'];
+type ProviderAddress = PrometheusSpec['address'];
 
-/** `https:NAME:PORT` as in the API server's own paths. */
-const SERVICE = /^service:\/\/([^/?#]+)\/(https?:)?([^/:?#]+):([^/:?#]+)([/?][^#]*)?$/i;
-const FORMS = 'Use `https://…`, `http://…` or `service://NAMESPACE/NAME:PORT`';
+/**
+ * Matches `service://NAMESPACE/NAME:PORT`. The name may have an `https:` prefix, as in the API server's own proxy
+ * paths.
+ */
+const SERVICE_URL = /^service:\/\/([^/?#]+)\/(https?:)?([^/:?#]+):([^/:?#]+)([/?][^#]*)?$/i;
+const URL_FORMAT_HINT = 'Use `https://…`, `http://…` or `service://NAMESPACE/NAME:PORT`';
 
-/** No other part of a URL is ever shown, because any part may hold a password or token. */
-const HARMLESS = /^[\w.:/-]+$/;
-const shown = (text: string, otherwise: string): string => (HARMLESS.test(text) ? quote(text) : otherwise);
+/**
+ * A URL is only quoted in a message if it consists of these characters. A URL with user info or a query string may hold
+ * a password or token.
+ */
+const SAFE_TO_QUOTE = /^[\w.:/-]+$/;
+const quoteUrlIfSafe = (text: string, fallback: string): string => (SAFE_TO_QUOTE.test(text) ? quote(text) : fallback);
 
-/** The path after the port. It is appended to the API server's proxy path, so it must not escape the Service. */
-const pathBehind = (text: string): string | null => {
+/**
+ * Parses the path of a `service://` URL. It is appended to the API server's proxy path, so a path that could escape the
+ * Service returns null.
+ */
+const parseServiceProxyPath = (text: string): string | null => {
   const { pathname, search } = new URL(text, 'http://service');
-  const written = /^[^?]*/.exec(text)?.[0] ?? '';
-  const isStraight = (written || '/') === pathname && !/\/\/|%(?:2e|2f|5c)/i.test(pathname);
-  return isStraight ? `${pathname.replace(/\/+$/, '')}${search}` : null;
+  const rawPath = /^[^?]*/.exec(text)?.[0] ?? '';
+  const isCanonicalPath = (rawPath || '/') === pathname && !/\/\/|%(?:2e|2f|5c)/i.test(pathname);
+  return isCanonicalPath ? `${pathname.replace(/\/+$/, '')}${search}` : null;
 };
 
-/** `service://prometheus.monitoring:9090`, the name that pods use, in our form; other texts as they are. */
-const withNamespaceFirst = (text: string): string => {
+/**
+ * Rewrites a URL with a Service's DNS name, such as `service://prometheus.monitoring:9090`, as
+ * `service://NAMESPACE/NAME:PORT`. Any other text is returned unchanged.
+ */
+const normaliseServiceUrl = (text: string): string => {
   const [, name = '', namespace = '', port = '', rest = ''] =
     /^service:\/\/([^/.:]+)\.([^/.:]+)(?:\.svc[^/:]*)?:(\w+)(\/[^?#]*)?$/i.exec(text) ?? [];
   return isDnsLabel(name) && isDnsLabel(namespace) ? `service://${namespace}/${name}:${port}${rest}` : text;
 };
 
-const readService = (text: string, tree: ScalarTree, report: Report): Address | null => {
-  const [, namespace = '', scheme = '', name = '', port = '', behind = ''] = SERVICE.exec(text) ?? [];
-  const path = pathBehind(behind);
+const readServiceAddress = (text: string, tree: ScalarTree, report: Report): ProviderAddress | null => {
+  const [, namespace = '', scheme = '', name = '', port = '', pathAndQuery = ''] = SERVICE_URL.exec(text) ?? [];
+  const path = parseServiceProxyPath(pathAndQuery);
   if (isDnsLabel(namespace) && isDnsLabel(name) && isPort(port) && path !== null) {
-    const secure = scheme.toLowerCase() === 'https:' ? ({ scheme: 'https' } as const) : {};
-    return { kind: 'service', namespace, name, port, ...secure, ...(path === '' ? {} : { path }) };
+    const schemeField = scheme.toLowerCase() === 'https:' ? ({ scheme: 'https' } as const) : {};
+    return { kind: 'service', namespace, name, port, ...schemeField, ...(path === '' ? {} : { path }) };
   }
-  const missing = /^service:\/\/[^/]+\/[^/:]+\/?$/i.test(text) ? 'The port is missing. ' : '';
+  const portHint = /^service:\/\/[^/]+\/[^/:]+\/?$/i.test(text) ? 'The port is missing. ' : '';
   report(
     tree.place,
-    `${shown(text, 'The URL')} is invalid. ${missing}Use \`service://NAMESPACE/NAME:PORT\`, such as \`service://monitoring/prometheus:9090\``,
+    `${quoteUrlIfSafe(text, 'The URL')} is invalid. ${portHint}Use \`service://NAMESPACE/NAME:PORT\`, such as \`service://monitoring/prometheus:9090\``,
   );
   return null;
 };
 
 export interface AddressRead {
-  readonly address: Address;
-  /** Converts `user:password@` to a header, because HTTP clients reject it in URLs. */
+  readonly address: ProviderAddress;
+  /** The Basic auth header made from the URL's `user:password@`, because HTTP clients reject credentials in URLs. */
   readonly authorization: Header | null;
 }
 
-const webUrl = (text: string): URL | null => {
+const parseHttpUrl = (text: string): URL | null => {
   const url = URL.canParse(text) ? new URL(text) : null;
   return url !== null && (url.protocol === 'http:' || url.protocol === 'https:') ? url : null;
 };
 
-/** Finds `user:password@` or a token, even in a malformed URL. */
+/** Returns true if a URL contains `user:password@` or a token parameter, even if the URL is malformed. */
 export const holdsCredentials = (text: string): boolean => {
-  const url = webUrl(text.trim());
+  const url = parseHttpUrl(text.trim());
   const query = url?.searchParams ?? new URLSearchParams(/\?(.*)$/s.exec(text)?.[1] ?? '');
   return text.includes('@') || [...query.keys()].some(isCredentialName);
 };
 
-const notAnAddress = (text: string, title: string): string => {
+const describeInvalidProviderUrl = (text: string, title: string): string => {
   const scheme = /^([a-z]+):\/\//i.exec(text)?.[1];
-  const best = scheme === undefined ? null : nearest(scheme, ['http', 'https', 'service']);
-  const whole = scheme === undefined ? normalisedAddress(text) : best === null || best === scheme ? null : `${best}://`;
-  const intended = whole === null ? '' : `. Did you mean ${quote(whole)}?`;
-  return `${shown(text, 'The value')} is not a valid ${title} URL. ${FORMS}${intended}`;
+  const closestScheme = scheme === undefined ? null : nearest(scheme, ['http', 'https', 'service']);
+  const suggestedUrl =
+    scheme === undefined
+      ? guessIntendedUrl(text)
+      : closestScheme === null || closestScheme === scheme
+        ? null
+        : `${closestScheme}://`;
+  const suggestion = suggestedUrl === null ? '' : `. Did you mean ${quote(suggestedUrl)}?`;
+  return `${quoteUrlIfSafe(text, 'The value')} is not a valid ${title} URL. ${URL_FORMAT_HINT}${suggestion}`;
 };
 
 /**
- * Grafana Cloud tokens are base64, with `/`, `+` and `=`. If the text is not a valid URL, whatever precedes its only
- * `@` must be credentials.
+ * Percent-encodes the credentials in a URL that does not parse, treating everything before its only `@` as credentials.
+ * Grafana Cloud tokens need this, because they are base64 and contain `/`, `+` and `=`.
  */
 const withEncodedUserinfo = (text: string): string => {
   const [, scheme = '', user = '', password = '', rest = ''] =
     /^(https?:\/\/)([^:@]*):([^@]*)@([^@]+)$/i.exec(text) ?? [];
-  const encoded = [user, password].map((part) => encodeURIComponent(percentDecoded(part)));
-  return scheme === '' ? text : `${scheme}${encoded.join(':')}@${rest}`;
+  const encodedParts = [user, password].map((part) => encodeURIComponent(percentDecoded(part)));
+  return scheme === '' ? text : `${scheme}${encodedParts.join(':')}@${rest}`;
 };
 
 /**
- * A password with a `/`, `?` or `#` in it ends the host too early: what comes before is taken for a host and a port, and the
- * rest would be sent there.
+ * Detects a password with an unencoded `/`, `?` or `#`. The start of the credentials would be parsed as the host and
+ * port, and the rest would be sent to that host.
  */
-const isCutByPassword = ({ pathname, search, hash }: URL): boolean => `${pathname}${search}${hash}`.includes('@');
+const hasAtSignAfterHost = ({ pathname, search, hash }: URL): boolean => `${pathname}${search}${hash}`.includes('@');
 
-/** The base URL has no trailing slash. Credentials in it become a header, and are never shown. */
+/**
+ * Parses a metrics provider's URL into a Service address or a base URL without a trailing slash. Credentials in the URL
+ * become a header, and never appear in messages.
+ */
 export const readAddress = (tree: ScalarTree, report: Report, title = 'Prometheus'): AddressRead | null => {
-  const text = withScheme(tree.text.trim());
+  const text = addMissingScheme(tree.text.trim());
   if (text.toLowerCase().startsWith('service:')) {
-    const address = readService(withNamespaceFirst(text), tree, report);
+    const address = readServiceAddress(normaliseServiceUrl(text), tree, report);
     return address === null ? null : { address, authorization: null };
   }
-  const url = webUrl(text) ?? webUrl(withEncodedUserinfo(text));
+  const url = parseHttpUrl(text) ?? parseHttpUrl(withEncodedUserinfo(text));
   const problem =
     url === null
-      ? notAnAddress(text, title)
-      : isCutByPassword(url)
+      ? describeInvalidProviderUrl(text, title)
+      : hasAtSignAfterHost(url)
         ? 'The URL has an `@` after the host. In a username or password, encode `/`, `?` and `#` as `%2F`, `%3F` and `%23`. In the path, encode `@` as `%40`'
-        : url.hash !== '' && !isOfPage(url)
+        : url.hash !== '' && !isUiPageUrl(url)
           ? `The ${title} URL must not contain \`#\``
           : null;
   if (problem !== null) report(tree.place, problem);
   if (url === null || problem !== null) return null;
-  return { address: { kind: 'url', url: baseUrl(url) }, authorization: basic(url) };
+  return { address: { kind: 'url', url: toPrometheusBaseUrl(url) }, authorization: buildBasicAuthHeader(url) };
 };
 
-const basic = (url: URL): Header | null => {
+const buildBasicAuthHeader = (url: URL): Header | null => {
   if (url.username === '' && url.password === '') return null;
   const pair = `${percentDecoded(url.username)}:${percentDecoded(url.password)}`;
   return ['Authorization', `Basic ${Buffer.from(pair, 'utf8').toString('base64')}`];
 };
 
-const LOOPBACK = /^http:\/\/(?:localhost|127\.|\[::1\])/i;
+const LOOPBACK_URL = /^http:\/\/(?:localhost|127\.|\[::1\])/i;
 
-/** Whether credentials could be intercepted. A tenant ID is not a credential. */
+/**
+ * Returns true if credentials would be sent over plain HTTP to a remote host. A tenant ID does not count as a
+ * credential.
+ */
 export const goesInClear = (url: string, headers: readonly Header[]): boolean =>
   url.startsWith('http:') &&
-  !LOOPBACK.test(url) &&
+  !LOOPBACK_URL.test(url) &&
   [...headers.map(([name]) => name), ...new URL(url).searchParams.keys()].some(isCredentialName);

@@ -3,32 +3,38 @@ import { unquoted } from '../text/quotes.ts';
 import type { Report, Tree } from '../text/tree.ts';
 
 interface HeaderLine {
-  /** `Name: value`, or the line as it stands where it is none. */
+  /** The header as `Name: value`, or the original line if it could not be parsed as a header. */
   readonly text: string;
-  /** Of the input, from 1. */
+  /** The line number within the input, starting at 1. */
   readonly line: number;
 }
 
-const NAME = "[!#$%&'*+.^_`|~0-9A-Za-z-]+";
-const PAIR = new RegExp(`^(?:-\\s+)?["']?(${NAME})["']?\\s*:\\s*(.+)$`, 's');
-/** A token may have a `=` in it too: only what looks like the name of a header is one. */
-const ASSIGNED = /^(authorization|[a-z]+(?:-[a-z]+)+)\s*=\s*([^=].*)$/is;
-/** Of curl, each of them with its quotes, or up to the next option. */
-const OPTION = /(?:^|\s)(?:-H|--header)(?:\s+|=)?(?:"([^"]*)"|'([^']*)'|((?:(?!\s-{1,2}\w).)+))/g;
-const KEY = (word: string): RegExp => new RegExp(`^(?:-\\s+)?["']?${word}["']?\\s*:\\s*(.+)$`, 'i');
-const [NAME_KEY, VALUE_KEY] = [KEY('(?:name|key)'), KEY('value')];
-const [USER_KEY, PASSWORD_KEY] = [KEY('user(?:name)?'), KEY('password')];
-const [TYPE_KEY, CREDENTIALS_KEY] = [KEY('type'), KEY('credentials')];
-/** The key that they stand below in a chart, a template or a configuration, copied with them. */
-const HEADING = /^(?:(?:http|custom|extra)?_?headers|basic_?auth):$/i;
-/** `-u USER:PASSWORD` of curl; and alone, where the user is a number, as in Grafana Cloud, and so no header's name. */
-const LOGIN = /^(?:(?:-u|--user)[\s=]+["']?([^\s"':]+:[^\s"']+)["']?|(\d+:[^\s:]+))$/;
-/** The same among other options of curl. */
-const USER_OPTION = /(?:^|\s)(?:-u|--user)[\s=]+(?:"([^":]+:[^"]+)"|'([^':]+:[^']+)'|([^\s"':]+:\S+))/;
-/** As Prometheus, Thanos and their charts are configured. */
+const HEADER_NAME_PATTERN = "[!#$%&'*+.^_`|~0-9A-Za-z-]+";
+const NAME_COLON_VALUE = new RegExp(`^(?:-\\s+)?["']?(${HEADER_NAME_PATTERN})["']?\\s*:\\s*(.+)$`, 's');
+/**
+ * Matches `Name=value`. The name must be `authorization` or contain a hyphen, because a bare token may also contain
+ * `=`.
+ */
+const NAME_EQUALS_VALUE = /^(authorization|[a-z]+(?:-[a-z]+)+)\s*=\s*([^=].*)$/is;
+/** Matches curl's `-H` option. Its value is either quoted or extends to the next option. */
+const CURL_HEADER_OPTION = /(?:^|\s)(?:-H|--header)(?:\s+|=)?(?:"([^"]*)"|'([^']*)'|((?:(?!\s-{1,2}\w).)+))/g;
+const buildYamlKeyRegex = (word: string): RegExp => new RegExp(`^(?:-\\s+)?["']?${word}["']?\\s*:\\s*(.+)$`, 'i');
+const [NAME_KEY, VALUE_KEY] = [buildYamlKeyRegex('(?:name|key)'), buildYamlKeyRegex('value')];
+const [USER_KEY, PASSWORD_KEY] = [buildYamlKeyRegex('user(?:name)?'), buildYamlKeyRegex('password')];
+const [TYPE_KEY, CREDENTIALS_KEY] = [buildYamlKeyRegex('type'), buildYamlKeyRegex('credentials')];
+/** Matches a parent key such as `headers:`, which users copy along with the headers from a chart or config file. */
+const PARENT_KEY_LINE = /^(?:(?:http|custom|extra)?_?headers|basic_?auth):$/i;
+/**
+ * Matches curl's `-u USER:PASSWORD`. It also matches a bare `USER:PASSWORD` if the user is a number, as in Grafana
+ * Cloud, because that is unlikely to be a header name.
+ */
+const USER_PASSWORD_LINE = /^(?:(?:-u|--user)[\s=]+["']?([^\s"':]+:[^\s"']+)["']?|(\d+:[^\s:]+))$/;
+/** Matches `-u USER:PASSWORD` among other curl options. */
+const CURL_USER_OPTION = /(?:^|\s)(?:-u|--user)[\s=]+(?:"([^":]+:[^"]+)"|'([^':]+:[^']+)'|([^\s"':]+:\S+))/;
+/** Matches the `bearer_token` key from the configuration of Prometheus, Thanos and their Helm charts. */
 const TOKEN_KEY = /^bearer_?token$/i;
-/** A scheme of credentials without the header that has them. */
-const CREDENTIALS = /^(?:bearer|basic)\s+\S+$/i;
+/** Matches an `Authorization` value without the header name, such as `Bearer abc`. */
+const BARE_AUTH_VALUE = /^(?:bearer|basic)\s+\S+$/i;
 
 /**
  * Parses headers in common formats: `Name: value` lines, quoted or as a list; OpenTelemetry's `Name=value`; curl
@@ -37,196 +43,227 @@ const CREDENTIALS = /^(?:bearer|basic)\s+\S+$/i;
  * masked.
  */
 export const headerLines = (text: string): readonly HeaderLine[] => {
-  const json = fromJson(text.trim());
-  if (json !== null) return json.map((one) => ({ text: one, line: 1 }));
-  const lines = text.split('\n').map((one, index) => ({ text: one.trim(), line: index + 1 }));
-  const written = withoutHeadings(lines.filter(({ text: line }) => line !== '' && !line.startsWith('# ')));
-  return written.flatMap((one, index): readonly HeaderLine[] => {
-    const [before, after] = [written[index - 1]?.text ?? '', written[index + 1]?.text ?? ''];
-    const [user, password] = [USER_KEY.exec(one.text)?.[1], PASSWORD_KEY.exec(after)?.[1]];
+  const json = parseJsonHeaders(text.trim());
+  if (json !== null) return json.map((header) => ({ text: header, line: 1 }));
+  const lines = text.split('\n').map((rawLine, index) => ({ text: rawLine.trim(), line: index + 1 }));
+  const contentLines = flattenParentKeys(lines.filter(({ text: line }) => line !== '' && !line.startsWith('# ')));
+  return contentLines.flatMap((headerLine, index): readonly HeaderLine[] => {
+    const [previousLine, nextLine] = [contentLines[index - 1]?.text ?? '', contentLines[index + 1]?.text ?? ''];
+    const [user, password] = [USER_KEY.exec(headerLine.text)?.[1], PASSWORD_KEY.exec(nextLine)?.[1]];
     if (user !== undefined && password !== undefined)
-      return [{ ...one, text: loginHeader(`${unquoted(user)}:${unquoted(password)}`) }];
-    if (PASSWORD_KEY.test(one.text) && USER_KEY.test(before)) return [];
-    const value = NAME_KEY.test(one.text) ? VALUE_KEY.exec(after)?.[1] : undefined;
+      return [{ ...headerLine, text: formatBasicAuthHeader(`${unquoted(user)}:${unquoted(password)}`) }];
+    if (PASSWORD_KEY.test(headerLine.text) && USER_KEY.test(previousLine)) return [];
+    const value = NAME_KEY.test(headerLine.text) ? VALUE_KEY.exec(nextLine)?.[1] : undefined;
     if (value !== undefined) {
-      const name = unquoted(NAME_KEY.exec(one.text)?.[1] ?? '');
-      return [{ ...one, text: `${name}: ${unquoted(value)}` }];
+      const name = unquoted(NAME_KEY.exec(headerLine.text)?.[1] ?? '');
+      return [{ ...headerLine, text: `${name}: ${unquoted(value)}` }];
     }
-    if (VALUE_KEY.test(one.text) && NAME_KEY.test(before)) return [];
-    return inLine(one.text.replace(/^-\s+/, '')).map((header) => ({ ...one, text: header }));
+    if (VALUE_KEY.test(headerLine.text) && NAME_KEY.test(previousLine)) return [];
+    return parseHeadersInLine(headerLine.text.replace(/^-\s+/, '')).map((header) => ({ ...headerLine, text: header }));
   });
 };
 
-/** `authorization:` has its `type` and `credentials` below it: https://prometheus.io/docs/prometheus/latest/configuration/configuration/#http_config */
-const withoutHeadings = (lines: readonly HeaderLine[]): readonly HeaderLine[] => {
-  const below = (key: RegExp): string | undefined => lines.map(({ text }) => key.exec(text)?.[1]).find(Boolean);
-  const credentials = lines.some(({ text }) => text === 'authorization:') ? below(CREDENTIALS_KEY) : undefined;
-  return lines.flatMap((one, index) => {
-    if (HEADING.test(one.text) && index < lines.length - 1) return [];
-    if (credentials === undefined) return [one];
-    if (one.text === 'authorization:')
-      return [{ ...one, text: `Authorization: ${unquoted(below(TYPE_KEY) ?? 'Bearer')} ${unquoted(credentials)}` }];
-    return TYPE_KEY.test(one.text) || CREDENTIALS_KEY.test(one.text) ? [] : [one];
+/**
+ * Removes parent keys such as `headers:`, and turns Prometheus's `authorization:` block, with its `type` and
+ * `credentials`, into one header: https://prometheus.io/docs/prometheus/latest/configuration/configuration/#http_config
+ */
+const flattenParentKeys = (lines: readonly HeaderLine[]): readonly HeaderLine[] => {
+  const findKeyValue = (key: RegExp): string | undefined => lines.map(({ text }) => key.exec(text)?.[1]).find(Boolean);
+  const credentials = lines.some(({ text }) => text === 'authorization:') ? findKeyValue(CREDENTIALS_KEY) : undefined;
+  return lines.flatMap((headerLine, index) => {
+    if (PARENT_KEY_LINE.test(headerLine.text) && index < lines.length - 1) return [];
+    if (credentials === undefined) return [headerLine];
+    if (headerLine.text === 'authorization:')
+      return [
+        {
+          ...headerLine,
+          text: `Authorization: ${unquoted(findKeyValue(TYPE_KEY) ?? 'Bearer')} ${unquoted(credentials)}`,
+        },
+      ];
+    return TYPE_KEY.test(headerLine.text) || CREDENTIALS_KEY.test(headerLine.text) ? [] : [headerLine];
   });
 };
 
-const loginHeader = (pair: string): string => `Authorization: Basic ${Buffer.from(pair, 'utf8').toString('base64')}`;
+const formatBasicAuthHeader = (pair: string): string =>
+  `Authorization: Basic ${Buffer.from(pair, 'utf8').toString('base64')}`;
 
-const inLine = (line: string): readonly string[] => {
-  const [, option, pair = option] = LOGIN.exec(unquoted(line)) ?? [];
-  if (pair !== undefined) return [loginHeader(pair)];
-  const options = [...line.matchAll(OPTION)].map(([, double, single, bare]) => double ?? single ?? bare ?? '');
-  if (options.length === 0) return assignedIn(unquoted(line)).map(asHeader);
-  const headers = options.map(asHeader);
-  const login = USER_OPTION.exec(line.replace(OPTION, ''))?.slice(1).find(Boolean);
-  // For curl too, a header that is given outranks the one that it would make: https://curl.se/docs/manpage.html#-H
-  const isOutranked = headers.some((header) => /^authorization:/i.test(header));
-  return login === undefined || isOutranked ? headers : [loginHeader(login), ...headers];
+const parseHeadersInLine = (line: string): readonly string[] => {
+  const [, option, pair = option] = USER_PASSWORD_LINE.exec(unquoted(line)) ?? [];
+  if (pair !== undefined) return [formatBasicAuthHeader(pair)];
+  const options = [...line.matchAll(CURL_HEADER_OPTION)].map(
+    ([, doubleQuoted, singleQuoted, unquotedValue]) => doubleQuoted ?? singleQuoted ?? unquotedValue ?? '',
+  );
+  if (options.length === 0) return splitHeaderAssignments(unquoted(line)).map(normaliseHeaderLine);
+  const headers = options.map(normaliseHeaderLine);
+  const login = CURL_USER_OPTION.exec(line.replace(CURL_HEADER_OPTION, ''))?.slice(1).find(Boolean);
+  // As in curl, an explicit `Authorization` header takes precedence over the one that `-u` would generate:
+  // https://curl.se/docs/manpage.html#-H
+  const hasAuthorizationHeader = headers.some((header) => /^authorization:/i.test(header));
+  return login === undefined || hasAuthorizationHeader ? headers : [formatBasicAuthHeader(login), ...headers];
 };
 
-/** `A-B=1,C-D=2` of KEDA and OpenTelemetry. */
-const assignedIn = (line: string): readonly string[] => {
+/** Splits a header list in the format of KEDA and OpenTelemetry, such as `A-B=1,C-D=2`. */
+const splitHeaderAssignments = (line: string): readonly string[] => {
   const parts = line.split(',');
-  return parts.every((part) => ASSIGNED.test(part.trim())) ? parts : [line];
+  return parts.every((part) => NAME_EQUALS_VALUE.test(part.trim())) ? parts : [line];
 };
 
-const asHeader = (text: string): string => {
-  if (CREDENTIALS.test(text.trim())) return `Authorization: ${text.trim()}`;
-  const [, name, value] = ASSIGNED.exec(text.trim()) ?? PAIR.exec(text.trim()) ?? [];
+const normaliseHeaderLine = (text: string): string => {
+  if (BARE_AUTH_VALUE.test(text.trim())) return `Authorization: ${text.trim()}`;
+  const [, name, value] = NAME_EQUALS_VALUE.exec(text.trim()) ?? NAME_COLON_VALUE.exec(text.trim()) ?? [];
   if (name === undefined || value === undefined) return text;
   if (TOKEN_KEY.test(name)) return `Authorization: Bearer ${unquoted(value).replace(/^bearer\s+/i, '')}`;
-  // In base64 there is no `:`.
-  const plain = /^authorization$/i.test(name) ? /^basic\s+(\S+:\S+)$/i.exec(unquoted(value))?.[1] : undefined;
-  // The secret has the scheme in it already.
-  return plain === undefined
+  // Base64 never contains `:`, so Basic credentials with a `:` still have to be encoded.
+  const unencodedCredentials = /^authorization$/i.test(name)
+    ? /^basic\s+(\S+:\S+)$/i.exec(unquoted(value))?.[1]
+    : undefined;
+  // A duplicate `Bearer` is removed, which occurs when the secret already includes the scheme.
+  return unencodedCredentials === undefined
     ? `${name}: ${unquoted(value).replace(/^bearer\s+(?=bearer\s)/i, '')}`
-    : loginHeader(plain);
+    : formatBasicAuthHeader(unencodedCredentials);
 };
 
-/** A map, or a list of texts or of maps. null: no JSON, or none that could be headers. */
-const fromJson = (text: string): readonly string[] | null => {
+/**
+ * Parses headers from a JSON object, or from an array of strings or objects. Returns null if the text is not such JSON.
+ */
+const parseJsonHeaders = (text: string): readonly string[] | null => {
   if (!/^[{[]/.test(text)) return null;
   try {
-    return headersOf(JSON.parse(text));
+    return convertJsonToHeaders(JSON.parse(text));
   } catch {
     return null;
   }
 };
 
-const headersOf = (value: unknown): readonly string[] | null => {
-  if (typeof value === 'string') return [asHeader(value)];
+const convertJsonToHeaders = (value: unknown): readonly string[] | null => {
+  if (typeof value === 'string') return [normaliseHeaderLine(value)];
   if (typeof value !== 'object' || value === null) return null;
   if (Array.isArray(value)) {
-    const all = value.map(headersOf);
-    return all.every((one) => one !== null) ? all.flat() : null;
+    const headerLists = value.map(convertJsonToHeaders);
+    return headerLists.every((headers) => headers !== null) ? headerLists.flat() : null;
   }
   const fields = Object.entries(value);
-  if (!fields.every(([, one]) => ['string', 'number'].includes(typeof one))) return null;
+  if (!fields.every(([, fieldValue]) => ['string', 'number'].includes(typeof fieldValue))) return null;
   const {
-    key: called,
-    name = called,
-    value: its,
-  } = Object.fromEntries(fields.map(([key, one]) => [key.toLowerCase(), String(one)]));
-  return fields.length === 2 && name !== undefined && its !== undefined
-    ? [`${name}: ${its}`]
-    : fields.map(([key, one]) => `${key}: ${one}`);
+    key: keyField,
+    name = keyField,
+    value: headerValue,
+  } = Object.fromEntries(fields.map(([key, fieldValue]) => [key.toLowerCase(), String(fieldValue)]));
+  return fields.length === 2 && name !== undefined && headerValue !== undefined
+    ? [`${name}: ${headerValue}`]
+    : fields.map(([key, fieldValue]) => `${key}: ${fieldValue}`);
 };
 
 export type Header = readonly [name: string, value: string];
 
-// https://www.rfc-editor.org/rfc/rfc9110#name-tokens
+// An HTTP header name must be a token, as defined in https://www.rfc-editor.org/rfc/rfc9110#name-tokens
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
-// Syntax left over from an unrecognised format, which would end up in the header name.
-const COPIED = /^(?:['"`]|-)/;
-// These belong to the connection or to the client; a user's value would break or smuggle requests.
-const OWN_HEADERS = ['host', 'connection', 'content-length', 'transfer-encoding', 'upgrade', 'te', 'trailer'];
-
-/** What remains of `Bearer ${{ secrets.TOKEN }}` if the secret does not exist. */
-const SCHEME_ALONE = /^(?:bearer|basic|token)$/i;
-
-/** As the header stood in a command of curl. */
-const VARIABLE = /^(?:\w+ +)?\$(?:[A-Z][A-Z_]+|\{\w+\}|\(.*\))$/;
+// Matches a leading quote or dash left over from an unrecognised format, which would otherwise become part of the
+// header name.
+const LEFTOVER_SYNTAX = /^(?:['"`]|-)/;
+// The HTTP client manages these headers itself. A user's value would break requests or allow request smuggling.
+const RESERVED_HEADERS = ['host', 'connection', 'content-length', 'transfer-encoding', 'upgrade', 'te', 'trailer'];
 
 /**
- * The headers of an input, whatever their form. Nothing of a line is quoted in a message, not even the name: where the form is wrong, the secret may
- * stand anywhere.
+ * Matches a scheme without a token, which is the result of `Bearer ${{ secrets.TOKEN }}` if the secret does not exist.
+ */
+const AUTH_SCHEME_WITHOUT_TOKEN = /^(?:bearer|basic|token)$/i;
+
+/** Matches a header value that is an unexpanded shell variable, as copied from a curl command. */
+const SHELL_VARIABLE = /^(?:\w+ +)?\$(?:[A-Z][A-Z_]+|\{\w+\}|\(.*\))$/;
+
+/**
+ * Reads the HTTP headers of an input in any supported format. Error messages never quote any part of a line, not even
+ * the name, because in a malformed line the secret could be anywhere.
  */
 export const readHeaders = (tree: Tree, report: Report): readonly Header[] | null => {
   if (tree.kind !== 'scalar') return [];
   const lines = headerLines(tree.text);
   const headers: Header[] = [];
-  for (const one of lines) {
-    const place = tree.at(startOf(tree.text, one.line));
-    const header = readHeader(one, (message) => report(place, message));
+  for (const headerLine of lines) {
+    const place = tree.at(getLineStartOffset(tree.text, headerLine.line));
+    const header = readHeaderLine(headerLine, (message) => report(place, message));
     if (header === null) continue;
-    const first = headers.findIndex(([name]) => name.toLowerCase() === header[0].toLowerCase());
-    if (first >= 0) report(place, `Line ${one.line} repeats an earlier header`);
+    const duplicateIndex = headers.findIndex(([name]) => name.toLowerCase() === header[0].toLowerCase());
+    if (duplicateIndex >= 0) report(place, `Line ${headerLine.line} repeats an earlier header`);
     else headers.push(header);
   }
   return headers.length === lines.length ? headers : null;
 };
 
-/** Of the first letter on a line. */
-const startOf = (text: string, line: number): number => {
+/** Returns the offset of the first non-space character on a line. */
+const getLineStartOffset = (text: string, line: number): number => {
   const lines = text.split('\n');
-  const before = lines.slice(0, line - 1).reduce((sum, one) => sum + one.length + 1, 0);
-  return before + Math.max(0, (lines[line - 1] ?? '').search(/\S/));
+  const lineOffset = lines.slice(0, line - 1).reduce((sum, rawLine) => sum + rawLine.length + 1, 0);
+  return lineOffset + Math.max(0, (lines[line - 1] ?? '').search(/\S/));
 };
 
-/** As Prometheus and its clients are told where a secret lies: https://github.com/pyrra-dev/pyrra/pull/1540 */
-const OF_A_FILE = /(?:token|password|credentials)[-_]?(?:file|path)$/i;
-/** An expression without its `$` or its braces, and what a log shows of a secret. */
-const NO_SECRET = /^(?:\w+ +)?(?:\$?\{*\s*secrets\.\w+\s*\}*|\{\{.*\}\}|\*\*\*)$/;
+/**
+ * Matches keys such as `bearer_token_file`, with which Prometheus and its clients refer to a file that holds the
+ * secret: https://github.com/pyrra-dev/pyrra/pull/1540
+ */
+const CREDENTIAL_FILE_KEY = /(?:token|password|credentials)[-_]?(?:file|path)$/i;
+/** Matches a secret expression that lacks its `$` or its braces, or the `***` that a log shows for a masked secret. */
+const SECRET_PLACEHOLDER = /^(?:\w+ +)?(?:\$?\{*\s*secrets\.\w+\s*\}*|\{\{.*\}\}|\*\*\*)$/;
 
-/** A placeholder is a valid value and is sent, but the 401 that follows would not say why. */
-const notTheValue = (name: string, value: string): string | null => {
+/**
+ * Warns about a header value that is only a placeholder for a secret. It is valid and is sent, but the resulting 401
+ * would not explain the cause.
+ */
+const findHeaderPlaceholderProblem = (name: string, value: string): string | null => {
   const secret = `\`\${{ secrets.NAME }}\``;
-  if (VARIABLE.test(value)) return ` has a shell variable, which is not expanded. Use ${secret}`;
-  if (NO_SECRET.test(value)) return ` looks like a secret placeholder, which is not substituted. Use ${secret}`;
+  if (SHELL_VARIABLE.test(value)) return ` has a shell variable, which is not expanded. Use ${secret}`;
+  if (SECRET_PLACEHOLDER.test(value))
+    return ` looks like a secret placeholder, which is not substituted. Use ${secret}`;
   if (isCredentialName(name) && /^(?:\w+ +)?<[^<>]+>$/.test(value))
     return ` has a placeholder in angle brackets. Use ${secret} without the brackets`;
-  return OF_A_FILE.test(name)
+  return CREDENTIAL_FILE_KEY.test(name)
     ? ` refers to a file, which is not read. Pass its content, as in \`Authorization: Bearer \${{ secrets.NAME }}\``
     : null;
 };
 
-const readHeader = ({ text, line }: HeaderLine, report: (message: string) => void): Header | null => {
-  const colon = text.indexOf(':');
-  const name = text.slice(0, Math.max(0, colon)).trim();
-  const value = text.slice(colon + 1).trim();
-  const own = OWN_HEADERS.find((known) => known === name.toLowerCase());
+const readHeaderLine = ({ text, line }: HeaderLine, report: (message: string) => void): Header | null => {
+  const colonIndex = text.indexOf(':');
+  const name = text.slice(0, Math.max(0, colonIndex)).trim();
+  const value = text.slice(colonIndex + 1).trim();
+  const reservedName = RESERVED_HEADERS.find((candidate) => candidate === name.toLowerCase());
   const problem =
-    colon < 0 || !HEADER_NAME.test(name) || COPIED.test(name)
+    colonIndex < 0 || !HEADER_NAME.test(name) || LEFTOVER_SYNTAX.test(name)
       ? ' is not a header. Use `Name: value`'
-      : value === '' || (/^authorization$/i.test(name) && SCHEME_ALONE.test(value))
+      : value === '' || (/^authorization$/i.test(name) && AUTH_SCHEME_WITHOUT_TOKEN.test(value))
         ? ' has an empty header value. Check that the secret exists'
         : !/^[\t\x20-\x7e\x80-\xff]*$/.test(value)
           ? ' has a character that is not allowed in a header value'
-          : own !== undefined
-            ? ` sets \`${own}\`, which is reserved for the HTTP client`
+          : reservedName !== undefined
+            ? ` sets \`${reservedName}\`, which is reserved for the HTTP client`
             : null;
   if (problem !== null) report(`Line ${line}${problem}`);
   return problem === null ? [name, value] : null;
 };
 
-const nameIn = (line: string): string =>
+const extractHeaderName = (line: string): string =>
   line
     .slice(0, Math.max(0, line.indexOf(':')))
     .trim()
     .toLowerCase();
 
-/** Values that look like placeholders, and lines that are valid headers but are read as something else. */
+/**
+ * Lists warnings for header values that look like placeholders, and for lines that are valid headers but are
+ * interpreted as another format.
+ */
 export const headerWarnings = (text: string): readonly string[] => {
-  const written = text.split('\n');
-  return headerLines(text).flatMap((one) => {
-    const header = readHeader(one, () => undefined);
+  const rawLines = text.split('\n');
+  return headerLines(text).flatMap((headerLine) => {
+    const header = readHeaderLine(headerLine, () => undefined);
     if (header === null) return [];
-    const name = nameIn(written[one.line - 1] ?? '');
-    const isRenamed = HEADER_NAME.test(name) && !COPIED.test(name) && name !== header[0].toLowerCase();
+    const name = extractHeaderName(rawLines[headerLine.line - 1] ?? '');
+    const isRenamed = HEADER_NAME.test(name) && !LEFTOVER_SYNTAX.test(name) && name !== header[0].toLowerCase();
     const readAs = /^authorization$/i.test(header[0])
       ? 'credentials for `Authorization`'
       : 'the name of another header';
-    const renamed = isRenamed ? ` is read as ${readAs}, not as a header. Use \`Name: value\`` : null;
-    return [renamed, notTheValue(...header)].flatMap((why) => (why === null ? [] : `Line ${one.line}${why}`));
+    const renameWarning = isRenamed ? ` is read as ${readAs}, not as a header. Use \`Name: value\`` : null;
+    return [renameWarning, findHeaderPlaceholderProblem(...header)].flatMap((warning) =>
+      warning === null ? [] : `Line ${headerLine.line}${warning}`,
+    );
   });
 };

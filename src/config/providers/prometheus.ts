@@ -7,20 +7,24 @@ import { goesInClear, readAddress } from './prometheus-address.ts';
 import { readHeaders } from './prometheus-headers.ts';
 
 /**
- * What the API server reads itself: kubernetes/kubernetes, staging/src/k8s.io/apiserver/pkg/endpoints/filters/authentication.go
- * and impersonation. The rest is copied to the Service: apimachinery/pkg/util/proxy/upgradeaware.go.
+ * Matches the headers that the API server's proxy consumes itself instead of forwarding to the Service. Sources:
+ * kubernetes/kubernetes, staging/src/k8s.io/apiserver/pkg/endpoints/filters/authentication.go and impersonation, and
+ * apimachinery/pkg/util/proxy/upgradeaware.go.
  */
 export const KEPT = /^(?:authorization$|impersonate-|x-remote-)/i;
 
-/** As a kubeconfig and many a secret have it. */
-const decoded = (text: string): string => {
-  const inner = /^[A-Za-z0-9+/=\s]+$/.test(text) ? Buffer.from(text, 'base64').toString('latin1').trim() : '';
-  return inner.startsWith('-----BEGIN') ? inner : text;
+/**
+ * Decodes a base64-encoded PEM, the form in which kubeconfigs and many secrets store certificates. Any other text is
+ * returned unchanged.
+ */
+const decodeBase64Pem = (text: string): string => {
+  const decodedText = /^[A-Za-z0-9+/=\s]+$/.test(text) ? Buffer.from(text, 'base64').toString('latin1').trim() : '';
+  return decodedText.startsWith('-----BEGIN') ? decodedText : text;
 };
 
-/** One or more certificates. Whether they are valid is for the client that uses them. */
+/** Reads one or more PEM certificates. Only the format is checked here, and the TLS client validates their content. */
 export const readCertificates = (tree: ScalarTree, report: Report): string | null => {
-  const text = decoded(tree.text.trim());
+  const text = decodeBase64Pem(tree.text.trim());
   if (text.includes('PRIVATE KEY')) {
     report(tree.place, 'The value contains a private key. Pass only certificates');
     return null;
@@ -34,40 +38,43 @@ export const readCertificates = (tree: ScalarTree, report: Report): string | nul
   return null;
 };
 
-const LOGIN = 'prometheus-login';
+const LOGIN_INPUT = 'prometheus-login';
 
-const withLogin = (reading: Reading, spec: PrometheusSpec): PrometheusSpec => {
+const withCloudAuth = (reader: Reading, spec: PrometheusSpec): PrometheusSpec => {
   const { address, headers } = spec;
   if (address.kind === 'url') {
-    const login = readAuth(reading, LOGIN, { input: 'prometheus', url: address.url, headers });
+    const login = readAuth(reader, LOGIN_INPUT, { input: 'prometheus', url: address.url, headers });
     return login === null ? spec : { ...spec, login };
   }
-  const tree = scalarOf(reading, LOGIN);
+  const tree = scalarOf(reader, LOGIN_INPUT);
   if (tree !== null)
-    reading.report(
+    reader.report(
       tree.place,
       "Cloud authentication does not work with `service://`, because the API server does not forward credentials. Use the provider's `https://…` URL",
     );
   return spec;
 };
 
-/** The source that is given, or null; every mistake is reported. */
-export const prometheusOf = (reading: Reading): PrometheusSpec | null => {
-  const { report } = reading;
-  const given = reading.given('prometheus');
-  const addressTree = scalarOf(reading, 'prometheus');
-  const headersTree = soundOf(reading, 'prometheus-headers');
-  const caTree = scalarOf(reading, 'prometheus-ca');
-  const read = given === null || addressTree === null ? null : readAddress(addressTree, report);
+/**
+ * Reads the `prometheus` input with its headers, CA and login, and reports every error. Returns null if the URL is
+ * unset or invalid.
+ */
+export const prometheusOf = (reader: Reading): PrometheusSpec | null => {
+  const { report } = reader;
+  const urlInput = reader.given('prometheus');
+  const addressTree = scalarOf(reader, 'prometheus');
+  const headersTree = soundOf(reader, 'prometheus-headers');
+  const caTree = scalarOf(reader, 'prometheus-ca');
+  const parsedAddress = urlInput === null || addressTree === null ? null : readAddress(addressTree, report);
   const headers = headersTree === null ? [] : (readHeaders(headersTree, report) ?? []);
   const ca = caTree === null ? null : readCertificates(caTree, report);
-  if (read === null) {
-    const lonely = [headersTree, caTree, scalarOf(reading, LOGIN)].filter((tree) => tree !== null);
-    if (given === null && !reading.unread('prometheus'))
-      for (const tree of lonely) report(tree.place, 'This input requires `prometheus`');
+  if (parsedAddress === null) {
+    const dependentInputs = [headersTree, caTree, scalarOf(reader, LOGIN_INPUT)].filter((tree) => tree !== null);
+    if (urlInput === null && !reader.unread('prometheus'))
+      for (const tree of dependentInputs) report(tree.place, 'This input requires `prometheus`');
     return null;
   }
-  const { address, authorization } = read;
+  const { address, authorization } = parsedAddress;
   if (address.kind === 'service') {
     if (caTree !== null)
       report(caTree.place, 'A custom CA does not work with `service://`, because the API server makes the connection');
@@ -77,18 +84,20 @@ export const prometheusOf = (reading: Reading): PrometheusSpec | null => {
         "The API server proxies `service://` requests and drops `Authorization` and user identity headers. Others, such as `X-Scope-OrgID`, are forwarded. Use the provider's `https://…` URL",
       );
   }
-  const twice = authorization !== null && headers.some(([name]) => name.toLowerCase() === 'authorization');
-  if (twice && headersTree !== null)
+  const hasDuplicateCredentials =
+    authorization !== null && headers.some(([name]) => name.toLowerCase() === 'authorization');
+  if (hasDuplicateCredentials && headersTree !== null)
     report(headersTree.place, 'Both the `prometheus` URL and its headers contain credentials. Remove one set');
-  const sent = authorization === null ? headers : [...headers, authorization];
-  if (address.kind === 'url' && goesInClear(address.url, sent)) {
-    reading.warn('credentials-over-http', 'Credentials are sent to `prometheus` unencrypted, over `http://`');
+  const requestHeaders = authorization === null ? headers : [...headers, authorization];
+  if (address.kind === 'url' && goesInClear(address.url, requestHeaders)) {
+    reader.warn('credentials-over-http', 'Credentials are sent to `prometheus` unencrypted, over `http://`');
   }
-  // A warning, not an error as for other providers, because the first release allowed it.
-  if (address.kind === 'url' && given?.source === 'file' && headers.length > 0)
-    reading.warn(
+  // Sending headers to a URL from the config file is an error for other providers. For Prometheus it is only a warning,
+  // for compatibility with the action's first release.
+  if (address.kind === 'url' && urlInput?.source === 'file' && headers.length > 0)
+    reader.warn(
       'credentials-to-file-address',
       '`prometheus-headers` are sent to a URL from the config file, which a pull request can change. Set `prometheus` in the workflow',
     );
-  return withLogin(reading, { address, headers: sent, ca });
+  return withCloudAuth(reader, { address, headers: requestHeaders, ca });
 };

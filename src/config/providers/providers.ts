@@ -13,124 +13,133 @@ import { addressWarnings } from './prometheus-address.ts';
 import { headerWarnings } from './prometheus-headers.ts';
 import { OFF, parseRouterScrape, parseScrape, scrapeWarnings } from './scrape.ts';
 
-const POD_SOURCES = ['scrape', 'scrape-router'];
+const SCRAPE_INPUTS = ['scrape', 'scrape-router'];
 
-/** Where metrics come from; every mistake is reported. */
-export const readSources = (reading: Reading): SourcesSpec => ({
-  prometheus: prometheusOf(reading),
-  ...scrapeOf(reading),
-  scrapeRouter: parsed(reading, 'scrape-router', parseRouterScrape),
-  ...readWeb(reading),
+/** Reads the inputs that define where metrics come from, and reports every error. */
+export const readSources = (reader: Reading): SourcesSpec => ({
+  prometheus: prometheusOf(reader),
+  ...readScrapeSettings(reader),
+  scrapeRouter: readSourceInput(reader, 'scrape-router', parseRouterScrape),
+  ...readWeb(reader),
 });
 
-/** For a command: without its headers or certificates, the URL would only fail much later, at the provider. */
-export const soundSources = (reading: Reading): SourcesSpec => {
-  let isSound = ['prometheus', 'prometheus-ca'].every(
-    (name) => reading.given(name) === null || soundOf(reading, name) !== null,
+/**
+ * Reads the metric sources for a command on an existing rollout. Prometheus is dropped if its headers or CA are
+ * invalid, because requests would otherwise fail much later, at the provider.
+ */
+export const soundSources = (reader: Reading): SourcesSpec => {
+  let isValid = ['prometheus', 'prometheus-ca'].every(
+    (name) => reader.given(name) === null || soundOf(reader, name) !== null,
   );
   const prometheus = prometheusOf({
-    ...reading,
+    ...reader,
     report: (place, message) => {
-      isSound = false;
-      reading.report(place, message);
+      isValid = false;
+      reader.report(place, message);
     },
   });
   return {
-    prometheus: isSound ? prometheus : null,
-    ...scrapeOf(reading),
-    scrapeRouter: parsed(reading, 'scrape-router', parseRouterScrape),
-    ...readWeb(reading),
+    prometheus: isValid ? prometheus : null,
+    ...readScrapeSettings(reader),
+    scrapeRouter: readSourceInput(reader, 'scrape-router', parseRouterScrape),
+    ...readWeb(reader),
   };
 };
 
-const scrapeOf = (reading: Reading): Pick<SourcesSpec, 'scrape' | 'scrapeOff'> => {
-  const scrape = parsed(reading, 'scrape', parseScrape);
-  return scrape === null && reading.given('scrape') !== null ? { scrape, scrapeOff: true } : { scrape };
+const readScrapeSettings = (reader: Reading): Pick<SourcesSpec, 'scrape' | 'scrapeOff'> => {
+  const scrape = readSourceInput(reader, 'scrape', parseScrape);
+  return scrape === null && reader.given('scrape') !== null ? { scrape, scrapeOff: true } : { scrape };
 };
 
-const parsed = <Source>(
-  reading: Reading,
+const readSourceInput = <Source>(
+  reader: Reading,
   name: string,
   parse: (text: string) => Result<Source | null, string>,
 ): Source | null => {
-  const tree = scalarOf(reading, name);
+  const tree = scalarOf(reader, name);
   const source = tree === null ? null : parse(tree.text.trim());
-  if (tree !== null && source?.ok === false) reading.report(tree.place, source.problem);
+  if (tree !== null && source?.ok === false) reader.report(tree.place, source.problem);
   return source?.ok === true ? source.value : null;
 };
 
-/** Set, and not to `off`. A malformed value counts as set. */
-const isEnabled = (reading: Reading, name: string): boolean =>
-  reading.given(name) !== null && scalarOf(reading, name)?.text.trim() !== OFF;
+/** Returns true if a source input is set to anything but `off`. A malformed value counts as set. */
+const isSourceEnabled = (reader: Reading, name: string): boolean =>
+  reader.given(name) !== null && scalarOf(reader, name)?.text.trim() !== OFF;
 
-/** Every metric must have a source that can answer it. */
-export const reportWithoutSource = (reading: Reading, metrics: Parts['metrics']): void => {
-  warnOfUnread(reading, metrics);
-  if (reading.given('metrics') === null || isEnabled(reading, 'prometheus') || reading.unread('prometheus')) return;
-  if (POD_SOURCES.some((name) => isEnabled(reading, name) || reading.unread(name))) {
-    reportQueries(reading);
+/** Reports metrics that none of the configured sources can provide. */
+export const reportWithoutSource = (reader: Reading, metrics: Parts['metrics']): void => {
+  warnOfUnusedScraping(reader, metrics);
+  if (reader.given('metrics') === null || isSourceEnabled(reader, 'prometheus') || reader.unread('prometheus')) return;
+  if (SCRAPE_INPUTS.some((name) => isSourceEnabled(reader, name) || reader.unread(name))) {
+    reportQueriesWithoutPrometheus(reader);
     return;
   }
-  if (reading.given('store') !== null) {
-    for (const { place } of inPromql(reading))
-      reading.report(
+  if (reader.given('store') !== null) {
+    for (const { place } of listPromqlMetricEntries(reader))
+      reader.report(
         place,
         '`preset`, `histogram` and `language: promql` require `prometheus` or `scrape`. `store` only supports `requests` and `failures`, or `query`, in its own query language',
       );
     return;
   }
-  if (itemsOf(reading).some(isOfEndpoint) && inPromql(reading).every(isOfPods)) return;
-  const counts = metrics === null || metrics.length === 0 || metrics.some(({ kind }) => kind !== 'measured');
-  const other = counts ? ', or set `scrape` to read the pods directly' : '';
-  reading.report(
+  if (listMetricEntries(reader).some(isOfEndpoint) && listPromqlMetricEntries(reader).every(isPodsPresetEntry)) return;
+  const canUseScraping = metrics === null || metrics.length === 0 || metrics.some(({ kind }) => kind !== 'measured');
+  const scrapeHint = canUseScraping ? ', or set `scrape` to read the pods directly' : '';
+  reader.report(
     atInput('prometheus'),
-    `\`prometheus\` is missing, and \`metrics\` needs a provider. Set a URL such as \`service://monitoring/prometheus:9090\`${other}`,
+    `\`prometheus\` is missing, and \`metrics\` needs a provider. Set a URL such as \`service://monitoring/prometheus:9090\`${scrapeHint}`,
   );
 };
 
-const itemsOf = (reading: Reading): readonly MapTree[] => {
-  const list = reading.given('metrics')?.tree;
+const listMetricEntries = (reader: Reading): readonly MapTree[] => {
+  const list = reader.given('metrics')?.tree;
   return (list?.kind === 'list' ? list.items : []).filter((item) => item.kind === 'map');
 };
 
-const isOfPods = ({ entries }: MapTree): boolean =>
+const isPodsPresetEntry = ({ entries }: MapTree): boolean =>
   entries.some(({ key, value }) => key === 'preset' && value.kind === 'scalar' && value.text === 'pods');
 
-/** The metrics that do not use `store`. */
-const inPromql = (reading: Reading): readonly MapTree[] => {
-  const all = itemsOf(reading).filter((item) => !isOfEndpoint(item));
-  const isOwn = (item: MapTree): boolean =>
+/**
+ * Lists the entries of `metrics` that are read from Prometheus or by scraping, and not from `store`, a `url` or the
+ * External Metrics API.
+ */
+const listPromqlMetricEntries = (reader: Reading): readonly MapTree[] => {
+  const entries = listMetricEntries(reader).filter((item) => !isOfEndpoint(item));
+  const bypassesStore = (item: MapTree): boolean =>
     ['preset', 'histogram', 'language'].some((key) => {
       const value = entryOf(item, key)?.value;
       return value?.kind === 'scalar' && value.text !== 'pods';
     });
-  return reading.given('store') === null ? all : all.filter(isOwn);
+  return reader.given('store') === null ? entries : entries.filter(bypassesStore);
 };
 
-const reportQueries = (reading: Reading): void => {
-  for (const item of inPromql(reading)) {
+const reportQueriesWithoutPrometheus = (reader: Reading): void => {
+  for (const item of listPromqlMetricEntries(reader)) {
     const query = entryOf(item, 'query');
     if (query !== null)
-      reading.report(
+      reader.report(
         query.place,
         '`query` requires `prometheus`. Direct scraping reads counters and histograms, but cannot evaluate PromQL',
       );
   }
 };
 
-/** Pods have nothing for a `query`, so that a source of pods alone is a misunderstanding or left over. */
-const warnOfUnread = (reading: Reading, metrics: Parts['metrics']): void => {
+/**
+ * Warns if `scrape` or `scrape-router` is set but no metric can use it. Direct scraping cannot evaluate a `query`, so
+ * the input is a misunderstanding or a leftover.
+ */
+const warnOfUnusedScraping = (reader: Reading, metrics: Parts['metrics']): void => {
   if (metrics === null || metrics.some(({ kind, store }) => kind !== 'measured' && store === undefined)) return;
-  if (reading.given('metrics') === null && reading.unread('metrics')) return;
-  const useless = POD_SOURCES.filter((name) => isEnabled(reading, name));
-  if (useless.length === 0) return;
-  reading.warn(
+  if (reader.given('metrics') === null && reader.unread('metrics')) return;
+  const unusedInputs = SCRAPE_INPUTS.filter((name) => isSourceEnabled(reader, name));
+  if (unusedInputs.length === 0) return;
+  reader.warn(
     'scrape-unused',
-    `${listed(useless)} ${useless.length === 1 ? 'is' : 'are'} unused, because no metric has \`requests\`, \`histogram\` or \`preset\`${reading.given('store') === null ? '' : ' outside `store`'}`,
+    `${listed(unusedInputs)} ${unusedInputs.length === 1 ? 'is' : 'are'} unused, because no metric has \`requests\`, \`histogram\` or \`preset\`${reader.given('store') === null ? '' : ' outside `store`'}`,
   );
 };
 
-const WARNINGS: Readonly<Record<string, readonly [RuleId, (text: string) => readonly string[]]>> = {
+const WARNING_FINDERS_BY_INPUT: Readonly<Record<string, readonly [RuleId, (text: string) => readonly string[]]>> = {
   prometheus: ['address-normalised', addressWarnings],
   'store-url': ['address-normalised', addressWarnings],
   scrape: ['scrape-address-normalised', scrapeWarnings],
@@ -141,11 +150,14 @@ const WARNINGS: Readonly<Record<string, readonly [RuleId, (text: string) => read
   'events-headers': ['headers-suspect', headerWarnings],
 };
 
-/** Addresses and headers that are not used as written, or that look like a mistake. No value is quoted. */
-export const warnOfSources = (reading: Reading): void => {
-  for (const [name, [rule, warningsFor]] of Object.entries(WARNINGS)) {
-    const tree = reading.given(name)?.tree;
-    if (tree?.kind === 'scalar' && textOf(reading, name) !== null)
-      for (const warning of warningsFor(tree.text)) reading.warn(rule, `\`${name}\`: ${warning}`);
+/**
+ * Warns about URLs and headers that are not used exactly as written, or that look like a mistake. The warnings never
+ * quote their values.
+ */
+export const warnOfSources = (reader: Reading): void => {
+  for (const [name, [rule, listWarnings]] of Object.entries(WARNING_FINDERS_BY_INPUT)) {
+    const tree = reader.given(name)?.tree;
+    if (tree?.kind === 'scalar' && textOf(reader, name) !== null)
+      for (const warning of listWarnings(tree.text)) reader.warn(rule, `\`${name}\`: ${warning}`);
   }
 };

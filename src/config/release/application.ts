@@ -1,66 +1,67 @@
-// Reads `helm`, `apply`, `followers`, `migrations` and `prune`, and refuses the inputs that conflict with them.
+// Reads `helm`, `apply`, `followers`, `migrations` and `prune`, and rejects the inputs that conflict with them.
 import type { ApplicationSpec } from '../../rollout/model/application.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
 import { type Reading, releasedKind, soundOf, textOf } from '../text/fields.ts';
 import { piecesOf } from '../text/tree.ts';
 
-const INPUTS = ['helm', 'apply', 'followers', 'migrations'] as const;
+const APPLICATION_INPUTS = ['helm', 'apply', 'followers', 'migrations'] as const;
 
-const listOf = (reading: Reading, name: string): readonly string[] => {
-  const tree = soundOf(reading, name);
+const readStringListInput = (reader: Reading, name: string): readonly string[] => {
+  const tree = soundOf(reader, name);
   return tree === null ? [] : piecesOf(tree).map(({ text }) => text);
 };
 
-/** A selector has commas of its own, so the entries are split later. */
-const followersOf = (reading: Reading): string | null =>
-  soundOf(reading, 'followers')?.kind === 'list'
-    ? listOf(reading, 'followers').join(',')
-    : textOf(reading, 'followers');
+/** Returns `followers` as one string. It is split later, because a label selector in it may contain commas. */
+const readFollowersInput = (reader: Reading): string | null =>
+  soundOf(reader, 'followers')?.kind === 'list'
+    ? readStringListInput(reader, 'followers').join(',')
+    : textOf(reader, 'followers');
 
 export const readApplication = (
-  reading: Reading,
+  reader: Reading,
   images: Spec['images'] | null,
 ): { readonly application?: ApplicationSpec } =>
-  INPUTS.every((name) => reading.given(name) === null)
+  APPLICATION_INPUTS.every((name) => reader.given(name) === null)
     ? {}
     : {
         application: {
-          // A pull request can change the config file, and Helm can start other programs.
-          helm: reading.given('helm')?.source === 'input' ? textOf(reading, 'helm') : null,
-          apply: listOf(reading, 'apply'),
+          // `helm` is never taken from the config file, because a pull request can change that file and Helm can run
+          // other programs.
+          helm: reader.given('helm')?.source === 'input' ? textOf(reader, 'helm') : null,
+          apply: readStringListInput(reader, 'apply'),
           images: (images ?? []).map(({ image }) => image),
-          followers: followersOf(reading),
-          migrations: listOf(reading, 'migrations'),
-          prune: textOf(reading, 'prune'),
-          ...(reading.given('namespace') !== null && { isNamespaceGiven: true }),
+          followers: readFollowersInput(reader),
+          migrations: readStringListInput(reader, 'migrations'),
+          prune: textOf(reader, 'prune'),
+          ...(reader.given('namespace') !== null && { isNamespaceGiven: true }),
         },
       };
 
-/** The chart or the manifests hold the new version. */
-export const hasOwnVersion = (reading: Reading): boolean =>
-  reading.given('helm') !== null || reading.given('apply') !== null;
+/** Returns true if a Helm chart or applied manifests define the new version, so that `image` is not needed. */
+export const hasOwnVersion = (reader: Reading): boolean =>
+  reader.given('helm') !== null || reader.given('apply') !== null;
 
-export const reportApplicationConflicts = (reading: Reading, { until }: Spec['conduct']): void => {
-  const refuse = (name: string, message: string): void => {
-    const given = reading.given(name);
-    if (given !== null) reading.report(given.tree.place, message);
+export const reportApplicationConflicts = (reader: Reading, { until }: Spec['conduct']): void => {
+  const rejectInput = (name: string, message: string): void => {
+    const input = reader.given(name);
+    if (input !== null) reader.report(input.tree.place, message);
   };
-  if (reading.given('apply') === null)
-    refuse('prune', 'This input needs `apply`. Helm removes the objects of a chart by itself');
-  const used = INPUTS.find((name) => reading.given(name) !== null);
-  if (used === undefined) return;
-  const conflict = (name: string, advice: string): void =>
-    refuse(name, `This input cannot be combined with \`${used}\`. ${advice}`);
-  if (used === 'helm') conflict('apply', 'Choose one of them');
-  if (hasOwnVersion(reading)) {
-    const where = used === 'helm' ? 'with `--set` in `helm`' : 'in the manifests';
-    conflict('image', `Set the image ${where}`);
-    conflict('followers', `\`${used}\` already releases all its workloads`);
+  if (reader.given('apply') === null)
+    rejectInput('prune', 'This input needs `apply`. Helm removes the objects of a chart by itself');
+  const usedInput = APPLICATION_INPUTS.find((name) => reader.given(name) !== null);
+  if (usedInput === undefined) return;
+  const reportConflict = (name: string, advice: string): void =>
+    rejectInput(name, `This input cannot be combined with \`${usedInput}\`. ${advice}`);
+  if (usedInput === 'helm') reportConflict('apply', 'Choose one of them');
+  if (hasOwnVersion(reader)) {
+    const imageLocation = usedInput === 'helm' ? 'with `--set` in `helm`' : 'in the manifests';
+    reportConflict('image', `Set the image ${imageLocation}`);
+    reportConflict('followers', `\`${usedInput}\` already releases all its workloads`);
   }
-  conflict('manifest', 'Use `apply` to release the whole file');
-  conflict('canary-deployment', 'Remove it, and the action creates the canary');
+  reportConflict('manifest', 'Use `apply` to release the whole file');
+  reportConflict('canary-deployment', 'Remove it, and the action creates the canary');
   if (until?.kind === 'promotion')
-    refuse('until', `\`until: promotion\` cannot be combined with \`${used}\`. Use a weight`);
-  if (reading.follows === true || releasedKind(reading)?.workload !== undefined)
-    refuse(used, 'This input needs a Deployment that no other controller releases');
+    rejectInput('until', `\`until: promotion\` cannot be combined with \`${usedInput}\`. Use a weight`);
+  if (reader.follows === true || releasedKind(reader)?.workload !== undefined)
+    rejectInput(usedInput, 'This input needs a Deployment that no other controller releases');
 };

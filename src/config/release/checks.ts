@@ -14,226 +14,246 @@ import { entryOf, inputTree, type MapTree, type Place, type ScalarTree } from '.
 import { nearest, quote } from '../text/words.ts';
 import { readDocuments } from './manifest-documents.ts';
 
-const MINUTE: Ms = 60_000;
-const WORKFLOW_DEFAULT: Ms = 10 * MINUTE;
-/** As long as a job of GitHub may run on GitHub's own runners. */
-const WORKFLOW_LONGEST: Ms = 360 * MINUTE;
+const MS_PER_MINUTE: Ms = 60_000;
+const DEFAULT_TEST_TIMEOUT_MS: Ms = 10 * MS_PER_MINUTE;
+/** A workflow or Job check may run for at most 6 hours, the job time limit on GitHub-hosted runners. */
+const MAX_TEST_TIMEOUT_MS: Ms = 360 * MS_PER_MINUTE;
 
-/** Workflows that test the canary. */
-const readWorkflows = (trees: readonly MapTree[], reading: Reading): readonly WorkflowCheck[] =>
-  readTests(trees, reading, { key: 'workflow', shortestMs: MINUTE, fileOf });
+/** Reads the entries of `checks` that run a GitHub workflow to test the canary. */
+const readWorkflowChecks = (trees: readonly MapTree[], reader: Reading): readonly WorkflowCheck[] =>
+  readWorkflowOrJobChecks(trees, reader, { key: 'workflow', shortestMs: MS_PER_MINUTE, fileOf: readWorkflowFileName });
 
 interface TestKind {
   readonly key: string;
   readonly shortestMs: Ms;
-  readonly fileOf: (text: string, place: Place, reading: Reading) => string;
+  readonly fileOf: (text: string, place: Place, reader: Reading) => string;
 }
 
-/** What workflows and Jobs have in common. */
-const readTests = (trees: readonly MapTree[], reading: Reading, kind: TestKind): readonly WorkflowCheck[] => {
-  const known = new Set<string>();
+/** Reads the fields that workflow checks and Job checks have in common: the file, `within` and `at`. */
+const readWorkflowOrJobChecks = (
+  trees: readonly MapTree[],
+  reader: Reading,
+  kind: TestKind,
+): readonly WorkflowCheck[] => {
+  const seenFiles = new Set<string>();
   return trees.map((tree) => {
-    const scalar = (key: string): ScalarTree | null => {
+    const getScalar = (key: string): ScalarTree | null => {
       const value = entryOf(tree, key)?.value;
-      return value?.kind === 'scalar' && !reading.broken(value.place.path) ? value : null;
+      return value?.kind === 'scalar' && !reader.broken(value.place.path) ? value : null;
     };
-    const given = scalar(kind.key);
-    const file = given === null ? '' : kind.fileOf(given.text.trim(), given.place, reading);
-    if (given !== null && known.has(file))
-      reading.report(given.place, `Workflow ${quote(file)} is listed twice. Remove one entry`);
-    known.add(file);
+    const fileNode = getScalar(kind.key);
+    const file = fileNode === null ? '' : kind.fileOf(fileNode.text.trim(), fileNode.place, reader);
+    if (fileNode !== null && seenFiles.has(file))
+      reader.report(fileNode.place, `Workflow ${quote(file)} is listed twice. Remove one entry`);
+    seenFiles.add(file);
     return {
       file,
-      withinMs: withinOf(scalar('within'), kind.shortestMs, WORKFLOW_LONGEST, reading) ?? WORKFLOW_DEFAULT,
-      at: scalar('at') === null ? 'weights' : 'start',
+      withinMs: withinOf(getScalar('within'), kind.shortestMs, MAX_TEST_TIMEOUT_MS, reader) ?? DEFAULT_TEST_TIMEOUT_MS,
+      at: getScalar('at') === null ? 'weights' : 'start',
     };
   });
 };
 
-/** `smoke-test.yml`, also with its folder. */
-const fileOf = (text: string, place: Place, { report }: Reading): string => {
+/** Reads a workflow's file name, such as `smoke-test.yml`. A leading `.github/workflows/` is accepted and removed. */
+const readWorkflowFileName = (text: string, place: Place, { report }: Reading): string => {
   const file = text.replace(/^(?:\.?\/)?\.github\/workflows\//, '');
-  if (!/^[^/\\\p{C}]{1,200}\.ya?ml$/u.test(file)) report(place, `${quote(text)} is not a workflow${intended(text)}`);
+  if (!/^[^/\\\p{C}]{1,200}\.ya?ml$/u.test(file))
+    report(place, `${quote(text)} is not a workflow${suggestWorkflowFileFix(text)}`);
   return file;
 };
 
-const intended = (text: string): string => {
+const suggestWorkflowFileFix = (text: string): string => {
   if (/\/\.github\/workflows\/|@/.test(text)) return ' in this repository. Use only its file name';
   return '. Use the name of a file in `.github/workflows`, such as `smoke-test.yml`';
 };
 
-const SECOND: Ms = 1_000;
-const WITHIN_DEFAULT: Ms = 5 * SECOND;
-const WITHIN_LONGEST: Ms = 30 * SECOND;
-const MOST = 20;
-const LONGEST_BODY = 500;
+const MS_PER_SECOND: Ms = 1_000;
+const DEFAULT_HTTP_TIMEOUT_MS: Ms = 5 * MS_PER_SECOND;
+const MAX_HTTP_TIMEOUT_MS: Ms = 30 * MS_PER_SECOND;
+const MAX_CHECKS = 20;
+const MAX_BODY_LENGTH = 500;
 
-const KINDS = ['path', 'workflow', 'job'] as const;
-type Kind = (typeof KINDS)[number];
+const CHECK_KINDS = ['path', 'workflow', 'job'] as const;
+type CheckKind = (typeof CHECK_KINDS)[number];
 
-/** What may be said of a check of that kind alone. */
-const OWN: Readonly<Record<Kind, readonly string[]>> = {
+/** The optional keys that are only valid for each kind of check. */
+const KEYS_BY_CHECK_KIND: Readonly<Record<CheckKind, readonly string[]>> = {
   path: ['status', 'body', 'port'],
   workflow: ['at'],
   job: ['at'],
 };
 
-/** Parses `checks`: HTTP paths, workflows and Jobs that test the canary. */
-export const readChecks = (reading: Reading): Pick<Spec, 'smoke' | 'workflows' | 'jobs'> => {
-  const tree = soundOf(reading, 'checks');
+/** Parses the `checks` input into the HTTP requests, workflows and Jobs that test the canary. */
+export const readChecks = (reader: Reading): Pick<Spec, 'smoke' | 'workflows' | 'jobs'> => {
+  const tree = soundOf(reader, 'checks');
   if (tree?.kind !== 'list') return { smoke: [] };
-  if (tree.items.length > MOST)
-    reading.report(tree.place, `Too many checks (${tree.items.length}). The maximum is ${MOST}`);
+  if (tree.items.length > MAX_CHECKS)
+    reader.report(tree.place, `Too many checks (${tree.items.length}). The maximum is ${MAX_CHECKS}`);
   const checks = tree.items.filter((item) => item.kind === 'map');
-  for (const check of checks) reportMixed(check, reading);
-  const ofKind = (kind: Kind): readonly MapTree[] =>
-    checks.filter((check) => (kindsOf(check).at(-1) ?? 'path') === kind);
-  const workflows = readWorkflows(ofKind('workflow'), reading);
-  const jobs = readJobs(ofKind('job'), reading);
-  const smoke = ofKind('path').map((check) => readCheck(check, reading));
+  for (const check of checks) reportInvalidCheckKeys(check, reader);
+  const selectChecksOfKind = (kind: CheckKind): readonly MapTree[] =>
+    checks.filter((check) => (listCheckKinds(check).at(-1) ?? 'path') === kind);
+  const workflows = readWorkflowChecks(selectChecksOfKind('workflow'), reader);
+  const jobs = readJobChecks(selectChecksOfKind('job'), reader);
+  const smoke = selectChecksOfKind('path').map((check) => readHttpCheck(check, reader));
   return { smoke, ...(workflows.length > 0 && { workflows }), ...(jobs.length > 0 && { jobs }) };
 };
 
-const kindsOf = (tree: MapTree): readonly Kind[] => KINDS.filter((kind) => entryOf(tree, kind) !== null);
+const listCheckKinds = (tree: MapTree): readonly CheckKind[] =>
+  CHECK_KINDS.filter((kind) => entryOf(tree, kind) !== null);
 
-const reportMixed = (tree: MapTree, { report }: Reading): void => {
+const reportInvalidCheckKeys = (tree: MapTree, { report }: Reading): void => {
   reportKeys(tree, 'check', CHECK_KEYS, report);
-  const given = kindsOf(tree);
-  const own = given.at(-1) ?? 'path';
-  if (given.length === 0 && !isMisspelt(tree, KINDS, CHECK_KEYS))
+  const presentKinds = listCheckKinds(tree);
+  const checkKind = presentKinds.at(-1) ?? 'path';
+  if (presentKinds.length === 0 && !isMisspelt(tree, CHECK_KINDS, CHECK_KEYS))
     report(tree.place, 'A check needs `path`, `workflow` or `job`');
-  if (given.length > 1) report(tree.place, `${given.map(quote).join(' and ')} cannot be combined. Use one per check`);
+  if (presentKinds.length > 1)
+    report(tree.place, `${presentKinds.map(quote).join(' and ')} cannot be combined. Use one per check`);
   for (const { key, place } of tree.entries) {
-    const owners = KINDS.filter((kind) => OWN[kind].includes(key));
-    if (owners.length > 0 && !owners.includes(own))
-      report(place, `\`${key}\` is only valid with ${owners.map(quote).join(' or ')}. This check has \`${own}\``);
+    const acceptingKinds = CHECK_KINDS.filter((kind) => KEYS_BY_CHECK_KIND[kind].includes(key));
+    if (acceptingKinds.length > 0 && !acceptingKinds.includes(checkKind))
+      report(
+        place,
+        `\`${key}\` is only valid with ${acceptingKinds.map(quote).join(' or ')}. This check has \`${checkKind}\``,
+      );
   }
 };
 
-const readCheck = (tree: MapTree, reading: Reading): SmokeCheck => {
-  const scalar = (key: string): ScalarTree | null => {
+const readHttpCheck = (tree: MapTree, reader: Reading): SmokeCheck => {
+  const getScalar = (key: string): ScalarTree | null => {
     const value = entryOf(tree, key)?.value;
-    return value?.kind === 'scalar' && !reading.broken(value.place.path) ? value : null;
+    return value?.kind === 'scalar' && !reader.broken(value.place.path) ? value : null;
   };
-  if (tree.warning !== undefined) reading.warn('check-head-as-get', tree.warning);
-  const path = scalar('path');
-  const body = scalar('body');
-  if (body !== null && (body.text === '' || body.text.length > LONGEST_BODY))
-    reading.report(body.place, `\`body\` must be 1 to ${LONGEST_BODY} characters long`);
+  if (tree.warning !== undefined) reader.warn('check-head-as-get', tree.warning);
+  const path = getScalar('path');
+  const body = getScalar('body');
+  if (body !== null && (body.text === '' || body.text.length > MAX_BODY_LENGTH))
+    reader.report(body.place, `\`body\` must be 1 to ${MAX_BODY_LENGTH} characters long`);
   return {
-    path: path === null ? '/' : pathOf(path.text.trim(), path.place, reading),
-    ...portOf(scalar('port'), reading),
-    status: statusOf(scalar('status'), reading),
+    path: path === null ? '/' : readHttpCheckPath(path.text.trim(), path.place, reader),
+    ...portOf(getScalar('port'), reader),
+    status: statusOf(getScalar('status'), reader),
     body: body?.text ?? null,
-    withinMs: withinOf(scalar('within'), SECOND, WITHIN_LONGEST, reading) ?? WITHIN_DEFAULT,
+    withinMs: withinOf(getScalar('within'), MS_PER_SECOND, MAX_HTTP_TIMEOUT_MS, reader) ?? DEFAULT_HTTP_TIMEOUT_MS,
   };
 };
 
-const pathOf = (path: string, place: Place, { report }: Reading): string => {
-  if (!isPodPath(path)) report(place, `${quote(path)} is not an HTTP path${suggestedPath(path)}`);
+const readHttpCheckPath = (path: string, place: Place, { report }: Reading): string => {
+  if (!isPodPath(path)) report(place, `${quote(path)} is not an HTTP path${suggestCheckPathFix(path)}`);
   return path;
 };
 
-const suggestedPath = (path: string): string => {
+const suggestCheckPathFix = (path: string): string => {
   if (/^[^/]+\.ya?ml$/.test(path)) return `. For a workflow, use \`workflow: ${path.slice(0, 80)}\``;
   if (/^[\w./-]{1,80}\.ya?ml$/.test(path) && !path.includes('workflows/')) return `. For a Job, use \`job: ${path}\``;
-  const [, own = '/'] = /^https?:\/\/[^/]+(\/.*)?$/i.exec(path) ?? [];
-  if (/^https?:/i.test(path)) return `. Checks go directly to the canary pods, so use ${quote(own)}`;
+  const [, urlPath = '/'] = /^https?:\/\/[^/]+(\/.*)?$/i.exec(path) ?? [];
+  if (/^https?:/i.test(path)) return `. Checks go directly to the canary pods, so use ${quote(urlPath)}`;
   return isPodPath(`/${path}`) ? `. Did you mean ${quote(`/${path}`)}?` : ', such as `/healthz`';
 };
 
-/** `8080`, `http` or, as kubectl writes a scheme, `https:8443`. */
-export const portOf = (given: ScalarTree | null, { report }: Reading): Pick<SmokeCheck, 'port' | 'scheme'> => {
-  if (given === null) return { port: null, scheme: null };
-  const [, scheme, port = ''] = /^(?:(https?):)?(.*)$/s.exec(given.text.trim()) ?? [];
+/**
+ * Reads a port number or name, such as `8080` or `http`. It may have a scheme prefix as in kubectl, such as
+ * `https:8443`.
+ */
+export const portOf = (node: ScalarTree | null, { report }: Reading): Pick<SmokeCheck, 'port' | 'scheme'> => {
+  if (node === null) return { port: null, scheme: null };
+  const [, scheme, port = ''] = /^(?:(https?):)?(.*)$/s.exec(node.text.trim()) ?? [];
   if (!isPort(port))
     report(
-      given.place,
-      `${quote(given.text)} is not a port number (1 to 65535) or a port name. For TLS, use the form \`https:8443\``,
+      node.place,
+      `${quote(node.text)} is not a port number (1 to 65535) or a port name. For TLS, use the form \`https:8443\``,
     );
   return { port, scheme: scheme === 'https' ? 'https' : scheme === 'http' ? 'http' : null };
 };
 
-export const statusOf = (given: ScalarTree | null, { report }: Reading): number | null => {
-  if (typeof given?.value !== 'number') return null;
-  if (given.value > 599) report(given.place, `${quote(given.text)} is not an HTTP status code (100 to 599)`);
-  return given.value;
+export const statusOf = (node: ScalarTree | null, { report }: Reading): number | null => {
+  if (typeof node?.value !== 'number') return null;
+  if (node.value > 599) report(node.place, `${quote(node.text)} is not an HTTP status code (100 to 599)`);
+  return node.value;
 };
 
-export const withinOf = (given: ScalarTree | null, shortest: Ms, longest: Ms, { report }: Reading): Ms | null => {
-  if (given === null) return null;
-  const within = parseDuration(given.text.trim(), shortest, longest);
-  if (!within.ok) report(given.place, within.problem);
-  return within.ok ? within.value : null;
+export const withinOf = (node: ScalarTree | null, minMs: Ms, maxMs: Ms, { report }: Reading): Ms | null => {
+  if (node === null) return null;
+  const timeout = parseDuration(node.text.trim(), minMs, maxMs);
+  if (!timeout.ok) report(node.place, timeout.problem);
+  return timeout.ok ? timeout.value : null;
 };
 
-const SHORTEST: Ms = 5_000;
-const LONGEST_PATH = 200;
-const KNOWN: readonly string[] = JOB_PLACEHOLDERS;
+const MIN_JOB_TIMEOUT_MS: Ms = 5_000;
+const MAX_JOB_PATH_LENGTH = 200;
+const KNOWN_PLACEHOLDERS: readonly string[] = JOB_PLACEHOLDERS;
 
-/** Jobs that test the canary, each with what its file holds. */
-const readJobs = (trees: readonly MapTree[], reading: Reading): readonly JobCheck[] => {
+/** Reads the entries of `checks` that run a Kubernetes Job to test the canary, and loads each Job's manifest. */
+const readJobChecks = (trees: readonly MapTree[], reader: Reading): readonly JobCheck[] => {
   const manifests = new Map<string, Json>();
-  const fileOf = (path: string, place: Place): string => {
-    const bare = path.replace(/^(?:\.\/)+/, '');
-    const file = bare.includes('/') ? bare : `./${bare}`;
-    const text = manifests.has(file) ? null : textAt(path, place, reading);
-    manifests.set(file, text === null ? null : jobIn(path, text, reading));
+  const loadJobFile = (path: string, place: Place): string => {
+    const relativePath = path.replace(/^(?:\.\/)+/, '');
+    const file = relativePath.includes('/') ? relativePath : `./${relativePath}`;
+    const text = manifests.has(file) ? null : readJobManifestText(path, place, reader);
+    manifests.set(file, text === null ? null : parseJobManifest(path, text, reader));
     return file;
   };
-  const tests = readTests(trees, reading, { key: 'job', shortestMs: SHORTEST, fileOf });
+  const tests = readWorkflowOrJobChecks(trees, reader, {
+    key: 'job',
+    shortestMs: MIN_JOB_TIMEOUT_MS,
+    fileOf: loadJobFile,
+  });
   return tests.map((test) => ({ ...test, manifest: manifests.get(test.file) ?? null }));
 };
 
-const textAt = (path: string, place: Place, { workspaceFile, report }: Reading): string | null => {
-  const why =
-    path.length > LONGEST_PATH || /\p{C}/u.test(path)
-      ? `\`job\` must be a file path of at most ${LONGEST_PATH} characters, such as \`k8s/smoke-test.yaml\``
+const readJobManifestText = (path: string, place: Place, { workspaceFile, report }: Reading): string | null => {
+  const pathError =
+    path.length > MAX_JOB_PATH_LENGTH || /\p{C}/u.test(path)
+      ? `\`job\` must be a file path of at most ${MAX_JOB_PATH_LENGTH} characters, such as \`k8s/smoke-test.yaml\``
       : pathProblem(path, 'the Job manifest');
-  const read = why === null ? workspaceFile(path) : ({ kind: 'refused', why } as const);
-  if (read.kind === 'read') return read.text;
-  const missing = `The Job manifest ${quote(path)} does not exist in the workspace. Check that the repository is checked out before this step`;
-  report(place, read.kind === 'missing' ? (variableIn(path) ?? missing) : read.why);
+  const result = pathError === null ? workspaceFile(path) : ({ kind: 'refused', why: pathError } as const);
+  if (result.kind === 'read') return result.text;
+  const missingMessage = `The Job manifest ${quote(path)} does not exist in the workspace. Check that the repository is checked out before this step`;
+  report(place, result.kind === 'missing' ? (variableIn(path) ?? missingMessage) : result.why);
   return null;
 };
 
-/** YAML would read `image: {{image}}` as a map. Other braces stay: a test's script may have templates of its own. */
-const disguised = (path: string, text: string, { warn }: Reading): string =>
-  text.replace(/\{\{ *((?:args\.)?[\w-]+) *\}\}/g, (all, name: string, offset: number) => {
-    if (KNOWN.includes(name)) return `⟦⟦${all.slice(2, -2)}⟧⟧`;
-    const near = nearest(name, KNOWN);
+/**
+ * Replaces the braces of known placeholders before parsing, because YAML would read `image: {{image}}` as a map. Other
+ * braces are kept, since a test script may have its own templates.
+ */
+const escapeJobPlaceholders = (path: string, text: string, { warn }: Reading): string =>
+  text.replace(/\{\{ *((?:args\.)?[\w-]+) *\}\}/g, (placeholder, name: string, offset: number) => {
+    if (KNOWN_PLACEHOLDERS.includes(name)) return `⟦⟦${placeholder.slice(2, -2)}⟧⟧`;
+    const closestName = nearest(name, KNOWN_PLACEHOLDERS);
     const { line } = inputTree(path, text).at(offset);
-    if (near !== null)
+    if (closestName !== null)
       warn(
         'job-placeholder-unknown',
-        `${path}:${line ?? 1}: Unknown placeholder ${quote(all)}. Did you mean \`{{${near}}}\`?`,
+        `${path}:${line ?? 1}: Unknown placeholder ${quote(placeholder)}. Did you mean \`{{${closestName}}}\`?`,
       );
     else if (name.startsWith('args.'))
       warn(
         'job-placeholder-unknown',
-        `${path}:${line ?? 1}: The Argo Rollouts placeholder ${quote(all)} is not substituted. Use its value, or one of ${KNOWN.map((one) => `\`{{${one}}}\``).join(', ')}`,
+        `${path}:${line ?? 1}: The Argo Rollouts placeholder ${quote(placeholder)} is not substituted. Use its value, or one of ${KNOWN_PLACEHOLDERS.map((knownName) => `\`{{${knownName}}}\``).join(', ')}`,
       );
-    return all;
+    return placeholder;
   });
 
-const jobIn = (path: string, text: string, reading: Reading): Json => {
-  const { report } = reading;
-  const { objects, issues } = readDocuments(path, disguised(path, text, reading), reading);
+const parseJobManifest = (path: string, text: string, reader: Reading): Json => {
+  const { report } = reader;
+  const { objects, issues } = readDocuments(path, escapeJobPlaceholders(path, text, reader), reader);
   for (const { at, message, rule } of issues) report(at, message, rule);
   if (objects === null || issues.length > 0) return null;
   const job = objects.find(({ kind, content }) => kind === 'Job' && content['apiVersion'] === 'batch/v1');
   if (job === undefined) {
-    const found = objects[0] === undefined ? 'nothing' : `a ${quote(objects[0].kind)}`;
+    const actualKind = objects[0] === undefined ? 'nothing' : `a ${quote(objects[0].kind)}`;
     report(
       { file: path, line: 1, column: 1, path: '' },
-      `Expected a \`batch/v1\` Job, got ${found}. Generate one with \`kubectl create job NAME --image=IMAGE --dry-run=client -o yaml\``,
+      `Expected a \`batch/v1\` Job, got ${actualKind}. Generate one with \`kubectl create job NAME --image=IMAGE --dry-run=client -o yaml\``,
     );
     return null;
   }
-  for (const other of objects.filter((one) => one !== job))
+  for (const extraObject of objects.filter((object) => object !== job))
     report(
-      other.at([]),
-      `A check creates exactly one Job, so this ${quote(other.kind)} would be ignored. Move it to a separate file`,
+      extraObject.at([]),
+      `A check creates exactly one Job, so this ${quote(extraObject.kind)} would be ignored. Move it to a separate file`,
     );
   const { template, completions } = fieldsOf(job.content['spec']);
   if (listOf(fieldsOf(fieldsOf(template)['spec'])['containers']).length === 0)

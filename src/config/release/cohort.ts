@@ -1,4 +1,4 @@
-// `preview`, `match` and `mirror`: requests that reach the canary regardless of its weight.
+// Reads `preview`, `match` and `mirror`, which send requests to the canary regardless of its weight.
 import { atInput } from '../../findings/position.ts';
 import { COHORT_NAME, COHORT_VALUE } from '../../rollout/model/cohort-text.ts';
 import type { Spec, Step } from '../../rollout/model/spec.ts';
@@ -7,82 +7,102 @@ import type { BasisPoints } from '../../util/units.ts';
 import { durationOf, type Reading, soundOf } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
 
-/** `header x-canary=always`, also as people write headers and YAML: `header: x-canary: always`. */
-const FORM = /^(?:(header|cookie)\b\s*:?\s*)?([^\s:=]+)\s*(?:[:=]\s*(.+))?$/i;
-/** As ingress-nginx has it where no value is given; then all routers agree. */
-const USUAL_VALUE = 'always';
-const EXAMPLE = 'Use `header x-canary=always` or `cookie canary=always`';
-/** Proxies remove or rewrite these, and the value of `authorization` would be printed in reports. */
-const TAKEN = ['authorization', 'connection', 'content-length', 'host', 'te', 'upgrade'];
-/** Clients send these unasked. */
-const COMMON = ['accept', 'content-type', 'origin'];
+/** Matches `header x-canary=always`, and also the HTTP or YAML style `header: x-canary: always`. */
+const COHORT_SYNTAX = /^(?:(header|cookie)\b\s*:?\s*)?([^\s:=]+)\s*(?:[:=]\s*(.+))?$/i;
+/**
+ * The default header or cookie value is `always`, because ingress-nginx expects it. All routers then behave the same.
+ */
+const DEFAULT_COHORT_VALUE = 'always';
+const COHORT_FORMAT_HINT = 'Use `header x-canary=always` or `cookie canary=always`';
+/**
+ * These headers cannot select the canary. Proxies remove or rewrite them, and the value of `authorization` would be
+ * printed in reports.
+ */
+const RESERVED_HEADERS = ['authorization', 'connection', 'content-length', 'host', 'te', 'upgrade'];
+/** HTTP clients send these headers automatically, so a match on one may select more requests than intended. */
+const AUTOMATIC_HEADERS = ['accept', 'content-type', 'origin'];
 
-/** null: not given, or reported. */
-const readCohort = (reading: Reading, input: 'preview' | 'match'): Cohort | null => {
-  const tree = soundOf(reading, input);
+/** Parses `preview` or `match`. Returns null if the input is unset, or is invalid and was reported. */
+const readHeaderOrCookieMatch = (reader: Reading, input: 'preview' | 'match'): Cohort | null => {
+  const tree = soundOf(reader, input);
   if (tree?.kind !== 'scalar') return null;
   const text = tree.text.trim();
-  const refuse = (message: string): null => {
-    reading.report(tree.place, message);
+  const reportInvalid = (message: string): null => {
+    reader.report(tree.place, message);
     return null;
   };
-  const [, word, name = '', value = USUAL_VALUE] = FORM.exec(text) ?? [];
-  if (word === undefined) return refuse(`${quote(text)} is not a header or cookie match. ${EXAMPLE}`);
-  const kind = word.toLowerCase() === 'cookie' ? 'cookie' : 'header';
-  if (!COHORT_NAME.test(name)) return refuse(`${quote(name)} is not a valid ${kind} name. ${EXAMPLE}`);
+  const [, kindWord, name = '', value = DEFAULT_COHORT_VALUE] = COHORT_SYNTAX.exec(text) ?? [];
+  if (kindWord === undefined)
+    return reportInvalid(`${quote(text)} is not a header or cookie match. ${COHORT_FORMAT_HINT}`);
+  const kind = kindWord.toLowerCase() === 'cookie' ? 'cookie' : 'header';
+  if (!COHORT_NAME.test(name))
+    return reportInvalid(`${quote(name)} is not a valid ${kind} name. ${COHORT_FORMAT_HINT}`);
   if (kind === 'header' && name.toLowerCase() === 'cookie')
-    return refuse(`To match a cookie, use \`cookie ${value === USUAL_VALUE ? 'canary' : value}=always\``);
-  if (kind === 'header' && TAKEN.includes(name.toLowerCase()))
-    return refuse(`The header ${quote(name)} is reserved. Use a dedicated one, such as \`x-canary\``);
+    return reportInvalid(
+      `To match a cookie, use \`cookie ${value === DEFAULT_COHORT_VALUE ? 'canary' : value}=always\``,
+    );
+  if (kind === 'header' && RESERVED_HEADERS.includes(name.toLowerCase()))
+    return reportInvalid(`The header ${quote(name)} is reserved. Use a dedicated one, such as \`x-canary\``);
   if (!COHORT_VALUE.test(value))
-    return refuse(`The value ${quote(value)} may only contain letters, digits, \`-\` and \`_\`. ${EXAMPLE}`);
-  if (kind === 'header' && COMMON.includes(name.toLowerCase()))
-    reading.warn(
+    return reportInvalid(
+      `The value ${quote(value)} may only contain letters, digits, \`-\` and \`_\`. ${COHORT_FORMAT_HINT}`,
+    );
+  if (kind === 'header' && AUTOMATIC_HEADERS.includes(name.toLowerCase()))
+    reader.warn(
       'header-sent-by-clients',
       `Clients send the header ${quote(name)} automatically, so \`${input}\` may select more requests than intended. Use a dedicated one, such as \`x-canary\``,
     );
   return { kind, name, value };
 };
 
-/** Who gets the new version before the others: testers or chosen users, by the same rule of the route. */
-export const readCohorts = (reading: Reading): Pick<Spec, 'preview' | 'match'> => {
-  const [preview, match] = [readCohort(reading, 'preview'), readCohort(reading, 'match')];
+/**
+ * Reads which requests reach the canary first: those of testers (`preview`) or of selected users (`match`). Both use
+ * the same route rule, so only one may be set.
+ */
+export const readCohorts = (reader: Reading): Pick<Spec, 'preview' | 'match'> => {
+  const [preview, match] = [readHeaderOrCookieMatch(reader, 'preview'), readHeaderOrCookieMatch(reader, 'match')];
   if (preview !== null && match !== null)
-    reading.report(
-      reading.given('match')?.tree.place ?? atInput('match'),
+    reader.report(
+      reader.given('match')?.tree.place ?? atInput('match'),
       '`match` and `preview` cannot be combined. Remove `preview`, and have testers send the header or cookie in `match`',
     );
   return match !== null ? { match } : preview !== null ? { preview } : {};
 };
 
-/** The cohort has the step with the weight 0: the user's own, or one of `match-for` before all others. */
-export const withCohortStep = (steps: readonly Step[], reading: Reading): readonly Step[] => {
-  const [first] = steps;
-  const time = reading.given('match-for');
-  const intervalMs = durationOf(reading, 'match-for', first?.intervalMs ?? 0, 1_000);
-  if (reading.given('match') === null) {
-    if (time !== null)
-      reading.report(
-        time.tree.place,
+/**
+ * With `match`, the first step has weight 0, so that only matching users reach the canary. That step lasts `match-for`,
+ * and is added if the user's steps lack it.
+ */
+export const withCohortStep = (steps: readonly Step[], reader: Reading): readonly Step[] => {
+  const [firstStep] = steps;
+  const matchForInput = reader.given('match-for');
+  const intervalMs = durationOf(reader, 'match-for', firstStep?.intervalMs ?? 0, 1_000);
+  if (reader.given('match') === null) {
+    if (matchForInput !== null)
+      reader.report(
+        matchForInput.tree.place,
         '`match-for` requires `match`. Add one, such as `match: header x-plan=beta`, or remove `match-for`',
       );
     return steps;
   }
-  return first?.weight === 0
-    ? steps.with(0, { ...first, intervalMs })
+  return firstStep?.weight === 0
+    ? steps.with(0, { ...firstStep, intervalMs })
     : [{ weight: 0, intervalMs, approval: false }, ...steps];
 };
 
-const WHOLE = /^(\d{1,3})\s*%?$/;
+const WHOLE_PERCENTAGE = /^(\d{1,3})\s*%?$/;
 
-/** Routers take whole percents of copies. null: none are wanted, or it was reported. */
-export const readMirror = (reading: Reading): BasisPoints | null => {
-  const tree = soundOf(reading, 'mirror');
+/**
+ * Reads `mirror`, which must be a whole percentage because routers accept no fractions. Returns basis points, or null
+ * if it is unset or invalid.
+ */
+export const readMirror = (reader: Reading): BasisPoints | null => {
+  const tree = soundOf(reader, 'mirror');
   if (tree?.kind !== 'scalar') return null;
   const text = tree.text.trim();
-  const percent = Number(WHOLE.exec(text)?.[1] ?? Number.NaN);
+  const percent = Number(WHOLE_PERCENTAGE.exec(text)?.[1] ?? Number.NaN);
   if (percent >= 1 && percent <= 100) return percent * 100;
-  reading.report(
+  reader.report(
     tree.place,
     `Invalid mirror percentage ${quote(text)}. Use a whole percentage from 1 to 100, such as \`20%\``,
   );

@@ -1,12 +1,12 @@
-// Inputs of a release that Argo Rollouts or Flagger carries out.
+// Reads the inputs for a release that Argo Rollouts or Flagger carries out.
 import { finding } from '../../findings/finding.ts';
 import { findingAt, renderFinding } from '../../findings/position.ts';
 import type { FollowedControlSpec } from '../../rollout/model/external-spec.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
 import { choiceOf, isRolloutNamed, type Reading } from '../text/fields.ts';
 
-/** Inputs that an external controller would ignore, with advice for each. */
-const FOREIGN: readonly (readonly [advice: string, names: readonly string[]])[] = [
+/** The inputs that Flagger or Argo Rollouts would ignore, grouped by the advice to show. */
+const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readonly string[]])[] = [
   [
     "Configure the steps in the controller's resource",
     ['weights', 'interval', 'steps', 'strategy', 'keep-stable', 'promote-at', 'drain', 'skip-analysis'],
@@ -31,25 +31,28 @@ const FOREIGN: readonly (readonly [advice: string, names: readonly string[]])[] 
   ],
 ];
 
-export const readEngine = (reading: Reading): Pick<Spec, 'engine'> =>
-  choiceOf(reading, 'engine', ['auto', 'none'], 'auto') === 'none' ? { engine: 'none' } : {};
+export const readEngine = (reader: Reading): Pick<Spec, 'engine'> =>
+  choiceOf(reader, 'engine', ['auto', 'none'], 'auto') === 'none' ? { engine: 'none' } : {};
 
-/** Settings that only apply if an external controller manages the workload. */
-export const readFollowed = (reading: Reading, manifest: Spec['manifest']): Pick<Spec, 'followed'> => {
-  if (reading.follows !== true) return {};
-  const foreign = FOREIGN.flatMap(([advice, names]) =>
+/** Reads the settings that only apply if Flagger or Argo Rollouts manages the workload. */
+export const readFollowed = (reader: Reading, manifest: Spec['manifest']): Pick<Spec, 'followed'> => {
+  if (reader.follows !== true) return {};
+  const foreign = CONTROLLER_OWNED_INPUTS.flatMap(([advice, names]) =>
     names.flatMap((name) => {
-      const place = reading.given(name)?.tree.place;
+      const place = reader.given(name)?.tree.place;
       return place === undefined
         ? []
         : [findingAt('input-owned-by-controller', place, `Remove \`${name}\`. ${advice}`)];
     }),
   );
-  const isKindNamed = isRolloutNamed(reading) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');
+  const isKindNamed = isRolloutNamed(reader) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');
   return { followed: { foreign, isKindNamed, otherwise: [] } };
 };
 
-/** Does not apply under an external controller, which runs its own analysis. */
+/**
+ * The warning for a release without `metrics`. It does not apply under Flagger or Argo Rollouts, which run their own
+ * analysis.
+ */
 export const NO_METRICS_WARNING = finding(
   'metrics-not-configured',
   'metrics',
@@ -58,9 +61,9 @@ export const NO_METRICS_WARNING = finding(
 export const NO_METRICS = renderFinding(NO_METRICS_WARNING);
 
 export const followedControl = (
-  reading: Reading,
+  reader: Reading,
   { engine, timeoutMs }: Pick<Spec, 'engine' | 'timeoutMs'>,
 ): FollowedControlSpec => ({
   ...(engine === undefined ? {} : { engine }),
-  ...(reading.follows === true ? { followed: { isKindNamed: isRolloutNamed(reading), timeoutMs } } : {}),
+  ...(reader.follows === true ? { followed: { isKindNamed: isRolloutNamed(reader), timeoutMs } } : {}),
 });
