@@ -274,7 +274,7 @@ const describeUnscrapedCanary: ConsequenceDescriber = () =>
   'the canary would not be scraped, so its metrics could not be analysed';
 
 /**
- * Describes what happens if an object of each kind misses the canary. Other kinds are handled in mesh.ts and
+ * Describes the consequence if an object of each kind misses the canary. Other kinds are handled in mesh.ts and
  * services.ts.
  */
 const CONSEQUENCE_BY_KIND: Partial<Readonly<Record<CopiedKind, ConsequenceDescriber>>> = {

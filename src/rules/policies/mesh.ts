@@ -28,85 +28,116 @@ import {
   serviceProfileReads,
 } from './unapplied-routes.ts';
 
-// To Consul the canary is a service of its own, and what it knows of services goes by their names. Where a file is cited alone,
-// it is of github.com/hashicorp/consul 1.22.0.
+// Consul treats the canary as a separate service, and its config entries apply by service name. File paths cited in the
+// Consul checks below refer to github.com/hashicorp/consul 1.22.0.
 
-const consul = (kind: string, plural: string): ResourceKind => resource('consul.hashicorp.com/v1alpha1', kind, plural);
-const DEFAULTS = consul('ServiceDefaults', 'servicedefaults');
-const INTENTIONS = consul('ServiceIntentions', 'serviceintentions');
-const RESOLVER = consul('ServiceResolver', 'serviceresolvers');
-const CONSUL_KINDS = [DEFAULTS, INTENTIONS, RESOLVER];
+const defineConsulKind = (kind: string, plural: string): ResourceKind =>
+  resource('consul.hashicorp.com/v1alpha1', kind, plural);
+const SERVICE_DEFAULTS = defineConsulKind('ServiceDefaults', 'servicedefaults');
+const SERVICE_INTENTIONS = defineConsulKind('ServiceIntentions', 'serviceintentions');
+const SERVICE_RESOLVER = defineConsulKind('ServiceResolver', 'serviceresolvers');
+const CONSUL_KINDS = [SERVICE_DEFAULTS, SERVICE_INTENTIONS, SERVICE_RESOLVER];
 
-/** Only with a Consul route, so that other users do not need the permission. */
-const consulReads = ({ router, namespace }: Target): readonly ListRef[] =>
+/** Consul config entries are listed only for a Consul route, so that other users do not need the RBAC permission. */
+const listConsulReads = ({ router, namespace }: Target): readonly ListRef[] =>
   router === 'consul' ? CONSUL_KINDS.map((type) => listRef(type, namespace)) : [];
 
 const CONSUL_PERMISSIONS = CONSUL_KINDS.map((type) =>
   listing(type, 'detect Consul config entries that do not cover the canary'),
 );
 
-interface Services {
+interface ConsulServiceNames {
   readonly stable: string;
   readonly canary: string;
 }
 
-/** The service that an object is for: intentions name it, the others are named after it. */
-const isEntryFor =
+/**
+ * ServiceIntentions name their service in `spec.destination`. Other Consul config entries are named after their
+ * service.
+ */
+const isConfigEntryForService =
   (service: string) =>
   ({ kind, metadata, spec }: KubeObject): boolean =>
-    (kind === INTENTIONS.kind ? fieldsOf(fieldsOf(spec)['destination'])['name'] : metadata.name) === service;
+    (kind === SERVICE_INTENTIONS.kind ? fieldsOf(fieldsOf(spec)['destination'])['name'] : metadata.name) === service;
 
-const CONSEQUENCES: Readonly<Record<string, string>> = {
-  // agent/consul/discoverychain/compile.go (recordServiceProtocol)
-  [DEFAULTS.kind]:
+const CONSUL_CONSEQUENCES: Readonly<Record<string, string>> = {
+  // See recordServiceProtocol in Consul's agent/consul/discoverychain/compile.go.
+  [SERVICE_DEFAULTS.kind]:
     'the canary would use the protocol from ProxyDefaults, or tcp, and Consul rejects a splitter across two protocols',
-  [INTENTIONS.kind]: 'the canary would have different authorization rules than stable',
-  [RESOLVER.kind]: 'requests to the canary would use different timeout, failover and load balancing settings',
+  [SERVICE_INTENTIONS.kind]: 'the canary would have different authorization rules than stable',
+  [SERVICE_RESOLVER.kind]: 'requests to the canary would use different timeout, failover and load balancing settings',
 };
 
-const ofStableAlone = (cache: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] =>
+const checkStableOnlyConsulEntries = (
+  cache: ObjectCache,
+  target: Target,
+  { stable, canary }: ConsulServiceNames,
+): readonly Finding[] =>
   CONSUL_KINDS.flatMap((type) => {
     const objects = listIn(cache, listRef(type, target.namespace));
-    if (objects.some(isEntryFor(canary))) return [];
-    return objects.filter(isEntryFor(stable)).map(({ metadata: { name } }) =>
+    if (objects.some(isConfigEntryForService(canary))) return [];
+    return objects.filter(isConfigEntryForService(stable)).map(({ metadata: { name } }) =>
       mismatch('consul-config-mismatch', target, {
         kind: type.kind,
         name,
         fact: `applies to Consul service ${stable}, and the canary's service has no equivalent`,
-        consequence: CONSEQUENCES[type.kind] ?? '',
+        consequence: CONSUL_CONSEQUENCES[type.kind] ?? '',
         advice: `Create the same ${type.kind} for service ${canary}. It can be permanent, and can exist before the service does.`,
       }),
     );
   });
 
-/** One that names no protocol is for tcp, whatever ProxyDefaults say: agent/consul/discoverychain/compile.go (recordServiceProtocol). */
-const protocolOf = ({ spec }: KubeObject): string => (textOf(fieldsOf(spec)['protocol']) || 'tcp').toLowerCase();
+/**
+ * ServiceDefaults without a protocol mean tcp, regardless of ProxyDefaults. See recordServiceProtocol in Consul's
+ * agent/consul/discoverychain/compile.go.
+ */
+const getConsulProtocol = ({ spec }: KubeObject): string => (textOf(fieldsOf(spec)['protocol']) || 'tcp').toLowerCase();
 
-const otherProtocol = (cache: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] => {
-  const defaults = listIn(cache, listRef(DEFAULTS, target.namespace));
-  const [own, copy] = [defaults.find(isEntryFor(stable)), defaults.find(isEntryFor(canary))];
-  if (own === undefined || copy === undefined || protocolOf(own) === protocolOf(copy)) return [];
+const checkConsulProtocolMismatch = (
+  cache: ObjectCache,
+  target: Target,
+  { stable, canary }: ConsulServiceNames,
+): readonly Finding[] => {
+  const defaults = listIn(cache, listRef(SERVICE_DEFAULTS, target.namespace));
+  const [stableDefaults, canaryDefaults] = [
+    defaults.find(isConfigEntryForService(stable)),
+    defaults.find(isConfigEntryForService(canary)),
+  ];
+  if (
+    stableDefaults === undefined ||
+    canaryDefaults === undefined ||
+    getConsulProtocol(stableDefaults) === getConsulProtocol(canaryDefaults)
+  )
+    return [];
   return [
     mismatch('consul-protocol-mismatch', target, {
-      kind: DEFAULTS.kind,
-      name: copy.metadata.name,
-      fact: `sets protocol ${protocolOf(copy)} for service ${canary}, but service ${stable} uses ${protocolOf(own)}`,
+      kind: SERVICE_DEFAULTS.kind,
+      name: canaryDefaults.metadata.name,
+      fact: `sets protocol ${getConsulProtocol(canaryDefaults)} for service ${canary}, but service ${stable} uses ${getConsulProtocol(stableDefaults)}`,
       consequence: 'Consul rejects a splitter across two protocols',
-      advice: `Set \`protocol: ${protocolOf(own)}\` for both.`,
+      advice: `Set \`protocol: ${getConsulProtocol(stableDefaults)}\` for both.`,
     }),
   ];
 };
 
-const sourcesOf = ({ spec }: KubeObject): readonly Fields[] => listOf(fieldsOf(spec)['sources']).map(fieldsOf);
+const listIntentionSources = ({ spec }: KubeObject): readonly Fields[] =>
+  listOf(fieldsOf(spec)['sources']).map(fieldsOf);
 
-/** What the canary calls knows it by its own name: agent/structs/config_entry_intentions.go (SourceIntention). */
-const asCaller = (cache: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] =>
-  listIn(cache, listRef(INTENTIONS, target.namespace)).flatMap((intentions) => {
-    const names = sourcesOf(intentions).map(({ name }) => name);
-    if (!names.includes(stable) || names.includes(canary)) return [];
+/**
+ * Reports intentions that have stable as a source but not the canary, which makes its calls under its own service name.
+ * See SourceIntention in Consul's agent/structs/config_entry_intentions.go.
+ */
+const checkCanaryInIntentionSources = (
+  cache: ObjectCache,
+  target: Target,
+  { stable, canary }: ConsulServiceNames,
+): readonly Finding[] =>
+  listIn(cache, listRef(SERVICE_INTENTIONS, target.namespace)).flatMap((intentions) => {
+    const sourceNames = listIntentionSources(intentions).map(({ name }) => name);
+    if (!sourceNames.includes(stable) || sourceNames.includes(canary)) return [];
     return [
       mismatch('consul-config-mismatch', target, {
-        kind: INTENTIONS.kind,
+        kind: SERVICE_INTENTIONS.kind,
         name: intentions.metadata.name,
         fact: `has a rule for calls from service ${stable}, but not for calls from the canary`,
         consequence: 'the canary could be denied calls that stable is allowed, or the reverse',
@@ -116,18 +147,22 @@ const asCaller = (cache: ObjectCache, target: Target, { stable, canary }: Servic
   });
 
 /**
- * The hash chooses among the pods of one service, after the weights have chosen the service: agent/xds/routes.go
- * (makeRouteActionForSplitter) does not tell Envoy to use it for both.
+ * Consul's hash-based load balancing picks a pod only after the weights have picked the service, so it does not pin a
+ * client to a version. See makeRouteActionForSplitter in agent/xds/routes.go.
  */
-const hashed = (cache: ObjectCache, target: Target, { stable }: Services): readonly Finding[] =>
-  listIn(cache, listRef(RESOLVER, target.namespace))
-    .filter(isEntryFor(stable))
+const checkConsulHashBalancing = (
+  cache: ObjectCache,
+  target: Target,
+  { stable }: ConsulServiceNames,
+): readonly Finding[] =>
+  listIn(cache, listRef(SERVICE_RESOLVER, target.namespace))
+    .filter(isConfigEntryForService(stable))
     .filter(({ spec }) =>
       ['ring_hash', 'maglev'].includes(textOf(fieldsOf(fieldsOf(spec)['loadBalancer'])['policy']) ?? ''),
     )
     .map(({ metadata: { name } }) =>
       mismatch('mesh-consistent-hash', target, {
-        kind: RESOLVER.kind,
+        kind: SERVICE_RESOLVER.kind,
         name,
         fact: 'pins each client to a pod by hash, but not to a version',
         consequence: "during the rollout, one client's requests go to both versions",
@@ -135,182 +170,221 @@ const hashed = (cache: ObjectCache, target: Target, { stable }: Services): reado
       }),
     );
 
-/** Settings of Consul that name stable's service. */
-const findConsul = (cache: ObjectCache, target: Target): readonly Finding[] => {
+/** Checks the Consul config entries that name stable's service. */
+const checkConsulConfigEntries = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const { router, service, canaryService } = target;
   if (router !== 'consul' || service === null || canaryService === null) return [];
   const services = { stable: service, canary: canaryService };
-  return [ofStableAlone, otherProtocol, asCaller, hashed].flatMap((find) => find(cache, target, services));
+  return [
+    checkStableOnlyConsulEntries,
+    checkConsulProtocolMismatch,
+    checkCanaryInIntentionSources,
+    checkConsulHashBalancing,
+  ].flatMap((check) => check(cache, target, services));
 };
 
-const kuma = (kind: string, plural: string): ResourceKind => ({ apiVersion: 'kuma.io/v1alpha1', kind, plural });
+const defineKumaKind = (kind: string, plural: string): ResourceKind => ({
+  apiVersion: 'kuma.io/v1alpha1',
+  kind,
+  plural,
+});
 
 /**
- * What holds for the connections to one destination, and not for a route: each backend gets that of its own MeshService.
- * https://github.com/kumahq/kuma at 348b652 (pkg/plugins/policies/NAME/plugin/v1alpha1/plugin.go, applyToRealResources)
+ * Kuma policies that apply per destination rather than per route, so each backend gets the policy of its own
+ * MeshService. See https://github.com/kumahq/kuma at 348b652 (pkg/plugins/policies/NAME/plugin/v1alpha1/plugin.go,
+ * applyToRealResources).
  */
-const OF_DESTINATIONS: readonly Policy[] = [
+const KUMA_DESTINATION_POLICIES: readonly Policy[] = [
   {
-    type: kuma('MeshCircuitBreaker', 'meshcircuitbreakers'),
+    type: defineKumaKind('MeshCircuitBreaker', 'meshcircuitbreakers'),
     consequence: 'clients would eject failing stable pods, but keep calling failing canary pods',
   },
   {
-    type: kuma('MeshHealthCheck', 'meshhealthchecks'),
+    type: defineKumaKind('MeshHealthCheck', 'meshhealthchecks'),
     consequence: 'clients would health-check only stable',
   },
   {
-    type: kuma('MeshLoadBalancingStrategy', 'meshloadbalancingstrategies'),
+    type: defineKumaKind('MeshLoadBalancingStrategy', 'meshloadbalancingstrategies'),
     consequence: 'clients would use different load balancing for the canary',
   },
-  { type: kuma('MeshTimeout', 'meshtimeouts'), consequence: 'connections to the canary would use different timeouts' },
+  {
+    type: defineKumaKind('MeshTimeout', 'meshtimeouts'),
+    consequence: 'connections to the canary would use different timeouts',
+  },
 ];
 
-/** What holds for the proxies of the pods that it selects. */
-const OF_PODS: readonly Policy[] = [
+/** Kuma policies that apply to the proxies of the pods that they select. */
+const KUMA_POD_POLICIES: readonly Policy[] = [
   {
-    type: kuma('MeshTrafficPermission', 'meshtrafficpermissions'),
+    type: defineKumaKind('MeshTrafficPermission', 'meshtrafficpermissions'),
     consequence: 'the canary would have different authorization rules than stable',
   },
   {
-    type: kuma('MeshRateLimit', 'meshratelimits'),
+    type: defineKumaKind('MeshRateLimit', 'meshratelimits'),
     consequence: 'the canary would have a different rate limit than stable',
   },
 ];
 
-const ALL = [...OF_DESTINATIONS, ...OF_PODS];
+const ALL_KUMA_POLICIES = [...KUMA_DESTINATION_POLICIES, ...KUMA_POD_POLICIES];
 
-/** Only with a Kuma route, so that other users do not need the permission. */
-const kumaReads = ({ router, namespace }: Target): readonly ListRef[] =>
-  router === 'kuma' ? ALL.map(({ type }) => listRef(type, namespace)) : [];
+/** Kuma policies are listed only for a Kuma route, so that other users do not need the RBAC permission. */
+const listKumaReads = ({ router, namespace }: Target): readonly ListRef[] =>
+  router === 'kuma' ? ALL_KUMA_POLICIES.map(({ type }) => listRef(type, namespace)) : [];
 
-const KUMA_PERMISSIONS = ALL.map(({ type }) => listing(type, 'detect Kuma policies that do not cover the canary'));
+const KUMA_PERMISSIONS = ALL_KUMA_POLICIES.map(({ type }) =>
+  listing(type, 'detect Kuma policies that do not cover the canary'),
+);
 
-/** By name, by the tag `checkout_shop_svc_80`, or by the label that Kuma gives its MeshService. */
-const names = (ref: Fields, service: string, namespace: string): boolean => {
+/**
+ * A Kuma `targetRef` can identify a MeshService by name, by a tag such as `checkout_shop_svc_80`, or by the
+ * `kuma.io/display-name` label.
+ */
+const referencesMeshService = (ref: Fields, service: string, namespace: string): boolean => {
   const name = textOf(ref['name']) ?? textOf(fieldsOf(ref['labels'])['kuma.io/display-name']) ?? '';
-  const isHere = ref['namespace'] === undefined || ref['namespace'] === namespace;
+  const isSameNamespace = ref['namespace'] === undefined || ref['namespace'] === namespace;
   return (
-    ref['kind'] === 'MeshService' && isHere && (name === service || name.startsWith(`${service}_${namespace}_svc_`))
+    ref['kind'] === 'MeshService' &&
+    isSameNamespace &&
+    (name === service || name.startsWith(`${service}_${namespace}_svc_`))
   );
 };
 
-const isFor =
+const targetsMeshService =
   (service: string, namespace: string) =>
   ({ spec }: KubeObject): boolean =>
-    listOf(fieldsOf(spec)['to']).some((to) => names(fieldsOf(fieldsOf(to)['targetRef']), service, namespace));
+    listOf(fieldsOf(spec)['to']).some((to) =>
+      referencesMeshService(fieldsOf(fieldsOf(to)['targetRef']), service, namespace),
+    );
 
-const warning = (target: Target, { type, consequence }: Policy, name: string, fact: string, advice: string): Finding =>
-  mismatch('kuma-policy-mismatch', target, { kind: type.kind, name, fact, consequence, advice });
+const buildKumaMismatchFinding = (
+  target: Target,
+  { type, consequence }: Policy,
+  name: string,
+  fact: string,
+  advice: string,
+): Finding => mismatch('kuma-policy-mismatch', target, { kind: type.kind, name, fact, consequence, advice });
 
-const ofDestinations = (cache: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
+const checkKumaDestinationPolicies = (cache: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
   const { service, canaryService, namespace } = target;
   const objects = listIn(cache, listRef(policy.type, namespace));
-  if (service === null || canaryService === null || objects.some(isFor(canaryService, namespace))) return [];
+  if (service === null || canaryService === null || objects.some(targetsMeshService(canaryService, namespace)))
+    return [];
   const fact = `applies to MeshService ${service} but not the canary's`;
   const advice = `Add an entry for MeshService ${canaryService} to \`to\`. It can be permanent.`;
   return objects
-    .filter(isFor(service, namespace))
-    .map(({ metadata }) => warning(target, policy, metadata.name, fact, advice));
+    .filter(targetsMeshService(service, namespace))
+    .map(({ metadata }) => buildKumaMismatchFinding(target, policy, metadata.name, fact, advice));
 };
 
-/** Kuma's own, which the pods of both versions have. */
-const isDerived = (key: string): boolean => /^(k8s\.)?kuma\.io\/(namespace|mesh|zone|env|origin)$/.test(key);
+/** True for a label that Kuma adds itself, which the pods of both versions have. */
+const isKumaBuiltInLabel = (key: string): boolean => /^(k8s\.)?kuma\.io\/(namespace|mesh|zone|env|origin)$/.test(key);
 
-/** Proxies have the labels of their pods. */
-const ofPods = (cache: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
-  const covered = coveredIn(cache, target);
+/** Reports Kuma policies that select only stable's proxies. A proxy has the labels of its pod. */
+const checkKumaPodPolicies = (cache: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
+  const coverageTargets = coveredIn(cache, target);
   const { service, namespace } = target;
-  if (covered === null || service === null) return [];
+  if (coverageTargets === null || service === null) return [];
   return listIn(cache, listRef(policy.type, namespace)).flatMap(({ metadata, spec }) => {
     const ref = fieldsOf(fieldsOf(spec)['targetRef']);
-    const wanted = Object.entries(texts(ref['labels'] ?? ref['tags'])).filter(([key]) => !isDerived(key));
-    const coverage = coverageOf((labels) => wanted.every(([key, value]) => labels[key] === value), covered.pods);
-    const isStables = wanted.length > 0 && coverage === 'stable';
-    if (!(isStables || names(ref, service, namespace))) return [];
+    const requiredLabels = Object.entries(texts(ref['labels'] ?? ref['tags'])).filter(
+      ([key]) => !isKumaBuiltInLabel(key),
+    );
+    const coverage = coverageOf(
+      (labels) => requiredLabels.every(([key, value]) => labels[key] === value),
+      coverageTargets.pods,
+    );
+    const selectsOnlyStable = requiredLabels.length > 0 && coverage === 'stable';
+    if (!(selectsOnlyStable || referencesMeshService(ref, service, namespace))) return [];
     const fact = `selects the pods of Deployment ${target.deployment} but not the canary's`;
-    return [warning(target, policy, metadata.name, fact, 'Select by labels that both versions have.')];
+    return [buildKumaMismatchFinding(target, policy, metadata.name, fact, 'Select by labels that both versions have.')];
   });
 };
 
-/** Settings of Kuma that name stable. */
-const findKuma = (cache: ObjectCache, target: Target): readonly Finding[] =>
+/** Checks for Kuma policies that apply to stable but not to the canary. */
+const checkKumaPolicies = (cache: ObjectCache, target: Target): readonly Finding[] =>
   target.router === 'kuma'
     ? [
-        ...OF_DESTINATIONS.flatMap((policy) => ofDestinations(cache, target, policy)),
-        ...OF_PODS.flatMap((policy) => ofPods(cache, target, policy)),
+        ...KUMA_DESTINATION_POLICIES.flatMap((policy) => checkKumaDestinationPolicies(cache, target, policy)),
+        ...KUMA_POD_POLICIES.flatMap((policy) => checkKumaPodPolicies(cache, target, policy)),
       ]
     : [];
 
-interface MeshPolicy extends Policy {
-  /** null: it selects no pods of its own: the whole namespace, or a Service. */
+interface MeshPolicyKind extends Policy {
+  /** Returns the policy's pod selector, or null if the policy applies to the whole namespace or to a Service. */
   readonly selector: (object: KubeObject) => LabelSelector | null;
 }
 
-const istio = (group: string, kind: string, plural: string): ResourceKind =>
+const defineIstioKind = (group: string, kind: string, plural: string): ResourceKind =>
   resource(`${group}.istio.io/v1`, kind, plural);
 
-/** Of Istio: labels alone. */
-const byLabels = (policy: KubeObject): LabelSelector | null => {
+/** Istio policies select pods by labels only, without match expressions. */
+const getIstioWorkloadSelector = (policy: KubeObject): LabelSelector | null => {
   const matchLabels = selectedLabels(policy);
   return matchLabels === null ? null : { matchLabels, matchExpressions: [] };
 };
 
-/** https://linkerd.io/2/reference/authorization-policy/#server */
-const serverSelector = (object: KubeObject): LabelSelector | null => {
+/** A Linkerd Server selects its pods with `podSelector`: https://linkerd.io/2/reference/authorization-policy/#server */
+const getLinkerdServerSelector = (object: KubeObject): LabelSelector | null => {
   const { podSelector } = fieldsOf(object['spec']);
   return isFields(podSelector) ? selectorOf(podSelector) : null;
 };
 
-const POLICIES: readonly MeshPolicy[] = [
+const MESH_POLICY_KINDS: readonly MeshPolicyKind[] = [
   {
-    type: istio('security', 'AuthorizationPolicy', 'authorizationpolicies'),
-    selector: byLabels,
+    type: defineIstioKind('security', 'AuthorizationPolicy', 'authorizationpolicies'),
+    selector: getIstioWorkloadSelector,
     consequence: 'the canary would have different authorization rules than stable',
   },
   {
-    type: istio('security', 'PeerAuthentication', 'peerauthentications'),
-    selector: byLabels,
+    type: defineIstioKind('security', 'PeerAuthentication', 'peerauthentications'),
+    selector: getIstioWorkloadSelector,
     consequence: 'the canary would have a different mTLS mode than stable, and could reject its clients',
   },
   {
-    type: istio('security', 'RequestAuthentication', 'requestauthentications'),
-    selector: byLabels,
+    type: defineIstioKind('security', 'RequestAuthentication', 'requestauthentications'),
+    selector: getIstioWorkloadSelector,
     consequence: 'the canary would not validate request tokens the way stable does',
   },
   {
-    type: istio('networking', 'Sidecar', 'sidecars'),
-    selector: byLabels,
+    type: defineIstioKind('networking', 'Sidecar', 'sidecars'),
+    selector: getIstioWorkloadSelector,
     consequence: "the canary's proxies would see different Services and ports than stable's",
   },
   {
-    type: { ...istio('networking', 'EnvoyFilter', 'envoyfilters'), apiVersion: 'networking.istio.io/v1alpha3' },
-    selector: byLabels,
+    type: {
+      ...defineIstioKind('networking', 'EnvoyFilter', 'envoyfilters'),
+      apiVersion: 'networking.istio.io/v1alpha3',
+    },
+    selector: getIstioWorkloadSelector,
     consequence: "the canary's proxies would be configured differently from stable's",
   },
   {
     type: { apiVersion: 'policy.linkerd.io/v1beta3', kind: 'Server', plural: 'servers' },
-    selector: serverSelector,
+    selector: getLinkerdServerSelector,
     consequence: 'the canary would have different authorization rules than stable',
   },
 ];
 
 const DESTINATION_RULE = COPIED.DestinationRule;
 
-const findSelected = (
+const checkMeshPolicyCoverage = (
   cache: ObjectCache,
   target: Target,
-  { type, selector, consequence }: MeshPolicy,
+  { type, selector, consequence }: MeshPolicyKind,
 ): readonly Finding[] => {
-  const covered = coveredIn(cache, target);
-  if (covered === null) return [];
+  const coverageTargets = coveredIn(cache, target);
+  if (coverageTargets === null) return [];
   const objects = listIn(cache, listRef(type, target.namespace));
-  const selecting = objects.map((object) => {
-    const labels = selector(object);
-    const coverage = labels === null ? 'neither' : coverageOf((one) => matches(labels, one), covered.pods);
+  const policyCoverage = objects.map((object) => {
+    const podSelector = selector(object);
+    const coverage =
+      podSelector === null
+        ? 'neither'
+        : coverageOf((podLabels) => matches(podSelector, podLabels), coverageTargets.pods);
     return { object, coverage } as const;
   });
   return [
-    ...alone('mesh-policy-mismatch', target, type.kind, selecting, consequence),
+    ...alone('mesh-policy-mismatch', target, type.kind, policyCoverage, consequence),
     ...onStableAlone(target, objects, type, consequence),
   ];
 };
@@ -318,14 +392,14 @@ const findSelected = (
 export const meshPolicies: ClusterRule = {
   name: 'mesh-policies',
   reads: ({ target }, cache) => [
-    ...[DESTINATION_RULE, ...POLICIES.map(({ type }) => type)].map((type) => listRef(type, target.namespace)),
+    ...[DESTINATION_RULE, ...MESH_POLICY_KINDS.map(({ type }) => type)].map((type) => listRef(type, target.namespace)),
     ...serviceProfileReads(cache, target),
     ...middlewareReads(target),
-    ...kumaReads(target),
-    ...consulReads(target),
+    ...listKumaReads(target),
+    ...listConsulReads(target),
   ],
   permissions: [
-    ...[DESTINATION_RULE, ...POLICIES.map(({ type }) => type)].map((type) =>
+    ...[DESTINATION_RULE, ...MESH_POLICY_KINDS.map(({ type }) => type)].map((type) =>
       listing(type, 'detect mesh policies that do not cover the canary'),
     ),
     listing(SERVICE_PROFILE, 'detect Linkerd ServiceProfiles that override the route'),
@@ -335,11 +409,11 @@ export const meshPolicies: ClusterRule = {
   ],
   find: ({ target }, cache) => [
     ...findDestinationRules(cache, target),
-    ...POLICIES.flatMap((policy) => findSelected(cache, target, policy)),
+    ...MESH_POLICY_KINDS.flatMap((policy) => checkMeshPolicyCoverage(cache, target, policy)),
     ...findServiceProfiles(cache, target),
     ...findUnappliedRoutes(cache, target),
     ...findMiddlewares(cache, target),
-    ...findKuma(cache, target),
-    ...findConsul(cache, target),
+    ...checkKumaPolicies(cache, target),
+    ...checkConsulConfigEntries(cache, target),
   ],
 };

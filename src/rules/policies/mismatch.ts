@@ -1,4 +1,4 @@
-// Helpers for findings about a policy that covers one version only.
+// Builds findings about policies that cover only one of the two versions.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { type Finding, finding } from '../../findings/finding.ts';
@@ -20,61 +20,67 @@ import { serviceRef } from '../../workloads/deployment/canary/arms.ts';
 import { type Covered, copyRef, isCounterpart } from '../../workloads/deployment/canary/copied-policies.ts';
 import { type Coverage, podLabels } from '../../workloads/deployment/canary/coverage.ts';
 
-/** What policies can select by; null while there is no stable. */
+/**
+ * Returns the pod labels, Service labels and hosts by which a policy can select each version. Returns null if stable
+ * does not exist.
+ */
 export const coveredIn = (cache: ObjectCache, target: Target): Covered | null => {
   const pods = podLabels(cache, target);
   const { service, canaryService, namespace } = target;
   const hosts = service === null || canaryService === null ? null : { stable: service, canary: canaryService };
-  const stable = service === null ? null : objectIn(cache, serviceRef(target, service));
+  const stableService = service === null ? null : objectIn(cache, serviceRef(target, service));
   if (pods === null) return null;
-  if (stable === null || canaryService === null) return { namespace, pods, services: null, hosts };
-  const existing = kindOf(target).canary !== 'borrowed' ? null : objectIn(cache, serviceRef(target, canaryService));
-  const canary = existing?.metadata.labels ?? copiedLabels(stable);
-  return { namespace, pods, services: { stable: stable.metadata.labels ?? {}, canary }, hosts };
+  if (stableService === null || canaryService === null) return { namespace, pods, services: null, hosts };
+  const existingCanaryService =
+    kindOf(target).canary !== 'borrowed' ? null : objectIn(cache, serviceRef(target, canaryService));
+  const canaryLabels = existingCanaryService?.metadata.labels ?? copiedLabels(stableService);
+  return { namespace, pods, services: { stable: stableService.metadata.labels ?? {}, canary: canaryLabels }, hosts };
 };
 
-export const isCopied = (kind: string): boolean => COPIED_KINDS.some((copied) => copied === kind);
+export const isCopied = (kind: string): boolean => COPIED_KINDS.some((copiedKind) => copiedKind === kind);
 
 export const isMade = (target: Target, ref: ObjectRef): boolean =>
   target.companions.some((companion) => refKey(companion.ref) === refKey(ref));
 
-/** Whether the canary gets a copy of this object. */
-export const hasCopy = (target: Target, of: KubeObject): boolean => {
-  const copied = copiedKindOf(of);
-  return copied !== null && isMade(target, copyRef(copied, of, { namespace: target.namespace, hosts: null }));
+/** True if the rollout creates a copy of this policy for the canary. */
+export const hasCopy = (target: Target, policy: KubeObject): boolean => {
+  const copiedKind = copiedKindOf(policy);
+  return (
+    copiedKind !== null && isMade(target, copyRef(copiedKind, policy, { namespace: target.namespace, hosts: null }))
+  );
 };
 
-const labelText = ({ relabel }: Target): string => {
-  const changed = Object.entries(relabel).map(([key, value]) => `${key}=${value}`);
-  return changed.length === 0 ? '' : ` (the canary's pods have ${changed.join(', ')})`;
+const describeCanaryLabels = ({ relabel }: Target): string => {
+  const changedLabels = Object.entries(relabel).map(([key, value]) => `${key}=${value}`);
+  return changedLabels.length === 0 ? '' : ` (the canary's pods have ${changedLabels.join(', ')})`;
 };
 
 export interface Mismatch {
   readonly kind: ResourceKind['kind'];
   readonly name: string;
-  /** What it does to stable and not to the canary, as in `selects stable's pods`. */
+  /** How the policy treats the versions differently, such as "selects stable's pods". */
   readonly fact: string;
-  /** What would come of it, as in `the canary could not reach what stable may reach`. */
+  /** The effect of the mismatch, such as "ingress to the canary would be unrestricted". */
   readonly consequence: string;
   readonly advice: string;
 }
 
-/** An error can be allowed by the object's kind and name. */
+/** Builds the finding for a policy mismatch. If it is an error, the user can allow it with `KIND/NAME`. */
 export const mismatch = (
   rule: RuleId,
   target: Target,
   { kind, name, fact, consequence, advice }: Mismatch,
 ): Finding => {
   const where = `${kind} ${target.namespace}/${name}`;
-  const found = finding(rule, where, `${where} ${fact}: ${consequence}.`, advice);
-  return found.severity === 'error' ? { ...found, allow: `${kind}/${name}` } : found;
+  const mismatchFinding = finding(rule, where, `${where} ${fact}: ${consequence}.`, advice);
+  return mismatchFinding.severity === 'error' ? { ...mismatchFinding, allow: `${kind}/${name}` } : mismatchFinding;
 };
 
-/** With the permissions, the policy would have been copied by default. */
+/** The advice names RBAC, because the policy is copied by default if the permissions are granted. */
 export const copyAdvice = (kind: string): string =>
   `Missing RBAC permissions to copy it for the canary. Grant get, list, create, patch and delete on ${kind} objects.`;
 
-/** A policy that selects the pods of one version only. */
+/** Builds the finding for a policy that selects the pods of only one version. */
 export const oneSided = (
   rule: RuleId,
   target: Target,
@@ -89,17 +95,19 @@ export const oneSided = (
         name,
         fact: `selects the pods of Deployment ${target.deployment} but not the canary's`,
         consequence,
-        advice: isCopied(kind) ? copyAdvice(kind) : `Select by labels that both versions have${labelText(target)}.`,
+        advice: isCopied(kind)
+          ? copyAdvice(kind)
+          : `Select by labels that both versions have${describeCanaryLabels(target)}.`,
       })
     : mismatch(rule, target, {
         kind,
         name,
         fact: `selects the canary's pods but not those of Deployment ${target.deployment}`,
         consequence: 'the two versions would run under different policies',
-        advice: `Change its selector to match both versions or neither${labelText(target)}.`,
+        advice: `Change its selector to match both versions or neither${describeCanaryLabels(target)}.`,
       });
 
-/** Policies for one version, unless the other has its own or gets a copy. */
+/** Reports policies that cover only one version, unless the other version has an equivalent policy or gets a copy. */
 export const alone = (
   rule: RuleId,
   target: Target,
@@ -107,13 +115,13 @@ export const alone = (
   policies: readonly { readonly object: KubeObject; readonly coverage: Coverage }[],
   consequence: string,
 ): readonly Finding[] => {
-  const oneArmed = policies.flatMap(({ object, coverage }) =>
+  const singleVersionPolicies = policies.flatMap(({ object, coverage }) =>
     coverage === 'stable' || coverage === 'canary' ? [{ object, coverage }] : [],
   );
-  const isEven = (one: KubeObject, of: Coverage): boolean =>
-    oneArmed.some(({ object, coverage }) => coverage !== of && isCounterpart(one, object));
-  return oneArmed
-    .filter(({ object, coverage }) => !isEven(object, coverage) && !hasCopy(target, object))
+  const hasCounterpart = (policy: KubeObject, version: Coverage): boolean =>
+    singleVersionPolicies.some(({ object, coverage }) => coverage !== version && isCounterpart(policy, object));
+  return singleVersionPolicies
+    .filter(({ object, coverage }) => !hasCounterpart(object, coverage) && !hasCopy(target, object))
     .map(({ object, coverage }) => oneSided(rule, target, kind, object.metadata.name, coverage, consequence));
 };
 
@@ -123,7 +131,7 @@ export const resource = (apiVersion: string, kind: string, plural: string): Reso
   plural,
 });
 
-/** A kind of policy, and what comes of one that covers stable alone. */
+/** A policy kind, and the consequence if such a policy covers only stable. */
 export interface Policy {
   readonly type: ResourceKind;
   readonly consequence: string;

@@ -9,163 +9,174 @@ import { ciliumCoverage } from '../../workloads/deployment/canary/network-polici
 import { alone, coveredIn, listing, oneSided } from './mismatch.ts';
 
 type Labels = Readonly<Record<string, string>>;
-type Test = (labels: Labels) => boolean;
-type Read<Value> = { readonly value: Value; readonly rest: string } | null;
+type LabelPredicate = (labels: Labels) => boolean;
+type ParseResult<Value> = { readonly value: Value; readonly rest: string } | null;
 
-const LONGEST = 10_000;
-const DEEPEST = 50;
+const MAX_SELECTOR_LENGTH = 10_000;
+const MAX_SELECTOR_DEPTH = 50;
 
-const take = (text: string, pattern: RegExp): Read<string> => {
-  const found = pattern.exec(text);
-  return found === null ? null : { value: found[1] ?? found[0], rest: text.slice(found[0].length).trimStart() };
+const consumeToken = (text: string, pattern: RegExp): ParseResult<string> => {
+  const match = pattern.exec(text);
+  return match === null ? null : { value: match[1] ?? match[0], rest: text.slice(match[0].length).trimStart() };
 };
 
-const literal = (text: string): Read<string> => take(text, /^"([^"]*)"/) ?? take(text, /^'([^']*)'/);
+const parseStringLiteral = (text: string): ParseResult<string> =>
+  consumeToken(text, /^"([^"]*)"/) ?? consumeToken(text, /^'([^']*)'/);
 
-const literals = (text: string): Read<readonly string[]> => {
+const parseStringSet = (text: string): ParseResult<readonly string[]> => {
   const [, inside, rest] = /^\{([^}]*)\}\s*([\s\S]*)$/.exec(text) ?? [];
   if (inside === undefined || rest === undefined) return null;
   const values = [...inside.matchAll(/"([^"]*)"|'([^']*)'/g)].map(([, double, single]) => double ?? single ?? '');
   return { value: values, rest };
 };
 
-const OPERATORS: readonly (readonly [RegExp, (actual: string | undefined, wanted: string) => boolean])[] = [
-  [/^==/, (actual, wanted) => actual === wanted],
-  [/^!=/, (actual, wanted) => actual !== wanted],
-  [/^contains\b/, (actual, wanted) => actual?.includes(wanted) === true],
-  [/^starts with\b/, (actual, wanted) => actual?.startsWith(wanted) === true],
-  [/^ends with\b/, (actual, wanted) => actual?.endsWith(wanted) === true],
-];
+const COMPARISON_OPERATORS: readonly (readonly [RegExp, (actual: string | undefined, expected: string) => boolean])[] =
+  [
+    [/^==/, (actual, expected) => actual === expected],
+    [/^!=/, (actual, expected) => actual !== expected],
+    [/^contains\b/, (actual, expected) => actual?.includes(expected) === true],
+    [/^starts with\b/, (actual, expected) => actual?.startsWith(expected) === true],
+    [/^ends with\b/, (actual, expected) => actual?.endsWith(expected) === true],
+  ];
 
-const comparison = (key: string, text: string): Read<Test> => {
-  const negated = take(text, /^not in\b/);
-  const list = negated ?? take(text, /^in\b/);
-  if (list !== null) {
-    const read = literals(list.rest);
-    if (read === null) return null;
-    const isIn: Test = (labels) => labels[key] !== undefined && read.value.includes(labels[key]);
-    return { value: negated === null ? isIn : (labels) => !isIn(labels), rest: read.rest };
+const parseLabelComparison = (key: string, text: string): ParseResult<LabelPredicate> => {
+  const notInToken = consumeToken(text, /^not in\b/);
+  const inToken = notInToken ?? consumeToken(text, /^in\b/);
+  if (inToken !== null) {
+    const valueSet = parseStringSet(inToken.rest);
+    if (valueSet === null) return null;
+    const isInSet: LabelPredicate = (labels) => labels[key] !== undefined && valueSet.value.includes(labels[key]);
+    return { value: notInToken === null ? isInSet : (labels) => !isInSet(labels), rest: valueSet.rest };
   }
-  for (const [pattern, holds] of OPERATORS) {
-    const operator = take(text, pattern);
-    const wanted = operator === null ? null : literal(operator.rest);
-    if (wanted !== null) return { value: (labels) => holds(labels[key], wanted.value), rest: wanted.rest };
+  for (const [pattern, compare] of COMPARISON_OPERATORS) {
+    const operator = consumeToken(text, pattern);
+    const operand = operator === null ? null : parseStringLiteral(operator.rest);
+    if (operand !== null) return { value: (labels) => compare(labels[key], operand.value), rest: operand.rest };
   }
   return null;
 };
 
-const term = (text: string, depth: number): Read<Test> => {
-  if (depth > DEEPEST) return null;
-  const not = take(text, /^!/);
-  if (not !== null) {
-    const inner = term(not.rest, depth + 1);
+const parseSelectorTerm = (text: string, depth: number): ParseResult<LabelPredicate> => {
+  if (depth > MAX_SELECTOR_DEPTH) return null;
+  const negation = consumeToken(text, /^!/);
+  if (negation !== null) {
+    const inner = parseSelectorTerm(negation.rest, depth + 1);
     return inner === null ? null : { value: (labels) => !inner.value(labels), rest: inner.rest };
   }
-  const open = take(text, /^\(/);
-  if (open !== null) {
-    const inner = either(open.rest, depth + 1);
-    const close = inner === null ? null : take(inner.rest, /^\)/);
-    return inner === null || close === null ? null : { value: inner.value, rest: close.rest };
+  const openParen = consumeToken(text, /^\(/);
+  if (openParen !== null) {
+    const inner = parseOrExpression(openParen.rest, depth + 1);
+    const closeParen = inner === null ? null : consumeToken(inner.rest, /^\)/);
+    return inner === null || closeParen === null ? null : { value: inner.value, rest: closeParen.rest };
   }
-  const all = take(text, /^(?:all|global)\(\s*\)/);
-  if (all !== null) return { value: () => true, rest: all.rest };
-  const has = take(text, /^has\(\s*([\w./-]+)\s*\)/);
-  if (has !== null) return { value: (labels) => labels[has.value] !== undefined, rest: has.rest };
-  const key = take(text, /^[\w./-]+/);
-  return key === null ? null : comparison(key.value, key.rest);
+  const allCall = consumeToken(text, /^(?:all|global)\(\s*\)/);
+  if (allCall !== null) return { value: () => true, rest: allCall.rest };
+  const hasCall = consumeToken(text, /^has\(\s*([\w./-]+)\s*\)/);
+  if (hasCall !== null) return { value: (labels) => labels[hasCall.value] !== undefined, rest: hasCall.rest };
+  const key = consumeToken(text, /^[\w./-]+/);
+  return key === null ? null : parseLabelComparison(key.value, key.rest);
 };
 
-const joined = (
-  part: (text: string, depth: number) => Read<Test>,
+const createBinaryOperatorParser = (
+  parseOperand: (text: string, depth: number) => ParseResult<LabelPredicate>,
   operator: RegExp,
-  join: (tests: readonly Test[]) => Test,
+  join: (tests: readonly LabelPredicate[]) => LabelPredicate,
 ) => {
-  return (text: string, depth: number): Read<Test> => {
-    const first = part(text, depth);
+  return (text: string, depth: number): ParseResult<LabelPredicate> => {
+    const first = parseOperand(text, depth);
     if (first === null) return null;
     const tests = [first.value];
     let { rest } = first;
-    for (let next = take(rest, operator); next !== null; next = take(rest, operator)) {
-      const following = part(next.rest, depth);
-      if (following === null) return null;
-      tests.push(following.value);
-      rest = following.rest;
+    for (let next = consumeToken(rest, operator); next !== null; next = consumeToken(rest, operator)) {
+      const nextOperand = parseOperand(next.rest, depth);
+      if (nextOperand === null) return null;
+      tests.push(nextOperand.value);
+      rest = nextOperand.rest;
     }
     return { value: join(tests), rest };
   };
 };
 
-const both = joined(term, /^&&/, (tests) => (labels) => tests.every((test) => test(labels)));
-const either: (text: string, depth: number) => Read<Test> = joined(
-  both,
+const parseAndExpression = createBinaryOperatorParser(
+  parseSelectorTerm,
+  /^&&/,
+  (tests) => (labels) => tests.every((test) => test(labels)),
+);
+const parseOrExpression: (text: string, depth: number) => ParseResult<LabelPredicate> = createBinaryOperatorParser(
+  parseAndExpression,
   /^\|\|/,
   (tests) => (labels) => tests.some((test) => test(labels)),
 );
 
 /**
- * A selector of Calico's own language, as a test of labels; null when it is not understood. An empty one is `all()`.
+ * Parses a Calico selector into a predicate on labels. Returns null if it cannot be parsed. An empty selector means
+ * `all()`.
  * https://docs.tigera.io/calico/latest/reference/resources/networkpolicy#selectors
  */
-export const calicoSelector = (text: string): Test | null => {
+export const calicoSelector = (text: string): LabelPredicate | null => {
   if (text.trim() === '') return () => true;
-  const read = text.length > LONGEST ? null : either(text.trim(), 0);
-  return read?.rest === '' ? read.value : null;
+  const parsed = text.length > MAX_SELECTOR_LENGTH ? null : parseOrExpression(text.trim(), 0);
+  return parsed?.rest === '' ? parsed.value : null;
 };
 
-const CONSEQUENCE = 'the canary would have different network access than stable';
+const NETWORK_ACCESS_CONSEQUENCE = 'the canary would have different network access than stable';
 
-const CALICO: readonly ResourceKind[] = [
+const CALICO_POLICY_KINDS: readonly ResourceKind[] = [
   { apiVersion: 'projectcalico.org/v3', kind: 'NetworkPolicy', plural: 'networkpolicies' },
   { apiVersion: 'crd.projectcalico.org/v1', kind: 'NetworkPolicy', plural: 'networkpolicies' },
 ];
-/** As `allow` names it: Kubernetes has a kind of the same name. */
-const CALICO_NAME = 'CalicoNetworkPolicy';
+/**
+ * The name of Calico's policy kind in `allow` and in findings, because Kubernetes also has a kind named NetworkPolicy.
+ */
+const CALICO_POLICY_NAME = 'CalicoNetworkPolicy';
 
-const findCilium = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const covered = coveredIn(cache, target);
-  if (covered === null) return [];
+const checkCiliumPolicies = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const coverageTargets = coveredIn(cache, target);
+  if (coverageTargets === null) return [];
   return alone(
     'network-policy-mismatch',
     target,
     COPIED.CiliumNetworkPolicy.kind,
     listIn(cache, listRef(COPIED.CiliumNetworkPolicy, target.namespace)).map((object) => ({
       object,
-      coverage: ciliumCoverage(object, covered.pods),
+      coverage: ciliumCoverage(object, coverageTargets.pods),
     })),
-    CONSEQUENCE,
+    NETWORK_ACCESS_CONSEQUENCE,
   );
 };
 
-const notUnderstood = (target: Target, name: string): Finding =>
+const buildUnparsedSelectorFinding = (target: Target, name: string): Finding =>
   finding(
     'calico-selector-unknown',
-    `${CALICO_NAME} ${target.namespace}/${name}`,
+    `${CALICO_POLICY_NAME} ${target.namespace}/${name}`,
     `Could not parse the selector of Calico NetworkPolicy ${target.namespace}/${name}, so it is unknown whether the policy covers the canary.`,
   );
 
-const findCalico = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const covered = coveredIn(cache, target);
-  if (covered === null) return [];
-  const all = CALICO.flatMap((type) => listIn(cache, listRef(type, target.namespace)));
-  const policies = [...new Map(all.map((policy) => [policy.metadata.name, policy])).values()];
+const checkCalicoPolicies = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const coverageTargets = coveredIn(cache, target);
+  if (coverageTargets === null) return [];
+  const listedPolicies = CALICO_POLICY_KINDS.flatMap((type) => listIn(cache, listRef(type, target.namespace)));
+  const policies = [...new Map(listedPolicies.map((policy) => [policy.metadata.name, policy])).values()];
   return policies.flatMap((policy) => {
     const { name } = policy.metadata;
     const test = calicoSelector(textOf(fieldsOf(policy['spec'])['selector']) ?? '');
-    if (test === null) return [notUnderstood(target, name)];
-    // Both arms are in one namespace, which Calico lets selectors ask for as a label.
-    const here = { 'projectcalico.org/namespace': target.namespace, 'projectcalico.org/orchestrator': 'k8s' };
-    const coverage = coverageOf((labels) => test({ ...labels, ...here }), covered.pods);
+    if (test === null) return [buildUnparsedSelectorFinding(target, name)];
+    // Calico adds these labels to every pod, and selectors can match them. They are the same for both versions.
+    const implicitLabels = { 'projectcalico.org/namespace': target.namespace, 'projectcalico.org/orchestrator': 'k8s' };
+    const coverage = coverageOf((labels) => test({ ...labels, ...implicitLabels }), coverageTargets.pods);
     return coverage === 'stable' || coverage === 'canary'
-      ? [oneSided('network-policy-mismatch', target, CALICO_NAME, name, coverage, CONSEQUENCE)]
+      ? [oneSided('network-policy-mismatch', target, CALICO_POLICY_NAME, name, coverage, NETWORK_ACCESS_CONSEQUENCE)]
       : [];
   });
 };
 
-const KINDS = [COPIED.CiliumNetworkPolicy, ...CALICO];
+const NETWORK_PLUGIN_KINDS = [COPIED.CiliumNetworkPolicy, ...CALICO_POLICY_KINDS];
 
 export const networkPlugins: ClusterRule = {
   name: 'network-plugins',
-  reads: ({ target }) => KINDS.map((type) => listRef(type, target.namespace)),
-  permissions: KINDS.map((type) => listing(type, 'detect Cilium and Calico policies that do not cover the canary')),
-  find: ({ target }, cache) => [...findCilium(cache, target), ...findCalico(cache, target)],
+  reads: ({ target }) => NETWORK_PLUGIN_KINDS.map((type) => listRef(type, target.namespace)),
+  permissions: NETWORK_PLUGIN_KINDS.map((type) =>
+    listing(type, 'detect Cilium and Calico policies that do not cover the canary'),
+  ),
+  find: ({ target }, cache) => [...checkCiliumPolicies(cache, target), ...checkCalicoPolicies(cache, target)],
 };

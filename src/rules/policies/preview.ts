@@ -28,31 +28,40 @@ import { networkPlugins } from './network-plugins.ts';
 import { gatewayPolicies } from './services.ts';
 
 /** Policy kinds that can add authentication to a Gateway API route, in any served version. */
-const OF_ROUTES: readonly ResourceKind[] = [
-  // https://gateway.envoyproxy.io/v1.9/concepts/gateway_api_extensions/security-policy/: by `targetRefs` or `targetSelectors`
+const ROUTE_AUTH_POLICY_KINDS: readonly ResourceKind[] = [
+  // Envoy Gateway attaches these policies by `targetRefs` or `targetSelectors`:
+  // https://gateway.envoyproxy.io/v1.9/concepts/gateway_api_extensions/security-policy/
   resource('gateway.envoyproxy.io/v1alpha1', 'SecurityPolicy', 'securitypolicies'),
   resource('gateway.envoyproxy.io/v1alpha1', 'EnvoyExtensionPolicy', 'envoyextensionpolicies'),
-  // https://github.com/kuadrant/kuadrant-operator/blob/main/doc/auth.md: by `targetRef`
+  // Kuadrant attaches its AuthPolicy by `targetRef`:
+  // https://github.com/kuadrant/kuadrant-operator/blob/main/doc/auth.md
   resource('kuadrant.io/v1', 'AuthPolicy', 'authpolicies'),
   resource('gateway.kgateway.dev/v1alpha1', 'TrafficPolicy', 'trafficpolicies'),
   resource('application-networking.k8s.aws/v1alpha1', 'IAMAuthPolicy', 'iamauthpolicies'),
 ];
 
-const UNREAD = 'unread-policies';
+const UNREAD_POLICIES_ALLOWANCE = 'unread-policies';
 
-/** Each route with the one that is made beside it. */
-const pairsOf = ({ preview, router, routes, made = [] }: Target): readonly (readonly [ObjectRef, ObjectRef])[] =>
+/** Pairs each Gateway API route with the preview route that the rollout creates for it. */
+const pairRoutesWithPreviewRoutes = ({
+  preview,
+  router,
+  routes,
+  made = [],
+}: Target): readonly (readonly [ObjectRef, ObjectRef])[] =>
   preview === undefined || router !== 'gateway-api'
     ? []
     : routes
-        .filter(({ kind }) => made.some((one) => one.kind === kind))
+        .filter(({ kind }) => made.some((createdRef) => createdRef.kind === kind))
         .flatMap((route, index) => (made[index] === undefined ? [] : [[route, made[index]] as const]));
 
-const listsOf = ({ target }: Situation): readonly ListRef[] =>
-  pairsOf(target).length === 0 ? [] : OF_ROUTES.map((one) => listRef(one, target.namespace));
+const listAuthPolicyReads = ({ target }: Situation): readonly ListRef[] =>
+  pairRoutesWithPreviewRoutes(target).length === 0
+    ? []
+    : ROUTE_AUTH_POLICY_KINDS.map((type) => listRef(type, target.namespace));
 
-/** The rules of a route that a policy is for, by name; '' stands for all. */
-const sectionsOf = (
+/** Lists the names of the route rules that a policy targets. An empty name means the whole route. */
+const listTargetedRouteSections = (
   spec: Fields,
   { kind, name }: ObjectRef,
   labels: Readonly<Record<string, string>>,
@@ -60,70 +69,80 @@ const sectionsOf = (
   [
     ...[fieldsOf(spec['targetRef']), ...items(spec['targetRefs'])].filter((ref) => ref['name'] === name),
     ...items(spec['targetSelectors']).filter((selector) => matches(selectorOf(selector), labels)),
-  ].flatMap((one) => (one['kind'] === kind ? [one['sectionName'] ?? ''] : []));
+  ].flatMap((policyTarget) => (policyTarget['kind'] === kind ? [policyTarget['sectionName'] ?? ''] : []));
 
-const onRouteAlone = (target: Target, cache: ObjectCache, kind: string, policy: KubeObject): readonly Finding[] =>
-  pairsOf(target).flatMap(([route, copy]) => {
+const checkPolicyCoversPreviewRoute = (
+  target: Target,
+  cache: ObjectCache,
+  kind: string,
+  policy: KubeObject,
+): readonly Finding[] =>
+  pairRoutesWithPreviewRoutes(target).flatMap(([route, previewRoute]) => {
     const [object, spec] = [objectIn(cache, route), fieldsOf(policy['spec'])];
     if (object === null) return [];
-    const ofCopy = sectionsOf(spec, copy, copiedLabels(object));
-    const ofRoute = sectionsOf(spec, route, object.metadata.labels ?? {});
-    if (ofCopy.includes('') || ofRoute.every((section) => ofCopy.includes(section))) return [];
+    const previewSections = listTargetedRouteSections(spec, previewRoute, copiedLabels(object));
+    const routeSections = listTargetedRouteSections(spec, route, object.metadata.labels ?? {});
+    if (previewSections.includes('') || routeSections.every((section) => previewSections.includes(section))) return [];
     return mismatch('preview-route-policy', target, {
       kind,
       name: policy.metadata.name,
-      fact: `is attached to ${route.kind} ${route.name}, but not to ${copy.name}, which the rollout creates`,
+      fact: `is attached to ${route.kind} ${route.name}, but not to ${previewRoute.name}, which the rollout creates`,
       consequence: `requests with the ${target.preview?.cohort.kind} would bypass it`,
-      advice: `Attach it to ${copy.kind} ${copy.name} too. It can reference the route before the route exists.`,
+      advice: `Attach it to ${previewRoute.kind} ${previewRoute.name} too. It can reference the route before the route exists.`,
     });
   });
 
-const unread = (ref: ListRef): Finding =>
+const buildUnlistedPoliciesFinding = (ref: ListRef): Finding =>
   finding(
     'preview-policies-unlisted',
     ref.kind,
     `Cannot list ${ref.plural}.${groupOf(ref)}. An authentication policy attached to your route would not apply to the route that the rollout creates.`,
     'Grant `list` on this resource.',
-    { allow: UNREAD },
+    { allow: UNREAD_POLICIES_ALLOWANCE },
   );
 
-const mismatches = (situation: Situation, cache: ObjectCache): readonly Finding[] =>
+const findPolicyMismatchErrors = (context: Situation, cache: ObjectCache): readonly Finding[] =>
   [networkPolicies, networkPlugins, meshPolicies, gatewayPolicies]
-    .flatMap((check) => check.find(situation, cache))
+    .flatMap((check) => check.find(context, cache))
     .filter(({ severity, code }) => severity === 'error' && code === 'policy-mismatch');
 
-/** What the canary's checks would find if the preview's pod were the canary, and do not find anyway. */
-const missingThePod = (situation: Situation, cache: ObjectCache): readonly Finding[] => {
-  const { target } = situation;
-  const own = target.preview?.own ?? null;
-  if (own === null) return [];
-  // A NetworkPolicy's copy is for both.
+/**
+ * Reruns the policy checks as if the preview pod were the canary, and returns the errors that were not already
+ * reported.
+ */
+const checkPoliciesCoverPreviewPod = (context: Situation, cache: ObjectCache): readonly Finding[] => {
+  const { target } = context;
+  const previewBackend = target.preview?.own ?? null;
+  if (previewBackend === null) return [];
+  // The copy of a NetworkPolicy covers both the canary and the preview pod.
   const companions = target.companions.filter(
     ({ ref }) => ref.kind === 'NetworkPolicy' || isMade(target, previewCopyRef(ref)),
   );
-  const known = mismatches(situation, cache).map(({ where }) => where);
-  const labels = Object.entries(own.relabel).map(([key, value]) => `${key}=${value}`);
-  return mismatches({ ...situation, target: { ...asCanary(target, own), companions } }, cache)
-    .filter(({ where }) => !known.includes(where))
-    .map((one) => ({
-      ...one,
+  const reportedLocations = findPolicyMismatchErrors(context, cache).map(({ where }) => where);
+  const labels = Object.entries(previewBackend.relabel).map(([key, value]) => `${key}=${value}`);
+  return findPolicyMismatchErrors({ ...context, target: { ...asCanary(target, previewBackend), companions } }, cache)
+    .filter(({ where }) => !reportedLocations.includes(where))
+    .map((mismatchFinding) => ({
+      ...mismatchFinding,
       rule: 'preview-pod-policy',
-      message: `${one.where} applies to stable but not to the \`preview\` pod, so preview requests would bypass it.`,
-      advice: `Extend it to Service ${own.service} and the pod with ${labels.join(', ')}, or remove \`preview\`.`,
+      message: `${mismatchFinding.where} applies to stable but not to the \`preview\` pod, so preview requests would bypass it.`,
+      advice: `Extend it to Service ${previewBackend.service} and the pod with ${labels.join(', ')}, or remove \`preview\`.`,
     }));
 };
 
 export const previewPolicies: ClusterRule = {
   name: 'preview-policies',
   reads: () => [],
-  optional: listsOf,
-  permissions: OF_ROUTES.map((one) => listing(one, 'detect authentication policies that do not cover a preview')),
-  find: (situation, cache) => [
-    ...listsOf(situation).flatMap((ref) =>
+  optional: listAuthPolicyReads,
+  permissions: ROUTE_AUTH_POLICY_KINDS.map((type) =>
+    listing(type, 'detect authentication policies that do not cover a preview'),
+  ),
+  find: (context, cache) => [
+    ...listAuthPolicyReads(context).flatMap((ref) =>
       cache.lists.has(refKey(ref))
-        ? listIn(cache, ref).flatMap((policy) => onRouteAlone(situation.target, cache, ref.kind, policy))
-        : [unread(ref)],
+        ? listIn(cache, ref).flatMap((policy) => checkPolicyCoversPreviewRoute(context.target, cache, ref.kind, policy))
+        : [buildUnlistedPoliciesFinding(ref)],
     ),
-    ...missingThePod(situation, cache),
+    ...checkPoliciesCoverPreviewPod(context, cache),
   ],
 };

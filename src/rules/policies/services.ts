@@ -1,4 +1,4 @@
-// Gateway policies that are attached to stable's Service only.
+// Detects gateway policies and backend settings that apply only to stable's Service.
 import type { Finding } from '../../findings/finding.ts';
 import { COPIED, copiedKindOf } from '../../kube/objects/copied-kinds.ts';
 import {
@@ -24,25 +24,29 @@ import { items, selectorOf } from '../../workloads/deployment/read/shape.ts';
 import { copyAdvice, hasCopy, listing, mismatch, type Policy, resource } from './mismatch.ts';
 
 /**
- * Envoy Gateway makes one cluster of all backends of a rule, with their weights as those of localities, and from 1.5.0 on
- * Maglev does not read these: requests are shared out by pods. A backend with filters gets a cluster of its own, and its weight.
- * https://github.com/envoyproxy/gateway at v1.9.0: internal/xds/translator/cluster.go (buildXdsCluster, ConsistentHash),
- * internal/ir/xds.go (NeedsClusterPerSetting); https://github.com/envoyproxy/gateway/issues/9775
+ * Envoy Gateway puts all backends of a rule into one Envoy cluster, with their weights as locality weights. From 1.5.0,
+ * Maglev hashing ignores those weights, so traffic is split by pod count. A backend with filters gets its own cluster
+ * and keeps its weight.
+ * See https://github.com/envoyproxy/gateway at v1.9.0: internal/xds/translator/cluster.go (buildXdsCluster,
+ * ConsistentHash), internal/ir/xds.go (NeedsClusterPerSetting); https://github.com/envoyproxy/gateway/issues/9775
  */
-const KIND = 'BackendTrafficPolicy';
-const GATEWAY_API = 'gateway.networking.k8s.io';
+const BACKEND_TRAFFIC_POLICY_KIND = 'BackendTrafficPolicy';
+const GATEWAY_API_GROUP = 'gateway.networking.k8s.io';
 
-const isHashed = ({ spec }: KubeObject): boolean => {
+const usesConsistentHash = ({ spec }: KubeObject): boolean => {
   const { type, zoneAware } = fieldsOf(fieldsOf(spec)['loadBalancer']);
   return type === 'ConsistentHash' && listOf(fieldsOf(zoneAware)['weightedZones']).length === 0;
 };
 
-/** Policies for an object of their own namespace, or for one part of it: a listener, a rule. */
-const policiesFor = (
+/**
+ * Selects the policies that target an object in their own namespace, or one section of it, such as a listener or a
+ * rule.
+ */
+const selectPoliciesByTargetRef = (
   policies: readonly KubeObject[],
   kind: string,
   name: unknown,
-  isPart: (sectionName: unknown) => boolean,
+  matchesSection: (sectionName: unknown) => boolean,
 ): readonly KubeObject[] =>
   policies.filter(({ spec }) => {
     const { targetRef, targetRefs } = fieldsOf(spec);
@@ -50,53 +54,75 @@ const policiesFor = (
       .filter(isFields)
       .some(
         (ref) =>
-          ref['group'] === GATEWAY_API && ref['kind'] === kind && ref['name'] === name && isPart(ref['sectionName']),
+          ref['group'] === GATEWAY_API_GROUP &&
+          ref['kind'] === kind &&
+          ref['name'] === name &&
+          matchesSection(ref['sectionName']),
       );
   });
 
-/** Of routes only: the labels of a Gateway are not read. */
-const selecting = (
+/**
+ * Selects the policies whose `targetSelectors` match a route's labels. Gateways are not matched, because their labels
+ * are not read.
+ */
+const selectPoliciesByTargetSelector = (
   policies: readonly KubeObject[],
   kind: string,
   labels: Readonly<Record<string, string>>,
 ): readonly KubeObject[] =>
   policies.filter(({ spec }) =>
-    items(fieldsOf(spec)['targetSelectors']).some((one) => one['kind'] === kind && matches(selectorOf(one), labels)),
+    items(fieldsOf(spec)['targetSelectors']).some(
+      (selector) => selector['kind'] === kind && matches(selectorOf(selector), labels),
+    ),
   );
 
-const isWhole = (sectionName: unknown): boolean => sectionName === undefined;
+const targetsWholeObject = (sectionName: unknown): boolean => sectionName === undefined;
 
-const nearest = (levels: readonly (readonly KubeObject[])[]): readonly KubeObject[] =>
+const pickMostSpecificPolicies = (levels: readonly (readonly KubeObject[])[]): readonly KubeObject[] =>
   levels.find((policies) => policies.length > 0) ?? [];
 
-/** Of a Gateway of the route, all listeners count where it names none. */
-const ofParent = (policies: readonly KubeObject[], { name, sectionName }: Fields): readonly KubeObject[] =>
+/**
+ * Selects the policies of a route's parent Gateway. If the route names no listener, the policies of all listeners
+ * apply.
+ */
+const selectGatewayPolicies = (
+  policies: readonly KubeObject[],
+  { name, sectionName }: Fields,
+): readonly KubeObject[] =>
   sectionName === undefined
-    ? policiesFor(policies, 'Gateway', name, () => true)
-    : nearest([
-        policiesFor(policies, 'Gateway', name, (section) => section === sectionName),
-        policiesFor(policies, 'Gateway', name, isWhole),
+    ? selectPoliciesByTargetRef(policies, 'Gateway', name, () => true)
+    : pickMostSpecificPolicies([
+        selectPoliciesByTargetRef(policies, 'Gateway', name, (section) => section === sectionName),
+        selectPoliciesByTargetRef(policies, 'Gateway', name, targetsWholeObject),
       ]);
 
 /**
- * A policy for a rule takes the place of one for its route, that of one for the listener, and that of one for the Gateway
- * (internal/gatewayapi/backendtrafficpolicy.go).
+ * Selects the policies that apply to a route rule. The order of precedence is rule, route, listener, Gateway (Envoy
+ * Gateway, internal/gatewayapi/backendtrafficpolicy.go).
  */
-const policiesOf = (
+const selectEffectivePolicies = (
   ref: ObjectRef,
   labels: Readonly<Record<string, string>>,
   rule: Fields,
   parents: readonly Fields[],
   policies: readonly KubeObject[],
 ): readonly KubeObject[] =>
-  nearest([
-    policiesFor(policies, ref.kind, ref.name, (section) => section !== undefined && section === rule['name']),
-    [...policiesFor(policies, ref.kind, ref.name, isWhole), ...selecting(policies, ref.kind, labels)],
-    parents.flatMap((parent) => ofParent(policies, parent)),
+  pickMostSpecificPolicies([
+    selectPoliciesByTargetRef(
+      policies,
+      ref.kind,
+      ref.name,
+      (section) => section !== undefined && section === rule['name'],
+    ),
+    [
+      ...selectPoliciesByTargetRef(policies, ref.kind, ref.name, targetsWholeObject),
+      ...selectPoliciesByTargetSelector(policies, ref.kind, labels),
+    ],
+    parents.flatMap((parent) => selectGatewayPolicies(policies, parent)),
   ]);
 
-/** Rules that lead to stable and have no backend with filters. */
-const rulesInOneCluster = (spec: Fields, { service }: Target): readonly Fields[] =>
+/** Lists the route rules that point to stable and have no backend with filters. */
+const listRulesSharingEnvoyCluster = (spec: Fields, { service }: Target): readonly Fields[] =>
   listOf(spec['rules'])
     .map(fieldsOf)
     .filter((rule) => {
@@ -106,10 +132,14 @@ const rulesInOneCluster = (spec: Fields, { service }: Target): readonly Fields[]
       );
     });
 
-const findHashed = (cache: ObjectCache, target: Target, policies: readonly KubeObject[]): readonly Finding[] =>
+const checkEnvoyGatewayConsistentHash = (
+  cache: ObjectCache,
+  target: Target,
+  policies: readonly KubeObject[],
+): readonly Finding[] =>
   target.routes.flatMap((ref) => {
     const { namespace } = target;
-    if (groupOf(ref) !== GATEWAY_API || ref.namespace !== namespace) return [];
+    if (groupOf(ref) !== GATEWAY_API_GROUP || ref.namespace !== namespace) return [];
     const route = objectIn(cache, ref);
     const [spec, labels] = [fieldsOf(route?.['spec']), route?.metadata.labels ?? {}];
     const parents = listOf(spec['parentRefs'])
@@ -117,10 +147,12 @@ const findHashed = (cache: ObjectCache, target: Target, policies: readonly KubeO
       .filter(
         (parent) => (parent['kind'] ?? 'Gateway') === 'Gateway' && (parent['namespace'] ?? namespace) === namespace,
       );
-    const found = rulesInOneCluster(spec, target).flatMap((rule) => policiesOf(ref, labels, rule, parents, policies));
-    return [...new Set(found)].filter(isHashed).map(({ metadata: { name } }) =>
+    const effectivePolicies = listRulesSharingEnvoyCluster(spec, target).flatMap((rule) =>
+      selectEffectivePolicies(ref, labels, rule, parents, policies),
+    );
+    return [...new Set(effectivePolicies)].filter(usesConsistentHash).map(({ metadata: { name } }) =>
       mismatch('envoy-gateway-consistent-hash', target, {
-        kind: KIND,
+        kind: BACKEND_TRAFFIC_POLICY_KIND,
         name,
         fact: `has loadBalancer.type ConsistentHash for ${ref.kind} ${ref.name}`,
         consequence:
@@ -130,17 +162,20 @@ const findHashed = (cache: ObjectCache, target: Target, policies: readonly KubeO
     );
   });
 
-const UPSTREAM = { apiVersion: 'gloo.solo.io/v1', kind: 'Upstream', plural: 'upstreams' };
-const CONFIG = 'gloo.solo.io/upstream_config';
+const GLOO_UPSTREAM = { apiVersion: 'gloo.solo.io/v1', kind: 'Upstream', plural: 'upstreams' };
+const UPSTREAM_CONFIG_ANNOTATION = 'gloo.solo.io/upstream_config';
 
-/** Without these settings the gateway cannot talk to the pods. Many HTTP/2 servers also accept HTTP/1. */
-const SPOKEN = ['sslConfig', 'httpProxyHostname', 'proxyProtocolVersion'];
 /**
- * What discovery leaves as somebody wrote it into the Upstream that it made, and does not write into that of another Service.
- * https://github.com/solo-io/gloo at 8d57572 (projects/gloo/pkg/plugins/utils/update_upstream_spec.go)
+ * Without these Upstream settings, the gateway cannot reach the pods. `useHttp2` is not included, because many HTTP/2
+ * servers also accept HTTP/1.
  */
-const KEPT = [
-  ...SPOKEN,
+const ESSENTIAL_UPSTREAM_FIELDS = ['sslConfig', 'httpProxyHostname', 'proxyProtocolVersion'];
+/**
+ * Gloo's discovery preserves manual edits to these Upstream fields, but does not copy them to another Service's
+ * Upstream. See https://github.com/solo-io/gloo at 8d57572 (projects/gloo/pkg/plugins/utils/update_upstream_spec.go).
+ */
+const MANUAL_UPSTREAM_FIELDS = [
+  ...ESSENTIAL_UPSTREAM_FIELDS,
   'useHttp2',
   'circuitBreakers',
   'loadBalancerConfig',
@@ -154,74 +189,92 @@ const KEPT = [
   'preconnectPolicy',
 ];
 
-const upstreamsIn = (value: unknown): readonly Fields[] => {
-  if (Array.isArray(value)) return value.flatMap(upstreamsIn);
+const collectUpstreamRefs = (value: unknown): readonly Fields[] => {
+  if (Array.isArray(value)) return value.flatMap(collectUpstreamRefs);
   if (!isFields(value)) return [];
   const { upstream } = value;
-  return [...(isFields(upstream) ? [upstream] : []), ...Object.values(value).flatMap(upstreamsIn)];
+  return [...(isFields(upstream) ? [upstream] : []), ...Object.values(value).flatMap(collectUpstreamRefs)];
 };
 
-/** Those that the routes name for stable: `shop-checkout-80`. */
-const discovered = (cache: ObjectCache, { router, routes, namespace, service }: Target): readonly ListRef[] => {
+/** Lists the discovered Gloo Upstreams that the routes use for stable, which have names such as `shop-checkout-80`. */
+const listStableUpstreamRefs = (
+  cache: ObjectCache,
+  { router, routes, namespace, service }: Target,
+): readonly ListRef[] => {
   if (router !== 'gloo') return [];
-  const found = routes.flatMap((ref) => upstreamsIn(objectIn(cache, ref)?.['spec']));
-  return found.flatMap((upstream) => {
-    const [name, home] = [textOf(upstream['name']) ?? '', textOf(upstream['namespace'])];
-    const isStables = /^[0-9]+$/.test(name.replace(`${namespace}-${service}-`, ''));
-    return home === null || !isStables ? [] : [{ ...listRef(UPSTREAM, home), fieldSelector: `metadata.name=${name}` }];
+  const upstreamRefs = routes.flatMap((ref) => collectUpstreamRefs(objectIn(cache, ref)?.['spec']));
+  return upstreamRefs.flatMap((upstream) => {
+    const [name, upstreamNamespace] = [textOf(upstream['name']) ?? '', textOf(upstream['namespace'])];
+    const isStableUpstream = /^[0-9]+$/.test(name.replace(`${namespace}-${service}-`, ''));
+    return upstreamNamespace === null || !isStableUpstream
+      ? []
+      : [{ ...listRef(GLOO_UPSTREAM, upstreamNamespace), fieldSelector: `metadata.name=${name}` }];
   });
 };
 
 /** Upstreams are usually in Gloo's namespace, which the rollout's Role does not cover. See docs/routers/gloo.md. */
-const upstreamReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
-  target.canaryService === null || kindOf(target).canary === 'borrowed' ? [] : discovered(cache, target);
+const listGlooUpstreamReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
+  target.canaryService === null || kindOf(target).canary === 'borrowed' ? [] : listStableUpstreamRefs(cache, target);
 
-/** What Gloo makes of the Service itself, and so of the canary's too (serviceconverter/): by annotations, and names of ports. */
-const isOfService = (service: KubeObject | null, field: string): boolean => {
+/**
+ * True if Gloo derives this Upstream setting from the Service's annotations or port names (serviceconverter/). The
+ * canary's Upstream then gets the setting too.
+ */
+const isSettingDerivedFromService = (service: KubeObject | null, field: string): boolean => {
   const annotations = service?.metadata.annotations ?? {};
-  if (annotations[CONFIG]?.includes(`"${field}"`) === true) return true;
+  if (annotations[UPSTREAM_CONFIG_ANNOTATION]?.includes(`"${field}"`) === true) return true;
   if (field === 'sslConfig') return Object.keys(annotations).some((key) => key.startsWith('gloo.solo.io/sslService.'));
-  const isHttp2 = /"(name|appProtocol)":"(grpc|h2|http2|kubernetes\.io\/h2c)/;
+  const http2PortPattern = /"(name|appProtocol)":"(grpc|h2|http2|kubernetes\.io\/h2c)/;
   return (
     field === 'useHttp2' &&
-    (annotations['gloo.solo.io/h2_service'] !== undefined || isHttp2.test(JSON.stringify(service?.['spec'] ?? {})))
+    (annotations['gloo.solo.io/h2_service'] !== undefined ||
+      http2PortPattern.test(JSON.stringify(service?.['spec'] ?? {})))
   );
 };
 
-const findingOf = (target: Target, name: string, fields: readonly string[]): Finding => {
+const buildUpstreamSettingsFinding = (target: Target, name: string, fields: readonly string[]): Finding => {
   const finding = mismatch('gloo-upstream-settings', target, {
-    kind: UPSTREAM.kind,
+    kind: GLOO_UPSTREAM.kind,
     name,
     fact: `was created by discovery, and ${fields.join(', ')} was added to it manually`,
     consequence: "the canary's discovered Upstream would lack these settings, so requests to the canary could fail",
-    advice: `Put the same settings, as JSON, in the \`${CONFIG}\` annotation of Service ${target.service}. The canary's Service inherits it.`,
+    advice: `Put the same settings, as JSON, in the \`${UPSTREAM_CONFIG_ANNOTATION}\` annotation of Service ${target.service}. The canary's Service inherits it.`,
   });
-  return fields.some((field) => SPOKEN.includes(field)) ? finding : { ...finding, severity: 'warning' };
+  return fields.some((field) => ESSENTIAL_UPSTREAM_FIELDS.includes(field))
+    ? finding
+    : { ...finding, severity: 'warning' };
 };
 
-/** Settings of stable's Upstream that the canary's will not have. */
-const findUpstreams = (cache: ObjectCache, target: Target): readonly Finding[] => {
+/** Reports settings of stable's Gloo Upstream that the canary's Upstream would lack. */
+const checkGlooUpstreamSettings = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const service = target.service === null ? null : objectIn(cache, serviceRef(target, target.service));
-  return upstreamReads(cache, target)
+  return listGlooUpstreamReads(cache, target)
     .flatMap((ref) => listIn(cache, ref).map((upstream) => ({ upstream, home: ref.namespace })))
     .flatMap(({ upstream: { metadata, spec }, home }) => {
-      const isWritten = (value: unknown): boolean => value != null && !(Array.isArray(value) && value.length === 0);
-      const fields = KEPT.filter((field) => isWritten(fieldsOf(spec)[field]) && !isOfService(service, field));
-      return fields.length === 0 ? [] : [findingOf({ ...target, namespace: home }, metadata.name, fields)];
+      const isSet = (value: unknown): boolean => value != null && !(Array.isArray(value) && value.length === 0);
+      const fields = MANUAL_UPSTREAM_FIELDS.filter(
+        (field) => isSet(fieldsOf(spec)[field]) && !isSettingDerivedFromService(service, field),
+      );
+      return fields.length === 0
+        ? []
+        : [buildUpstreamSettingsFinding({ ...target, namespace: home }, metadata.name, fields)];
     });
 };
 
-const traefikKind = (kind: string, plural: string): ResourceKind => resource('traefik.io/v1alpha1', kind, plural);
-const INGRESS_ROUTE = traefikKind('IngressRoute', 'ingressroutes');
-const TRAEFIK_SERVICE = traefikKind('TraefikService', 'traefikservices');
+const defineTraefikKind = (kind: string, plural: string): ResourceKind => resource('traefik.io/v1alpha1', kind, plural);
+const INGRESS_ROUTE = defineTraefikKind('IngressRoute', 'ingressroutes');
+const TRAEFIK_SERVICE = defineTraefikKind('TraefikService', 'traefikservices');
 
-const listsIn = ({ spec }: KubeObject): readonly (readonly unknown[])[] =>
+const listServicesPerRoute = ({ spec }: KubeObject): readonly (readonly unknown[])[] =>
   listOf(fieldsOf(spec)['routes']).map((route) => listOf(fieldsOf(route)['services']));
 
-/** Entries that are called after their Service and port: all of a TraefikService, and those of a route with several. */
-const sharedIn = (object: KubeObject): readonly unknown[] => {
+/**
+ * Lists the entries whose Traefik load balancer is named after their Service and port: all entries of a TraefikService,
+ * and those of a route with several services.
+ */
+const listSharedBalancerEntries = (object: KubeObject): readonly unknown[] => {
   if (object.kind === INGRESS_ROUTE.kind)
-    return listsIn(object)
+    return listServicesPerRoute(object)
       .filter(({ length }) => length > 1)
       .flat();
   const { weighted, highestRandomWeight, mirroring, failover } = fieldsOf(object['spec']);
@@ -232,42 +285,54 @@ const sharedIn = (object: KubeObject): readonly unknown[] => {
   ];
 };
 
-/** Entries that are alone in their route, and get a name that others may have with the canary. */
-const aloneIn = (object: KubeObject): readonly unknown[] =>
-  listsIn(object)
+/**
+ * Lists the entries that are the only service of their route. Once the canary is added, their load balancer gets a name
+ * that other objects may share.
+ */
+const listSoleServiceEntries = (object: KubeObject): readonly unknown[] =>
+  listServicesPerRoute(object)
     .filter(({ length }) => length === 1)
     .flat();
 
-const toStable = (entries: readonly unknown[], { service, namespace }: Target): readonly Fields[] =>
+const selectStableServiceEntries = (entries: readonly unknown[], { service, namespace }: Target): readonly Fields[] =>
   entries
     .filter(isFields)
     .filter(
-      ({ kind, name, namespace: other }) =>
-        name === service && (textOf(kind) || 'Service') === 'Service' && (textOf(other) || namespace) === namespace,
+      ({ kind, name, namespace: entryNamespace }) =>
+        name === service &&
+        (textOf(kind) || 'Service') === 'Service' &&
+        (textOf(entryNamespace) || namespace) === namespace,
     )
-    // What a mirroring TraefikService says beside its own Service.
+    // These fields configure a mirroring TraefikService, not its Service, so they are excluded from the comparison.
     .map((entry) => ({ ...entry, mirrors: null, mirrorBody: null, maxBodySize: null, percent: null }));
 
 /**
- * The name of a balancer is `NAMESPACE-SERVICE-PORT` wherever it is not alone in its route, and the last object that makes one
- * wins (github.com/traefik/traefik v3.7.10, pkg/provider/kubernetes/crd/kubernetes_http.go: buildServicesLB, fullServiceName).
+ * Reports Traefik objects that would share a load balancer despite different settings. In a route with several
+ * services, Traefik names the balancer `NAMESPACE-SERVICE-PORT`, and the last object that defines it wins
+ * (github.com/traefik/traefik v3.7.10, pkg/provider/kubernetes/crd/kubernetes_http.go: buildServicesLB,
+ * fullServiceName).
  */
 export const findSharedBalancers = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const named = target.routes
+  const rolloutRoutes = target.routes
     .filter(({ kind, apiVersion }) => kind === INGRESS_ROUTE.kind && apiVersion === INGRESS_ROUTE.apiVersion)
     .flatMap((ref) => objectIn(cache, ref) ?? []);
-  const isNamed = ({ kind, metadata }: KubeObject): boolean =>
-    kind === INGRESS_ROUTE.kind && named.some((route) => route.metadata.name === metadata.name);
-  const others = [INGRESS_ROUTE, TRAEFIK_SERVICE].flatMap((type) => listIn(cache, listRef(type, target.namespace)));
-  return named.flatMap((route) => {
-    const alone = toStable(aloneIn(route), target);
-    const siblings = others.filter(
+  const isRolloutRoute = ({ kind, metadata }: KubeObject): boolean =>
+    kind === INGRESS_ROUTE.kind && rolloutRoutes.some((route) => route.metadata.name === metadata.name);
+  const traefikObjects = [INGRESS_ROUTE, TRAEFIK_SERVICE].flatMap((type) =>
+    listIn(cache, listRef(type, target.namespace)),
+  );
+  return rolloutRoutes.flatMap((route) => {
+    const soleEntries = selectStableServiceEntries(listSoleServiceEntries(route), target);
+    const siblings = traefikObjects.filter(
       ({ kind, metadata }) => kind !== route.kind || metadata.name !== route.metadata.name,
     );
     return siblings.flatMap((other) => {
-      const entries = toStable([...sharedIn(other), ...(isNamed(other) ? aloneIn(other) : [])], target);
-      const fields = alone.flatMap((one) =>
-        entries.filter((entry) => isSamePort(one, entry)).flatMap((entry) => differingSettings(one, entry)),
+      const entries = selectStableServiceEntries(
+        [...listSharedBalancerEntries(other), ...(isRolloutRoute(other) ? listSoleServiceEntries(other) : [])],
+        target,
+      );
+      const fields = soleEntries.flatMap((soleEntry) =>
+        entries.filter((entry) => isSamePort(soleEntry, entry)).flatMap((entry) => differingSettings(soleEntry, entry)),
       );
       if (fields.length === 0) return [];
       return [
@@ -289,11 +354,12 @@ const BACKEND_TRAFFIC_POLICY = resource(
   'backendtrafficpolicies',
 );
 
-const SETTINGS = 'the canary would receive traffic with different settings than stable';
-const HEALTH = 'the load balancer would health-check the canary differently from stable, and could mark it unhealthy';
+const SETTINGS_CONSEQUENCE = 'the canary would receive traffic with different settings than stable';
+const HEALTH_CHECK_CONSEQUENCE =
+  'the load balancer would health-check the canary differently from stable, and could mark it unhealthy';
 
-/** Policies that name a Service, by the controllers that have them. A newer or older version of a kind is found too. */
-const POLICIES: readonly Policy[] = [
+/** The gateway controllers' policy kinds that attach to a Service. Other API versions of each kind are found too. */
+const SERVICE_POLICY_KINDS: readonly Policy[] = [
   {
     // https://gateway-api.sigs.k8s.io/api-types/backendtlspolicy/
     type: resource('gateway.networking.k8s.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
@@ -301,62 +367,72 @@ const POLICIES: readonly Policy[] = [
   },
   {
     type: resource('gateway.networking.k8s.io/v1alpha2', 'BackendLBPolicy', 'backendlbpolicies'),
-    consequence: SETTINGS,
+    consequence: SETTINGS_CONSEQUENCE,
   },
   {
     type: resource('gateway.networking.x-k8s.io/v1alpha1', 'XBackendTrafficPolicy', 'xbackendtrafficpolicies'),
-    consequence: SETTINGS,
+    consequence: SETTINGS_CONSEQUENCE,
   },
-  { type: BACKEND_TRAFFIC_POLICY, consequence: SETTINGS },
+  { type: BACKEND_TRAFFIC_POLICY, consequence: SETTINGS_CONSEQUENCE },
   {
     type: resource('gateway.kgateway.dev/v1alpha1', 'BackendConfigPolicy', 'backendconfigpolicies'),
-    consequence: SETTINGS,
+    consequence: SETTINGS_CONSEQUENCE,
   },
   {
     type: resource('gateway.nginx.org/v1alpha1', 'UpstreamSettingsPolicy', 'upstreamsettingspolicies'),
-    consequence: SETTINGS,
+    consequence: SETTINGS_CONSEQUENCE,
   },
-  { type: resource('networking.gke.io/v1', 'GCPBackendPolicy', 'gcpbackendpolicies'), consequence: SETTINGS },
-  { type: resource('networking.gke.io/v1', 'HealthCheckPolicy', 'healthcheckpolicies'), consequence: HEALTH },
+  {
+    type: resource('networking.gke.io/v1', 'GCPBackendPolicy', 'gcpbackendpolicies'),
+    consequence: SETTINGS_CONSEQUENCE,
+  },
+  {
+    type: resource('networking.gke.io/v1', 'HealthCheckPolicy', 'healthcheckpolicies'),
+    consequence: HEALTH_CHECK_CONSEQUENCE,
+  },
+  // Azure Application Gateway for Containers has its own policy kinds:
   // https://learn.microsoft.com/azure/application-gateway/for-containers/custom-health-probe
-  { type: COPIED.AzureHealthCheckPolicy, consequence: HEALTH },
-  { type: COPIED.AzureBackendTLSPolicy, consequence: SETTINGS },
+  { type: COPIED.AzureHealthCheckPolicy, consequence: HEALTH_CHECK_CONSEQUENCE },
+  { type: COPIED.AzureBackendTLSPolicy, consequence: SETTINGS_CONSEQUENCE },
   {
     type: resource('application-networking.k8s.aws/v1alpha1', 'TargetGroupPolicy', 'targetgrouppolicies'),
-    consequence: HEALTH,
+    consequence: HEALTH_CHECK_CONSEQUENCE,
   },
   {
     type: resource('gateway.k8s.aws/v1beta1', 'TargetGroupConfiguration', 'targetgroupconfigurations'),
-    consequence: HEALTH,
+    consequence: HEALTH_CHECK_CONSEQUENCE,
   },
 ];
 
-/** Policies of a kind on stable's Service, where none of the kind is on the canary's, nor will be. */
+/**
+ * Reports policies that are attached to stable's Service, unless the canary's Service has one of the same kind or gets
+ * a copy.
+ */
 export const onStableAlone = (
   target: Target,
   policies: readonly KubeObject[],
   type: ResourceKind,
   consequence: string,
 ): readonly Finding[] => {
-  const copied = copiedKindOf(type);
+  const copiedKind = copiedKindOf(type);
   const { service, canaryService, namespace } = target;
   if (service === null || canaryService === null || target.selectors !== undefined) return [];
-  const isOn = (name: string) => (policy: KubeObject) => targetServices(policy, namespace).includes(name);
-  if (policies.some(isOn(canaryService))) return [];
-  const attach = `Attach one to Service ${canaryService} too. It can reference the Service before the Service exists.`;
-  const alone = policies.filter((policy) => isOn(service)(policy) && !hasCopy(target, policy));
-  return alone.map(({ metadata }) =>
+  const isAttachedTo = (name: string) => (policy: KubeObject) => targetServices(policy, namespace).includes(name);
+  if (policies.some(isAttachedTo(canaryService))) return [];
+  const attachAdvice = `Attach one to Service ${canaryService} too. It can reference the Service before the Service exists.`;
+  const stableOnlyPolicies = policies.filter((policy) => isAttachedTo(service)(policy) && !hasCopy(target, policy));
+  return stableOnlyPolicies.map(({ metadata }) =>
     mismatch('service-policy-mismatch', target, {
       kind: type.kind,
       name: metadata.name,
       fact: `is attached to Service ${service}, and the canary's Service has no equivalent`,
       consequence,
-      advice: copied === null ? attach : `${attach} ${copyAdvice(copied)}`,
+      advice: copiedKind === null ? attachAdvice : `${attachAdvice} ${copyAdvice(copiedKind)}`,
     }),
   );
 };
 
-const findIn =
+const createServicePolicyChecker =
   (cache: ObjectCache, target: Target) =>
   ({ type: kind, consequence }: Policy): readonly Finding[] =>
     onStableAlone(target, listIn(cache, listRef(kind, target.namespace)), kind, consequence);
@@ -366,13 +442,18 @@ export const gatewayPolicies: ClusterRule = {
   reads: ({ target }, cache) =>
     target.canaryService === null
       ? []
-      : [...POLICIES.map((one) => listRef(one.type, target.namespace)), ...upstreamReads(cache, target)],
-  permissions: POLICIES.map((one) => listing(one.type, 'detect gateway policies that do not cover the canary')),
+      : [
+          ...SERVICE_POLICY_KINDS.map((policyKind) => listRef(policyKind.type, target.namespace)),
+          ...listGlooUpstreamReads(cache, target),
+        ],
+  permissions: SERVICE_POLICY_KINDS.map((policyKind) =>
+    listing(policyKind.type, 'detect gateway policies that do not cover the canary'),
+  ),
   find: ({ target }, cache) => [
-    ...POLICIES.flatMap(findIn(cache, target)),
-    ...findHashed(cache, target, listIn(cache, listRef(BACKEND_TRAFFIC_POLICY, target.namespace))),
-    ...findUpstreams(cache, target),
-    // `other-paths` lists them.
+    ...SERVICE_POLICY_KINDS.flatMap(createServicePolicyChecker(cache, target)),
+    ...checkEnvoyGatewayConsistentHash(cache, target, listIn(cache, listRef(BACKEND_TRAFFIC_POLICY, target.namespace))),
+    ...checkGlooUpstreamSettings(cache, target),
+    // This check uses the Traefik objects that the bypass-route check lists.
     ...findSharedBalancers(cache, target),
   ],
 };

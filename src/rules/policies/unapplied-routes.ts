@@ -1,4 +1,5 @@
-// Where a mesh does not apply a route, or a DestinationRule, to the canary as it does to stable's Service.
+// Detects cases in which a mesh does not apply a route or a DestinationRule to the canary as it does to stable's
+// Service.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { asKind } from '../../kube/objects/built-in.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
@@ -25,8 +26,8 @@ import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
 import { findOneSided } from './copied.ts';
 import { mismatch, resource } from './mismatch.ts';
 
-/** The destinations that get requests: one alone needs no weight. */
-const destinationsIn = (spec: unknown): readonly Fields[] =>
+/** Lists the VirtualService destinations that receive traffic. A route's only destination needs no weight. */
+const listActiveDestinations = (spec: unknown): readonly Fields[] =>
   ['http', 'tls', 'tcp']
     .flatMap((section) => listOf(fieldsOf(spec)[section]))
     .map((rule) => listOf(fieldsOf(rule)['route']).map(fieldsOf))
@@ -34,37 +35,41 @@ const destinationsIn = (spec: unknown): readonly Fields[] =>
     .map(({ destination }) => fieldsOf(destination));
 
 /**
- * Requests for a subset that nothing defines are answered 503 (https://github.com/istio/istio/issues/6335), while the canary
- * needs none: it would seem the cure until the release ends. Only a warning, as rules of other namespaces are not seen.
+ * Requests to an undefined subset get a 503 (https://github.com/istio/istio/issues/6335). The canary uses no subset, so
+ * it would appear to fix those errors until the release ends. This is only a warning, because DestinationRules in other
+ * namespaces are not read.
  */
-const findUndefinedSubsets = (
+const checkUndefinedSubsets = (
   cache: ObjectCache,
   { namespace, service, routes, router }: Target,
 ): readonly Finding[] => {
   const rules = cache.lists.get(refKey(listRef(COPIED.DestinationRule, namespace)));
   if (router !== 'istio' || service === null || rules === undefined) return [];
-  const isStable = (host: unknown): boolean => {
-    const found = serviceOfHost(textOf(host) ?? '', namespace);
-    return found?.name === service && found.namespace === namespace;
+  const isStableHost = (host: unknown): boolean => {
+    const serviceHost = serviceOfHost(textOf(host) ?? '', namespace);
+    return serviceHost?.name === service && serviceHost.namespace === namespace;
   };
-  const defined = rules
+  const definedSubsets = rules
     .filter((rule) => hasService(rule, service, namespace))
     .flatMap(({ spec }) => listOf(fieldsOf(spec)['subsets']).map((subset) => fieldsOf(subset)['name']));
   return routes.flatMap((ref): readonly Finding[] => {
-    const missing = destinationsIn(objectIn(cache, ref)?.['spec']).flatMap(({ host, subset }) =>
-      subset && isStable(host) && !defined.includes(subset) ? [plain(String(subset))] : [],
+    const missingSubsets = listActiveDestinations(objectIn(cache, ref)?.['spec']).flatMap(({ host, subset }) =>
+      subset && isStableHost(host) && !definedSubsets.includes(subset) ? [plain(String(subset))] : [],
     );
-    if (missing.length === 0) return [];
+    if (missingSubsets.length === 0) return [];
     const where = refText(ref);
-    const message = `${where} routes to subset ${someOf([...new Set(missing)])} of Service ${service}, which no DestinationRule in namespace ${namespace} defines.`;
+    const message = `${where} routes to subset ${someOf([...new Set(missingSubsets)])} of Service ${service}, which no DestinationRule in namespace ${namespace} defines.`;
     const advice =
       'Unless a DestinationRule in another namespace defines it, these requests get a 503. Define the subset, or remove `subset`.';
     return [finding('istio-undefined-subset', where, message, advice)];
   });
 };
 
-/** Promoting a template with different labels empties the subset, so requests to it fail. */
-const findLeftSubsets = (cache: ObjectCache, target: Target): readonly Finding[] => {
+/**
+ * Promoting a pod template with different labels leaves a DestinationRule subset without pods, so requests to that
+ * subset fail.
+ */
+const checkSubsetsLosingPods = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const stable = deploymentIn(cache, target, 'stable');
   const { service, namespace } = target;
   if (stable === null || service === null || target.template === null) return [];
@@ -84,24 +89,25 @@ const findLeftSubsets = (cache: ObjectCache, target: Target): readonly Finding[]
   });
 };
 
-const isHashed = (holder: unknown): boolean => {
+const hasConsistentHashPolicy = (holder: unknown): boolean => {
   const policy = fieldsOf(fieldsOf(holder)['trafficPolicy']);
   return [policy, ...listOf(policy['portLevelSettings'])].some(
     (settings) => fieldsOf(fieldsOf(settings)['loadBalancer'])['consistentHash'] !== undefined,
   );
 };
 
-const holdsCallers = ({ spec }: KubeObject): boolean => [spec, ...listOf(fieldsOf(spec)['subsets'])].some(isHashed);
+const pinsClientsByHash = ({ spec }: KubeObject): boolean =>
+  [spec, ...listOf(fieldsOf(spec)['subsets'])].some(hasConsistentHashPolicy);
 
 /**
- * The hash picks a pod after the weights have picked the host (istio.io/api,
+ * Istio's consistent hash picks a pod after the weights have picked the host (istio.io/api,
  * networking/v1alpha3/destination_rule.proto), so a client is pinned to one pod of each version.
  */
-const findHashedCallers = (cache: ObjectCache, target: Target): readonly Finding[] => {
+const checkIstioConsistentHash = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const { service, canaryService, namespace, router } = target;
   if (router !== 'istio' || service === null || canaryService === null) return [];
   return listIn(cache, listRef(COPIED.DestinationRule, namespace))
-    .filter((rule) => hasService(rule, service, namespace) && holdsCallers(rule))
+    .filter((rule) => hasService(rule, service, namespace) && pinsClientsByHash(rule))
     .map(({ metadata: { name } }) =>
       finding(
         'mesh-consistent-hash',
@@ -112,44 +118,53 @@ const findHashedCallers = (cache: ObjectCache, target: Target): readonly Finding
     );
 };
 
-/** Settings for connections to stable's host that miss the canary's, and subsets that the new version leaves. */
+/**
+ * Checks for Istio DestinationRules that miss the canary's host or use consistent hashing, and for subsets that are
+ * undefined or would lose their pods.
+ */
 export const findDestinationRules = (cache: ObjectCache, target: Target): readonly Finding[] => [
   ...findOneSided('istio-destination-rule-mismatch', 'DestinationRule', target, cache),
-  ...findLeftSubsets(cache, target),
-  ...findHashedCallers(cache, target),
-  ...findUndefinedSubsets(cache, target),
+  ...checkSubsetsLosingPods(cache, target),
+  ...checkIstioConsistentHash(cache, target),
+  ...checkUndefinedSubsets(cache, target),
 ];
 
-/** https://linkerd.io/2/reference/service-profiles/ */
+/** Linkerd's ServiceProfile kind: https://linkerd.io/2/reference/service-profiles/ */
 export const SERVICE_PROFILE = resource('linkerd.io/v1alpha2', 'ServiceProfile', 'serviceprofiles');
 
-const serviceParentsOf = (route: KubeObject): readonly Fields[] =>
+const listServiceParentRefs = (route: KubeObject): readonly Fields[] =>
   listOf(fieldsOf(route['spec'])['parentRefs'])
     .map(fieldsOf)
     .filter(({ kind }) => kind === 'Service');
 
-const isLinkerd = (route: KubeObject): boolean =>
+const isLinkerdRoute = (route: KubeObject): boolean =>
   listOf(fieldsOf(route['status'])['parents']).some((parent) =>
     (textOf(fieldsOf(parent)['controllerName']) ?? '').startsWith('linkerd.io/'),
   );
 
-/** `checkout.shop.`: what the name of a profile begins with; the domain of the cluster follows. */
-const profilePrefixes = (cache: ObjectCache, { routes }: Target): readonly string[] =>
+/**
+ * A ServiceProfile is named after its Service, such as `checkout.shop.svc.` followed by the cluster domain. Returns
+ * these prefixes for the routes' parent Services.
+ */
+const listServiceProfilePrefixes = (cache: ObjectCache, { routes }: Target): readonly string[] =>
   routes.flatMap((ref) => {
     const route = objectIn(cache, ref);
-    if (route === null || !isLinkerd(route)) return [];
-    return serviceParentsOf(route).flatMap(({ name, namespace }) =>
+    if (route === null || !isLinkerdRoute(route)) return [];
+    return listServiceParentRefs(route).flatMap(({ name, namespace }) =>
       typeof name === 'string' ? [`${name}.${textOf(namespace) ?? ref.namespace}.svc.`] : [],
     );
   });
 
-/** Only with a Linkerd route, so that other users do not need the permission. */
+/** ServiceProfiles are listed only for a Linkerd route, so that other users do not need the RBAC permission. */
 export const serviceProfileReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
-  profilePrefixes(cache, target).length === 0 ? [] : [listRef(SERVICE_PROFILE, target.namespace)];
+  listServiceProfilePrefixes(cache, target).length === 0 ? [] : [listRef(SERVICE_PROFILE, target.namespace)];
 
-/** https://linkerd.io/2/reference/httproute/: proxies use the profile, rather than the route, as long as it exists. */
+/**
+ * While a ServiceProfile exists, Linkerd's proxies use it instead of the route:
+ * https://linkerd.io/2/reference/httproute/
+ */
 export const findServiceProfiles = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const prefixes = profilePrefixes(cache, target);
+  const prefixes = listServiceProfilePrefixes(cache, target);
   return listIn(cache, listRef(SERVICE_PROFILE, target.namespace))
     .filter(({ metadata }) => prefixes.some((prefix) => metadata.name.startsWith(prefix)))
     .map(({ metadata }) =>
@@ -165,95 +180,122 @@ export const findServiceProfiles = (cache: ObjectCache, target: Target): readonl
 
 export const MIDDLEWARE = resource('traefik.io/v1alpha1', 'Middleware', 'middlewares');
 
-/** In its ingress mode Linkerd goes by this header, not by the address that was called: https://linkerd.io/2.9/tasks/using-ingress/ */
-const OVERRIDE = 'l5d-dst-override';
+/**
+ * In ingress mode, Linkerd routes by this header instead of the requested address:
+ * https://linkerd.io/2.9/tasks/using-ingress/
+ */
+const DST_OVERRIDE_HEADER = 'l5d-dst-override';
 
-const routesOf = ({ routes }: Target) => routes.filter(({ kind }) => kind === 'IngressRoute');
+const listIngressRoutes = ({ routes }: Target) => routes.filter(({ kind }) => kind === 'IngressRoute');
 
-const middlewaresOf = (route: KubeObject): readonly unknown[] =>
+const listMiddlewareNames = (route: KubeObject): readonly unknown[] =>
   listOf(fieldsOf(route['spec'])['routes'])
     .flatMap((rule) => listOf(fieldsOf(rule)['middlewares']).map(fieldsOf))
     .filter(({ namespace }) => !namespace || namespace === route.metadata.namespace)
     .map(({ name }) => name);
 
-const namesStable = (middleware: KubeObject, { service, namespace }: Target): boolean =>
+const overridesDestinationToStable = (middleware: KubeObject, { service, namespace }: Target): boolean =>
   Object.entries(fieldsOf(fieldsOf(fieldsOf(middleware['spec'])['headers'])['customRequestHeaders'])).some(
-    ([name, value]) => name.toLowerCase() === OVERRIDE && (textOf(value) ?? '').startsWith(`${service}.${namespace}.`),
+    ([name, value]) =>
+      name.toLowerCase() === DST_OVERRIDE_HEADER && (textOf(value) ?? '').startsWith(`${service}.${namespace}.`),
   );
 
 export const middlewareReads = (target: Target): readonly ListRef[] =>
-  routesOf(target).length === 0 ? [] : [listRef(MIDDLEWARE, target.namespace)];
+  listIngressRoutes(target).length === 0 ? [] : [listRef(MIDDLEWARE, target.namespace)];
 
 export const findMiddlewares = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const used = routesOf(target)
+  const middlewareNames = listIngressRoutes(target)
     .flatMap((ref) => objectIn(cache, ref) ?? [])
-    .flatMap(middlewaresOf);
-  if (used.length === 0) return [];
+    .flatMap(listMiddlewareNames);
+  if (middlewareNames.length === 0) return [];
   return listIn(cache, listRef(MIDDLEWARE, target.namespace))
-    .filter((one) => used.includes(one.metadata.name) && namesStable(one, target))
+    .filter(
+      (middleware) =>
+        middlewareNames.includes(middleware.metadata.name) && overridesDestinationToStable(middleware, target),
+    )
     .map(({ metadata: { name } }) =>
       finding(
         'linkerd-override-middleware',
         `Middleware ${target.namespace}/${name}`,
-        `Middleware ${name} sets the \`${OVERRIDE}\` header to Service ${target.service} on every request. If the Linkerd proxy honours that header, the canary gets no traffic.`,
+        `Middleware ${name} sets the \`${DST_OVERRIDE_HEADER}\` header to Service ${target.service} on every request. If the Linkerd proxy honours that header, the canary gets no traffic.`,
         "Set `route` to the mesh's own route instead of the IngressRoute (docs/routers/README.md).",
       ),
     );
 };
 
-const OPAQUE = 'config.linkerd.io/opaque-ports';
-const THROUGH_WAYPOINT = 'istio.io/ingress-use-waypoint';
+const OPAQUE_PORTS_ANNOTATION = 'config.linkerd.io/opaque-ports';
+const USE_WAYPOINT_LABEL = 'istio.io/ingress-use-waypoint';
 
-const parentsOf = (route: KubeObject): readonly Fields[] => items(fieldsOf(route['spec'])['parentRefs']);
+const listParentRefs = (route: KubeObject): readonly Fields[] => items(fieldsOf(route['spec'])['parentRefs']);
 
-/** `80,4000-4100` */
-const isListed = (list: string, port: unknown): boolean =>
-  list.split(',').some((part) => {
+/** True if the port is in a list of ports and ranges, such as `80,4000-4100`. */
+const isPortInRanges = (portRanges: string, port: unknown): boolean =>
+  portRanges.split(',').some((part) => {
     const [from = Number.NaN, to = from] = part.split('-').map(Number);
     return from <= Number(port) && Number(port) <= to;
   });
 
-/** An opaque port is passed on as TCP, without routing: https://linkerd.io/2/features/protocol-detection/ */
-const opaque = (target: Target, service: KubeObject, routes: readonly KubeObject[]): readonly Finding[] => {
-  const list = service.metadata.annotations?.[OPAQUE];
-  const all = (asKind('Service', service).spec?.ports ?? []).map(({ port }) => port);
-  const isPassedOver = ({ kind, name, port }: Fields): boolean =>
+/**
+ * Linkerd forwards an opaque port as raw TCP, without applying routes:
+ * https://linkerd.io/2/features/protocol-detection/
+ */
+const checkLinkerdOpaquePorts = (
+  target: Target,
+  service: KubeObject,
+  routes: readonly KubeObject[],
+): readonly Finding[] => {
+  const portRanges = service.metadata.annotations?.[OPAQUE_PORTS_ANNOTATION];
+  const servicePorts = (asKind('Service', service).spec?.ports ?? []).map(({ port }) => port);
+  const isOpaqueParent = ({ kind, name, port }: Fields): boolean =>
     kind === 'Service' &&
     name === service.metadata.name &&
-    (port == null ? all : [port]).every((one) => isListed(list ?? '', one));
+    (port == null ? servicePorts : [port]).every((portNumber) => isPortInRanges(portRanges ?? '', portNumber));
   const route = routes.find(
-    (one) => /^(?:HTTP|GRPC)Route$/.test(one.kind) && isLinkerd(one) && parentsOf(one).every(isPassedOver),
+    (candidate) =>
+      /^(?:HTTP|GRPC)Route$/.test(candidate.kind) &&
+      isLinkerdRoute(candidate) &&
+      listParentRefs(candidate).every(isOpaqueParent),
   );
-  if (list === undefined || route === undefined) return [];
+  if (portRanges === undefined || route === undefined) return [];
   return [
     mismatch('linkerd-opaque-port', target, {
       kind: SERVICE.kind,
       name: service.metadata.name,
-      fact: `lists the port of ${route.kind} ${route.metadata.name} in ${OPAQUE}`,
+      fact: `lists the port of ${route.kind} ${route.metadata.name} in ${OPAQUE_PORTS_ANNOTATION}`,
       consequence: 'Linkerd forwards these connections without using the route, so traffic would not be split',
       advice: 'Remove the port from that annotation, on the pods too, or use `route: replicas`.',
     }),
   ];
 };
 
-/** https://github.com/istio/istio/pull/52985 */
-const splitTwice = (target: Target, { metadata }: KubeObject, routes: readonly KubeObject[]): readonly Finding[] => {
-  const kinds = routes.flatMap(parentsOf).map(({ kind }) => kind ?? 'Gateway');
-  if (metadata.labels?.[THROUGH_WAYPOINT] !== 'true' || !kinds.includes('Service') || !kinds.includes('Gateway'))
+/**
+ * With `istio.io/ingress-use-waypoint`, gateway traffic also goes through the waypoint, so a route on each splits it
+ * twice: https://github.com/istio/istio/pull/52985
+ */
+const checkWaypointDoubleSplit = (
+  target: Target,
+  { metadata }: KubeObject,
+  routes: readonly KubeObject[],
+): readonly Finding[] => {
+  const kinds = routes.flatMap(listParentRefs).map(({ kind }) => kind ?? 'Gateway');
+  if (metadata.labels?.[USE_WAYPOINT_LABEL] !== 'true' || !kinds.includes('Service') || !kinds.includes('Gateway'))
     return [];
   const where = `Service ${target.namespace}/${metadata.name}`;
   return [
     finding(
       'istio-split-twice',
       where,
-      `${where} has ${THROUGH_WAYPOINT}. The waypoint splits the gateway's stable traffic a second time, so the canary gets up to twice its weight.`,
+      `${where} has ${USE_WAYPOINT_LABEL}. The waypoint splits the gateway's stable traffic a second time, so the canary gets up to twice its weight.`,
       'Set `route` to only the route whose parent is the Service. Gateway traffic goes through that route too.',
     ),
   ];
 };
 
-/** `hosts` is the destination, but users often put the caller there: https://github.com/istio/istio/issues/9268 */
-const hostOfCaller = (
+/**
+ * A VirtualService's `hosts` names the destination, but users often put the caller there:
+ * https://github.com/istio/istio/issues/9268
+ */
+const checkVirtualServiceHosts = (
   cache: ObjectCache,
   target: Target,
   services: readonly KubeObject[],
@@ -261,17 +303,20 @@ const hostOfCaller = (
 ): readonly Finding[] => {
   const specs = routes.filter(({ kind }) => kind === 'VirtualService').map(({ spec }) => fieldsOf(spec));
   const labels = deploymentIn(cache, target, 'stable')?.labels ?? {};
-  const isOfOthers = (host: unknown): boolean => {
-    const named = serviceOfHost(String(host), target.namespace);
+  const isOtherWorkloadHost = (host: unknown): boolean => {
+    const serviceHost = serviceOfHost(String(host), target.namespace);
     const service = services.find(
-      ({ metadata }) => metadata.name === named?.name && named.namespace === target.namespace,
+      ({ metadata }) => metadata.name === serviceHost?.name && serviceHost.namespace === target.namespace,
     );
     return service !== undefined && serviceSelector(service) !== null && !selects(service, labels);
   };
-  const [host, ...more] = specs.flatMap(({ hosts }) => listOf(hosts));
-  // One that leads to its host too is a front of several Services.
-  const isFront = specs.flatMap(destinationsIn).some((destination) => isOfOthers(destination['host']));
-  if (isFront || ![host, ...more].every(isOfOthers) || specs.some(({ gateways }) => gateways != null)) return [];
+  const [host, ...otherHosts] = specs.flatMap(({ hosts }) => listOf(hosts));
+  // A VirtualService that also routes to another workload's Service is a deliberate facade for several Services.
+  const isFacade = specs
+    .flatMap(listActiveDestinations)
+    .some((destination) => isOtherWorkloadHost(destination['host']));
+  if (isFacade || ![host, ...otherHosts].every(isOtherWorkloadHost) || specs.some(({ gateways }) => gateways != null))
+    return [];
   return [
     finding(
       'istio-host-of-caller',
@@ -288,8 +333,8 @@ export const findUnappliedRoutes = (cache: ObjectCache, target: Target): readonl
   const routes = target.routes.flatMap((ref) => objectIn(cache, ref) ?? []);
   if (service === undefined) return [];
   return [
-    ...opaque(target, service, routes),
-    ...splitTwice(target, service, routes),
-    ...hostOfCaller(cache, target, services, routes),
+    ...checkLinkerdOpaquePorts(target, service, routes),
+    ...checkWaypointDoubleSplit(target, service, routes),
+    ...checkVirtualServiceHosts(cache, target, services, routes),
   ];
 };

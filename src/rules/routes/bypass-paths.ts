@@ -24,11 +24,14 @@ import { getsTraffic, isForMetrics } from '../../workloads/deployment/read/ports
 import { selects } from '../../workloads/deployment/read/selectors.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
 
-/** Those of the whole cluster, which few may read. */
-const ingressesEverywhere = ({ router, routes }: Target): readonly ListRef[] =>
+/**
+ * With ingress-nginx, Ingresses are listed in all namespaces. Most credentials lack that permission, so the read is
+ * optional.
+ */
+const listClusterWideIngressReads = ({ router, routes }: Target): readonly ListRef[] =>
   router === 'nginx' ? routes.slice(0, 1).map((ref) => listRef(ref, '')) : [];
 
-const placesOf = (object: KubeObject): readonly { readonly place: string; readonly service: unknown }[] =>
+const listIngressHostPaths = (object: KubeObject): readonly { readonly place: string; readonly service: unknown }[] =>
   (asKind('Ingress', object).spec?.rules ?? []).flatMap(({ host, http }) =>
     (http?.paths ?? []).map(({ path, backend }) => ({
       place: `${host || '*'}${path || '/'}`,
@@ -37,65 +40,69 @@ const placesOf = (object: KubeObject): readonly { readonly place: string; readon
   );
 
 /**
- * The controller joins a canary to a rule by host and path, whatever their namespaces are
- * (https://github.com/kubernetes/ingress-nginx/issues/9944). The router itself sees those of the rollout's.
+ * ingress-nginx matches a canary Ingress to a rule by host and path, across namespaces
+ * (https://github.com/kubernetes/ingress-nginx/issues/9944). The router itself checks the rollout's own namespace.
  */
 export const canariesElsewhere = (target: Target, cache: ObjectCache): readonly Finding[] => {
-  const canaries = ingressesEverywhere(target)
+  const canaries = listClusterWideIngressReads(target)
     .flatMap((ref) => listIn(cache, ref))
-    .filter((one) => isCanary(one) && one.metadata.namespace !== target.namespace);
+    .filter((ingress) => isCanary(ingress) && ingress.metadata.namespace !== target.namespace);
   return target.routes.flatMap((ref) => {
-    const own = objectIn(cache, ref);
-    if (own === null) return [];
-    const ours = placesOf(own).flatMap(({ place, service }) => (service === target.service ? [place] : []));
-    return canaries.flatMap((rival): readonly Finding[] => {
-      const hit =
-        classOf(rival) === classOf(own) ? placesOf(rival).find(({ place }) => ours.includes(place)) : undefined;
-      if (hit === undefined) return [];
-      const name = `Ingress ${rival.metadata.namespace}/${rival.metadata.name}`;
-      const message = `${refText(ref)}: ${name} is already a canary for ${plain(hit.place)}, and a rule can have only one.`;
+    const route = objectIn(cache, ref);
+    if (route === null) return [];
+    const stableHostPaths = listIngressHostPaths(route).flatMap(({ place, service }) =>
+      service === target.service ? [place] : [],
+    );
+    return canaries.flatMap((canaryIngress): readonly Finding[] => {
+      const conflict =
+        classOf(canaryIngress) === classOf(route)
+          ? listIngressHostPaths(canaryIngress).find(({ place }) => stableHostPaths.includes(place))
+          : undefined;
+      if (conflict === undefined) return [];
+      const name = `Ingress ${canaryIngress.metadata.namespace}/${canaryIngress.metadata.name}`;
+      const message = `${refText(ref)}: ${name} is already a canary for ${plain(conflict.place)}, and a rule can have only one.`;
       const advice = `Delete ${name}. The rollout creates its own canary Ingress.`;
       return [finding('nginx-canary-elsewhere', refText(ref), message, advice, { allow: 'canary-elsewhere' })];
     });
   });
 };
 
-const ownAddress = (service: KubeObject): string | null => {
+const describeExternalAddress = (service: KubeObject): string | null => {
   if (asKind('Service', service).spec?.type === 'LoadBalancer') return 'is of type LoadBalancer';
-  const isGiven = Object.keys(service.metadata.annotations ?? {}).some((key) =>
-    AUTONEG.some((one) => key.startsWith(one)),
+  const usesAutoneg = Object.keys(service.metadata.annotations ?? {}).some((key) =>
+    AUTONEG.some((prefix) => key.startsWith(prefix)),
   );
-  return isGiven ? 'is attached to a Google Cloud load balancer by autoneg' : null;
+  return usesAutoneg ? 'is attached to a Google Cloud load balancer by autoneg' : null;
 };
 
-/** The Service that the route leads to has an address of its own, whose callers no weight reaches. */
-const ofLoadBalancer = (target: Target, services: readonly KubeObject[]): readonly Finding[] =>
+/** Warns if the route's Service has its own external address, because weights do not apply to clients that use it. */
+const checkLoadBalancerBypass = (target: Target, services: readonly KubeObject[]): readonly Finding[] =>
   services
     .filter(
       ({ metadata }) =>
         target.canaryService !== null && target.selectors === undefined && metadata.name === target.service,
     )
-    .filter((service) => ownAddress(service) !== null)
+    .filter((service) => describeExternalAddress(service) !== null)
     .map((service) =>
       finding(
         'bypass-load-balancer',
         `Service ${target.namespace}/${service.metadata.name}`,
-        `Service ${service.metadata.name} ${ownAddress(service)}. Clients that use its address bypass the route and stay on stable until promotion.`,
+        `Service ${service.metadata.name} ${describeExternalAddress(service)}. Clients that use its address bypass the route and stay on stable until promotion.`,
         'Send these clients through the route, or set `route: replicas` to split by pod count.',
       ),
     );
 
 const INGRESS: ResourceKind = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
 
-/** As many are named; a namespace may hold hundreds. */
-const MOST_NAMED = 5;
+/** A message names at most this many objects, because a namespace may hold hundreds. */
+const MAX_NAMED_OBJECTS = 5;
 
-const UNSPLIT = 'That traffic is not split, and gets the old version until stable is updated.';
+const UNSPLIT_TRAFFIC_NOTE = 'That traffic is not split, and gets the old version until stable is updated.';
 
-// --- what leads to stable -----------------------------------------------------
+// --- Services and routes that reach stable's pods ---
 
-/** The Services that select stable's pods; those that a rollout made are not the user's. */
-const servicesOf = ({ target }: Situation, cache: ObjectCache): readonly KubeObject[] => {
+/** Lists the Services that send traffic to stable's pods, except those that a rollout created. */
+const listServicesSelectingStable = ({ target }: Situation, cache: ObjectCache): readonly KubeObject[] => {
   const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return [];
   return listIn(cache, listRef(SERVICE, target.namespace)).filter(
@@ -106,38 +113,46 @@ const servicesOf = ({ target }: Situation, cache: ObjectCache): readonly KubeObj
   );
 };
 
-const isNamed = ({ target }: Situation, { metadata }: KubeObject): boolean => metadata.name === target.service;
+const isReleasedService = ({ target }: Situation, { metadata }: KubeObject): boolean =>
+  metadata.name === target.service;
 
-/** Whatever the controller is, these fields lead to what they name. */
-const backendsOfIngress = (ingress: KubeObject): readonly (string | undefined)[] => {
+/** Lists the Services in an Ingress's standard backend fields, which mean the same to every controller. */
+const listIngressBackendServices = (ingress: KubeObject): readonly (string | undefined)[] => {
   const { rules = [], defaultBackend } = asKind('Ingress', ingress).spec ?? {};
   const backends = rules.flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend);
   return [defaultBackend, ...backends].map((backend) => backend?.service?.name);
 };
 
-type Kind = Pick<KubeObject, 'apiVersion' | 'kind'>;
+type ObjectKind = Pick<KubeObject, 'apiVersion' | 'kind'>;
 
-const isSameKind = (one: Kind, other: Kind): boolean => one.kind === other.kind && groupOf(one) === groupOf(other);
+const isSameKind = (a: ObjectKind, b: ObjectKind): boolean => a.kind === b.kind && groupOf(a) === groupOf(b);
 
 const isIngress = (object: KubeObject): boolean => isSameKind(object, INGRESS);
 
 /**
- * Asks the kind's routers, which know where weights are and what an absent weight means. `candidates` is not used: a
- * route that cannot be split still reaches stable. An Ingress may belong to an unsupported controller.
+ * True if the object routes traffic to the Service. The kind's routers decide, because they know how to read its
+ * weights. A route that cannot be split still counts. If no router recognises an Ingress, its standard backend fields
+ * decide.
  */
-const leadsTo = ({ paths, target }: Situation, object: KubeObject, name: string): boolean => {
+const routesToService = ({ paths, target }: Situation, object: KubeObject, name: string): boolean => {
   const { namespace, subsets } = target;
   const service = { namespace, name, ...(subsets && name === target.service && { subsets }) };
   const verdicts = paths
     .filter(({ type }) => isSameKind(type, object))
     .map((path) => path.leadsTo(object, service))
-    .filter((answer) => answer !== null);
-  return verdicts.length > 0 ? verdicts.includes(true) : isIngress(object) && backendsOfIngress(object).includes(name);
+    .filter((verdict) => verdict !== null);
+  return verdicts.length > 0
+    ? verdicts.includes(true)
+    : isIngress(object) && listIngressBackendServices(object).includes(name);
 };
 
-/** What the rollout splits, what a controller made of that, and what this or another rollout made for its canary. */
-const isOurs = ({ routes }: Target, object: KubeObject): boolean => {
-  const isRoute = (one: Kind, name: string): boolean => routes.some((ref) => isSameKind(ref, one) && ref.name === name);
+/**
+ * True for the rollout's routes, for objects that a controller generated from them, and for objects that any rollout
+ * created for its canary.
+ */
+const belongsToRollout = ({ routes }: Target, object: KubeObject): boolean => {
+  const isRoute = (kind: ObjectKind, name: string): boolean =>
+    routes.some((ref) => isSameKind(ref, kind) && ref.name === name);
   const owners = object.metadata.ownerReferences ?? [];
   return (
     object.metadata.labels?.[MANAGED_BY] === MANAGER ||
@@ -146,8 +161,8 @@ const isOurs = ({ routes }: Target, object: KubeObject): boolean => {
   );
 };
 
-/** Whether one of the routes takes the object's requests with it. */
-const isSplitToo = ({ paths, target }: Situation, object: KubeObject, cache: ObjectCache): boolean => {
+/** True if splitting one of the rollout's routes also splits this object's traffic. */
+const isSplitWithRoute = ({ paths, target }: Situation, object: KubeObject, cache: ObjectCache): boolean => {
   const { service: name, namespace, router } = target;
   const joined = paths.find((path) => path.router === router && isSameKind(path.type, object))?.joined;
   return (
@@ -160,143 +175,155 @@ const isSplitToo = ({ paths, target }: Situation, object: KubeObject, cache: Obj
   );
 };
 
-const typesOf = ({ paths }: Situation): readonly ResourceKind[] => [
+const listRouteKinds = ({ paths }: Situation): readonly ResourceKind[] => [
   ...new Map(
     [INGRESS, ...paths.map(({ type }) => type)].map((type) => [`${type.apiVersion}/${type.plural}`, type]),
   ).values(),
 ];
 
 /** Objects other than the routes that point to one of these Services. */
-const pathsTo = (situation: Situation, services: readonly KubeObject[], cache: ObjectCache): readonly KubeObject[] =>
-  typesOf(situation)
-    .flatMap((type) => listIn(cache, listRef(type, situation.target.namespace)))
+const findOtherRoutesToServices = (
+  context: Situation,
+  services: readonly KubeObject[],
+  cache: ObjectCache,
+): readonly KubeObject[] =>
+  listRouteKinds(context)
+    .flatMap((type) => listIn(cache, listRef(type, context.target.namespace)))
     .filter(
       (object) =>
-        !isOurs(situation.target, object) && services.some(({ metadata }) => leadsTo(situation, object, metadata.name)),
+        !belongsToRollout(context.target, object) &&
+        services.some(({ metadata }) => routesToService(context, object, metadata.name)),
     );
 
-// --- findings -----------------------------------------------------------------
+// --- Findings about traffic that bypasses the split ---
 
-const named = (objects: readonly KubeObject[]): string => {
-  const names = objects.slice(0, MOST_NAMED).map(({ kind, metadata }) => `${kind} ${metadata.name}`);
-  const more = objects.length > MOST_NAMED ? ` and ${objects.length - MOST_NAMED} more` : '';
-  return `${names.join(', ')}${more}`;
+const formatObjectNames = (objects: readonly KubeObject[]): string => {
+  const names = objects.slice(0, MAX_NAMED_OBJECTS).map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+  const omittedText = objects.length > MAX_NAMED_OBJECTS ? ` and ${objects.length - MAX_NAMED_OBJECTS} more` : '';
+  return `${names.join(', ')}${omittedText}`;
 };
 
-const warning = (
+const buildBypassFinding = (
   rule: RuleId,
   { target }: Situation,
   objects: readonly KubeObject[],
   message: string,
   advice: string,
 ): Finding =>
-  finding(rule, named(objects.slice(0, 1)), message, advice, {
+  finding(rule, formatObjectNames(objects.slice(0, 1)), message, advice, {
     beside: objects.map(({ kind, metadata }) => `${kind} ${target.namespace}/${metadata.name}`),
   });
 
-const ofServices = (situation: Situation, services: readonly KubeObject[]): readonly Finding[] => {
-  const { target } = situation;
-  const others = services.filter((service) => !isNamed(situation, service) && !isForMetrics(service));
-  if (others.length === 0 || target.service === null) return [];
-  const verb = others.length === 1 ? 'selects' : 'select';
+const checkServiceBypass = (context: Situation, services: readonly KubeObject[]): readonly Finding[] => {
+  const { target } = context;
+  const otherServices = services.filter((service) => !isReleasedService(context, service) && !isForMetrics(service));
+  if (otherServices.length === 0 || target.service === null) return [];
+  const verb = otherServices.length === 1 ? 'selects' : 'select';
   return [
-    warning(
+    buildBypassFinding(
       'bypass-service',
-      situation,
-      others,
-      `${named(others)} ${verb} stable's pods in addition to Service ${target.service}. ${UNSPLIT}`,
+      context,
+      otherServices,
+      `${formatObjectNames(otherServices)} ${verb} stable's pods in addition to Service ${target.service}. ${UNSPLIT_TRAFFIC_NOTE}`,
       `To be split, traffic must go through the route to Service ${target.service}. Ignore this for a Service that is only scraped or has no user traffic.`,
     ),
   ];
 };
 
-/** The word before the slash, where the router of the rollout splits the object together with its routes. */
-const wordFor = ({ paths, target }: Situation, object: Kind): string | null =>
+/**
+ * Returns the object's prefix in the `route` input, such as `httproute`, or null if the rollout's router cannot split
+ * its kind.
+ */
+const findRoutePrefix = ({ paths, target }: Situation, object: ObjectKind): string | null =>
   paths.find(({ router, type }) => router === target.router && isSameKind(type, object))?.word ?? null;
 
-const joins = (situation: Situation, object: KubeObject): boolean => {
-  const { namespace, service: name, router } = situation.target;
+const canSplitWithRoutes = (context: Situation, object: KubeObject): boolean => {
+  const { namespace, service: name, router } = context.target;
   return (
     name !== null &&
-    situation.paths.some(
+    context.paths.some(
       (path) => path.router === router && isSameKind(path.type, object) && path.splits(object, { namespace, name }),
     )
   );
 };
 
-/** The block to paste. null: nothing of these can be split with the routes. */
-const toPaste = (situation: Situation, found: readonly KubeObject[]): string | null => {
-  const { routes } = situation.target;
-  const joining = found.filter((object) => joins(situation, object));
-  if (routes.length === 0 || joining.length === 0) return null;
-  const lineOf = (object: Kind, name: string): string =>
-    `  ${wordFor(situation, object) ?? object.kind.toLowerCase()}/${name}`;
+/**
+ * Suggests a `route` input that includes the bypassing routes. Returns null if none of them can be split together with
+ * the current routes.
+ */
+const formatRouteListAdvice = (context: Situation, bypassRoutes: readonly KubeObject[]): string | null => {
+  const { routes } = context.target;
+  const splittableRoutes = bypassRoutes.filter((object) => canSplitWithRoutes(context, object));
+  if (routes.length === 0 || splittableRoutes.length === 0) return null;
+  const formatRouteLine = (object: ObjectKind, name: string): string =>
+    `  ${findRoutePrefix(context, object) ?? object.kind.toLowerCase()}/${name}`;
   const lines = [
-    ...routes.map((ref) => lineOf(ref, ref.name)),
-    ...joining.slice(0, MOST_NAMED).map((object) => lineOf(object, object.metadata.name)),
+    ...routes.map((ref) => formatRouteLine(ref, ref.name)),
+    ...splittableRoutes.slice(0, MAX_NAMED_OBJECTS).map((object) => formatRouteLine(object, object.metadata.name)),
   ];
-  const what =
-    joining.length === found.length
+  const heading =
+    splittableRoutes.length === bypassRoutes.length
       ? 'List all routes to split all traffic'
       : 'Only some of them can be split together with the route';
-  return `${what}:\nroute: |\n${lines.join('\n')}`;
+  return `${heading}:\nroute: |\n${lines.join('\n')}`;
 };
 
-const ofIngresses = (situation: Situation, found: readonly KubeObject[]): readonly Finding[] => {
-  if (found.length === 0) return [];
+const reportBypassingIngresses = (context: Situation, bypassRoutes: readonly KubeObject[]): readonly Finding[] => {
+  if (bypassRoutes.length === 0) return [];
   return [
-    warning(
+    buildBypassFinding(
       'bypass-ingress',
-      situation,
-      found,
-      `${named(found)} ${found.length === 1 ? 'sends' : 'send'} traffic to stable's pods, bypassing the route. ${UNSPLIT}`,
-      toPaste(situation, found) ??
+      context,
+      bypassRoutes,
+      `${formatObjectNames(bypassRoutes)} ${bypassRoutes.length === 1 ? 'sends' : 'send'} traffic to stable's pods, bypassing the route. ${UNSPLIT_TRAFFIC_NOTE}`,
+      formatRouteListAdvice(context, bypassRoutes) ??
         'Move its hosts and paths to the route, or accept that these users stay on stable during the release.',
     ),
   ];
 };
 
-const ofRoutes = (situation: Situation, found: readonly KubeObject[]): readonly Finding[] => {
-  if (found.length === 0) return [];
+const reportBypassingRoutes = (context: Situation, bypassRoutes: readonly KubeObject[]): readonly Finding[] => {
+  if (bypassRoutes.length === 0) return [];
   return [
-    warning(
+    buildBypassFinding(
       'bypass-route',
-      situation,
-      found,
-      `${named(found)} also ${found.length === 1 ? 'sends' : 'send'} traffic to stable's pods, but ${found.length === 1 ? 'is' : 'are'} not listed in \`route\`. That traffic stays on stable until promotion.`,
-      toPaste(situation, found) ??
+      context,
+      bypassRoutes,
+      `${formatObjectNames(bypassRoutes)} also ${bypassRoutes.length === 1 ? 'sends' : 'send'} traffic to stable's pods, but ${bypassRoutes.length === 1 ? 'is' : 'are'} not listed in \`route\`. That traffic stays on stable until promotion.`,
+      formatRouteListAdvice(context, bypassRoutes) ??
         'Routes can only be split together if they point to the released Service and use the same router.',
     ),
   ];
 };
 
-/** A user who lists one tenant's Ingress may expect the others to be unaffected. */
-const ofJoined = (found: readonly KubeObject[]): readonly Finding[] =>
-  found.length === 0
+/**
+ * Reports routes that are split although `route` does not list them. A user who lists one tenant's Ingress may expect
+ * the others to be unaffected.
+ */
+const reportImplicitlySplitRoutes = (splitRoutes: readonly KubeObject[]): readonly Finding[] =>
+  splitRoutes.length === 0
     ? []
     : [
         finding(
           'route-also-split',
-          named(found.slice(0, 1)),
-          `Traffic through ${named(found)} also reaches the canary, because the router splits all traffic to a Service port.`,
+          formatObjectNames(splitRoutes.slice(0, 1)),
+          `Traffic through ${formatObjectNames(splitRoutes)} also reaches the canary, because the router splits all traffic to a Service port.`,
           'If that is intended, list them in `route`. To exclude them, give them their own Service.',
         ),
       ];
 
-// --- the check -----------------------------------------------------------------
-
-const readsOf = (situation: Situation): readonly ListRef[] =>
-  [SERVICE, ...typesOf(situation)].map((type) => listRef(type, situation.target.namespace));
+const listBypassCheckReads = (context: Situation): readonly ListRef[] =>
+  [SERVICE, ...listRouteKinds(context)].map((type) => listRef(type, context.target.namespace));
 
 /**
- * Paths to stable's pods that the route does not split. Direct calls to the Service appear in no object, and can only
- * be measured.
+ * Detects Services and routes that reach stable's pods without being split. Direct calls to the Service appear in no
+ * object, and can only be measured.
  */
 export const bypassPaths: ClusterRule = {
   name: 'other-paths',
-  reads: readsOf,
-  optional: ({ target }) => ingressesEverywhere(target),
-  // `preflight/path-kinds.ts` adds `list` on the other kinds that the cluster serves.
+  reads: listBypassCheckReads,
+  optional: ({ target }) => listClusterWideIngressReads(target),
+  // `preflight/path-kinds.ts` adds the `list` permission for the other route kinds that the cluster serves.
   permissions: [
     {
       group: groupOf(INGRESS),
@@ -306,26 +333,28 @@ export const bypassPaths: ClusterRule = {
       why: "detect Ingresses that send traffic to stable's pods",
     },
   ],
-  find: (situation, cache) => {
-    const services = servicesOf(situation, cache);
-    // Where pods are the weight or the selector is switched, whatever leads to the Service reaches the canary.
-    const canary = podLabels(cache, situation.target)?.canary ?? {};
-    const unsplit =
-      situation.spec.route?.kind === 'replicas' || situation.target.selectors !== undefined
-        ? services.filter((one) => !isNamed(situation, one) && !selects(one, canary))
+  find: (context, cache) => {
+    const services = listServicesSelectingStable(context, cache);
+    // With `route: replicas` or `route: selector`, all traffic to the released Service reaches the canary too.
+    const canaryLabels = podLabels(cache, context.target)?.canary ?? {};
+    const unsplitServices =
+      context.spec.route?.kind === 'replicas' || context.target.selectors !== undefined
+        ? services.filter((service) => !isReleasedService(context, service) && !selects(service, canaryLabels))
         : services;
-    const all = pathsTo(situation, unsplit, cache);
-    const found = all.filter((object) => !isSplitToo(situation, object, cache));
+    const otherRoutes = findOtherRoutesToServices(context, unsplitServices, cache);
+    const bypassRoutes = otherRoutes.filter((object) => !isSplitWithRoute(context, object, cache));
     return [
-      ...ofServices(situation, unsplit),
-      ...ofLoadBalancer(situation.target, services),
-      ...ofJoined(all.filter((object) => !found.includes(object) && !isCanary(object))),
-      ...ofRoutes(
-        situation,
-        found.filter((object) => !isIngress(object)),
+      ...checkServiceBypass(context, unsplitServices),
+      ...checkLoadBalancerBypass(context.target, services),
+      ...reportImplicitlySplitRoutes(
+        otherRoutes.filter((object) => !bypassRoutes.includes(object) && !isCanary(object)),
       ),
-      ...ofIngresses(situation, found.filter(isIngress)),
-      ...canariesElsewhere(situation.target, cache),
+      ...reportBypassingRoutes(
+        context,
+        bypassRoutes.filter((object) => !isIngress(object)),
+      ),
+      ...reportBypassingIngresses(context, bypassRoutes.filter(isIngress)),
+      ...canariesElsewhere(context.target, cache),
     ];
   },
 };

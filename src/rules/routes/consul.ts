@@ -10,87 +10,109 @@ import { deploymentIn, deploymentRef, podsIn } from '../../workloads/deployment/
 import { texts } from '../../workloads/deployment/read/shape.ts';
 import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
 
-// How Consul registers pods. Files are of github.com/hashicorp/consul-k8s at a507b1d, below control-plane/.
+// Checks how Consul would register the canary's pods. Cited files are under control-plane/ in
+// github.com/hashicorp/consul-k8s at a507b1d.
 
-/** connect-inject/constants/annotations_and_labels.go */
-const CONNECT_SERVICE = 'consul.hashicorp.com/connect-service';
-const KUBERNETES_SERVICE = 'consul.hashicorp.com/kubernetes-service';
+/** These pod annotations are defined in consul-k8s, connect-inject/constants/annotations_and_labels.go. */
+const CONNECT_SERVICE_ANNOTATION = 'consul.hashicorp.com/connect-service';
+const KUBERNETES_SERVICE_ANNOTATION = 'consul.hashicorp.com/kubernetes-service';
 
-/** The canary's pods as they will be, and the Deployment to change if they are wrong. */
-interface Registered {
+/** The canary's pod template and Service, and the Deployment that the user must change if they are wrong. */
+interface CanaryRegistration {
   readonly where: string;
   readonly template: Fields;
   readonly service: string;
   readonly isPair: boolean;
 }
 
-const registered = (cache: ObjectCache, target: Target, service: string): Registered | null => {
-  const isPair = kindOf(target).canary === 'borrowed';
-  const arm = isPair ? 'canary' : 'stable';
-  const deployment = deploymentIn(cache, target, arm);
+const getCanaryRegistration = (cache: ObjectCache, target: Target, service: string): CanaryRegistration | null => {
+  const usesExistingCanary = kindOf(target).canary === 'borrowed';
+  const version = usesExistingCanary ? 'canary' : 'stable';
+  const deployment = deploymentIn(cache, target, version);
   if (deployment === null) return null;
-  const { template } = isPair ? deployment : withNewTemplate(deployment, target);
-  return { where: refText(deploymentRef(target, arm)), template, service, isPair };
+  const { template } = usesExistingCanary ? deployment : withNewTemplate(deployment, target);
+  return { where: refText(deploymentRef(target, version)), template, service, isPair: usesExistingCanary };
 };
 
-const refuse = (rule: RuleId, { where }: Registered, text: string, advice: string): readonly Finding[] => [
-  finding(rule, where, `${where} ${text}.`, advice),
-];
+const reportRegistrationError = (
+  rule: RuleId,
+  { where }: CanaryRegistration,
+  text: string,
+  advice: string,
+): readonly Finding[] => [finding(rule, where, `${where} ${text}.`, advice)];
 
-/** Pods are registered under the name of each Service that selects them, unless they say another: connect-inject/controllers/endpoints/endpoints_controller.go */
-const ofAnnotations = (pods: Registered): readonly Finding[] => {
-  const annotations = texts(fieldsOf(pods.template['metadata'])['annotations']);
-  const [name, source] = [annotations[CONNECT_SERVICE] || null, annotations[KUBERNETES_SERVICE] || null];
+/**
+ * Consul registers a pod under the name of each Service that selects it, unless an annotation overrides that. See
+ * consul-k8s, connect-inject/controllers/endpoints/endpoints_controller.go.
+ */
+const checkConsulServiceAnnotations = (registration: CanaryRegistration): readonly Finding[] => {
+  const annotations = texts(fieldsOf(registration.template['metadata'])['annotations']);
+  const [connectService, kubernetesService] = [
+    annotations[CONNECT_SERVICE_ANNOTATION] || null,
+    annotations[KUBERNETES_SERVICE_ANNOTATION] || null,
+  ];
   return [
-    ...(name === null || name === pods.service
+    ...(connectService === null || connectService === registration.service
       ? []
-      : refuse(
+      : reportRegistrationError(
           'consul-service-annotation',
-          pods,
-          `has the annotation ${CONNECT_SERVICE}: ${name} in its pod template. Consul would register canary pods as service ${name}, so they would get traffic regardless of the weight`,
-          pods.isPair
-            ? `Set it to \`${pods.service}\`, or remove the annotation.`
+          registration,
+          `has the annotation ${CONNECT_SERVICE_ANNOTATION}: ${connectService} in its pod template. Consul would register canary pods as service ${connectService}, so they would get traffic regardless of the weight`,
+          registration.isPair
+            ? `Set it to \`${registration.service}\`, or remove the annotation.`
             : 'Remove the annotation so that pods are registered under their Service name, and use that name in the route. Or use your own canary Deployment (`canary-deployment`) with a different annotation value.',
         )),
-    ...(source === null || source === pods.service
+    ...(kubernetesService === null || kubernetesService === registration.service
       ? []
-      : refuse(
+      : reportRegistrationError(
           'consul-service-annotation',
-          pods,
-          `has the annotation ${KUBERNETES_SERVICE}: ${source} in its pod template, so Consul would not register the pods of Service ${pods.service}`,
+          registration,
+          `has the annotation ${KUBERNETES_SERVICE_ANNOTATION}: ${kubernetesService} in its pod template, so Consul would not register the pods of Service ${registration.service}`,
           'Remove the annotation, and label the pods\' other Services with `consul.hashicorp.com/service-ignore: "true"`.',
         )),
   ];
 };
 
-/** Of injected pods, where Consul has ACLs: connect-inject/webhook/container_init.go */
-const usesAcls = (pod: KubeObject): boolean =>
+/**
+ * With Consul ACLs enabled, the injected init container has a login auth method. See consul-k8s,
+ * connect-inject/webhook/container_init.go.
+ */
+const usesConsulAcls = (pod: KubeObject): boolean =>
   (asKind('Pod', pod).spec?.initContainers ?? []).some(({ env = [] }) =>
     env.some(({ name }) => name === 'CONSUL_LOGIN_AUTH_METHOD'),
   );
 
-/** A pod whose account has another name than its service ends in its init container: subcommand/connect-init/command.go */
-const ofAccount = (cache: ObjectCache, target: Target, pods: Registered): readonly Finding[] => {
-  const account = textOf(fieldsOf(pods.template['spec'])['serviceAccountName']) || 'default';
-  if (account === pods.service || !podsIn(cache, target, 'stable').some(usesAcls)) return [];
-  return refuse(
+/**
+ * With Consul ACLs, a pod's init container fails unless its ServiceAccount has the same name as its service. See
+ * consul-k8s, subcommand/connect-init/command.go.
+ */
+const checkConsulServiceAccount = (
+  cache: ObjectCache,
+  target: Target,
+  registration: CanaryRegistration,
+): readonly Finding[] => {
+  const serviceAccount = textOf(fieldsOf(registration.template['spec'])['serviceAccountName']) || 'default';
+  if (serviceAccount === registration.service || !podsIn(cache, target, 'stable').some(usesConsulAcls)) return [];
+  return reportRegistrationError(
     'consul-service-account',
-    pods,
-    `runs as ServiceAccount ${account}. With Consul ACLs enabled, pods of service ${pods.service} can only start as ServiceAccount ${pods.service}`,
-    pods.isPair
-      ? `Create that ServiceAccount, and set \`serviceAccountName: ${pods.service}\` in the pod template.`
-      : `Use your own canary Deployment (\`canary-deployment\`) with \`serviceAccountName: ${pods.service}\` in its pod template.`,
+    registration,
+    `runs as ServiceAccount ${serviceAccount}. With Consul ACLs enabled, pods of service ${registration.service} can only start as ServiceAccount ${registration.service}`,
+    registration.isPair
+      ? `Create that ServiceAccount, and set \`serviceAccountName: ${registration.service}\` in the pod template.`
+      : `Use your own canary Deployment (\`canary-deployment\`) with \`serviceAccountName: ${registration.service}\` in its pod template.`,
   );
 };
 
-/** Pods of the canary that Consul would register as something else, or not at all. */
+/** Detects canary pods that Consul would register under the wrong service, or not at all. */
 export const consul: ClusterRule = {
   name: 'consul',
   reads: () => [],
   permissions: [],
   find: ({ target }, cache) => {
     if (target.router !== 'consul' || target.canaryService === null) return [];
-    const pods = registered(cache, target, target.canaryService);
-    return pods === null ? [] : [...ofAnnotations(pods), ...ofAccount(cache, target, pods)];
+    const registration = getCanaryRegistration(cache, target, target.canaryService);
+    return registration === null
+      ? []
+      : [...checkConsulServiceAnnotations(registration), ...checkConsulServiceAccount(cache, target, registration)];
   },
 };

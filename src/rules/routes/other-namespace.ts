@@ -1,4 +1,4 @@
-// Checks for a route that is in another namespace than its Service.
+// Checks routes that are in a different namespace from their Service.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { GATEWAY_API } from '../../kube/objects/cross-namespace.ts';
 import {
@@ -16,43 +16,51 @@ import { fieldsOf, listOf } from '../../util/shape.ts';
 
 const REFERENCE_GRANT = { apiVersion: `${GATEWAY_API}/v1beta1`, kind: 'ReferenceGrant', plural: 'referencegrants' };
 
-const elsewhere = ({ routes, namespace }: Target): readonly ObjectRef[] =>
+const listCrossNamespaceRoutes = ({ routes, namespace }: Target): readonly ObjectRef[] =>
   routes.filter((ref) => ref.namespace !== namespace);
 
-const needingGrants = (target: Target): readonly ObjectRef[] =>
-  elsewhere(target).filter((ref) => groupOf(ref) === GATEWAY_API);
+const listRoutesNeedingReferenceGrant = (target: Target): readonly ObjectRef[] =>
+  listCrossNamespaceRoutes(target).filter((ref) => groupOf(ref) === GATEWAY_API);
 
-/** https://gateway-api.sigs.k8s.io/api-types/referencegrant/ */
-const covers = (grant: KubeObject, route: ObjectRef, service: string | null): boolean => {
-  const entries = (list: string) => listOf(fieldsOf(grant['spec'])[list]).map(fieldsOf);
+/**
+ * True if the ReferenceGrant lets this route reference the Service:
+ * https://gateway-api.sigs.k8s.io/api-types/referencegrant/
+ */
+const grantsRouteAccessToService = (grant: KubeObject, route: ObjectRef, service: string | null): boolean => {
+  const listGrantEntries = (list: string) => listOf(fieldsOf(grant['spec'])[list]).map(fieldsOf);
   return (
-    entries('from').some(
+    listGrantEntries('from').some(
       ({ group, kind, namespace }) => group === GATEWAY_API && kind === route.kind && namespace === route.namespace,
-    ) && entries('to').some(({ group, kind, name }) => !group && kind === 'Service' && (!name || name === service))
+    ) &&
+    listGrantEntries('to').some(({ group, kind, name }) => !group && kind === 'Service' && (!name || name === service))
   );
 };
 
-/** Without a grant for stable, the route needs none (a mesh's consumer route) or its status reports the error. */
-const grantFindings = (target: Target, seen: ObjectCache): readonly Finding[] => {
+/**
+ * Checks that a ReferenceGrant for stable's Service covers the canary's too. If stable has no grant, the route either
+ * needs none (a mesh's consumer route) or reports the error in its status.
+ */
+const checkReferenceGrants = (target: Target, cache: ObjectCache): readonly Finding[] => {
   const { namespace, service, canaryService } = target;
-  const grants = seen.lists.get(refKey(listRef(REFERENCE_GRANT, namespace)));
-  return needingGrants(target).flatMap((route) => {
+  const grants = cache.lists.get(refKey(listRef(REFERENCE_GRANT, namespace)));
+  return listRoutesNeedingReferenceGrant(target).flatMap((route) => {
     const where = refText(route);
     if (grants === undefined) {
       const message = `${where} needs a ReferenceGrant in namespace ${namespace} that covers Service ${canaryService} too. ReferenceGrants could not be listed.`;
       const advice = 'To check this before a release, grant `list` on referencegrants.';
       return [finding('gateway-reference-grant', where, message, advice, { severity: 'warning' })];
     }
-    const own = grants.find((grant) => covers(grant, route, service));
-    if (own === undefined || grants.some((grant) => covers(grant, route, canaryService))) return [];
-    const message = `ReferenceGrant ${namespace}/${own.metadata.name} lets ${where} use Service ${service}, but not ${canaryService}. Requests for the canary would fail.`;
+    const stableGrant = grants.find((grant) => grantsRouteAccessToService(grant, route, service));
+    if (stableGrant === undefined || grants.some((grant) => grantsRouteAccessToService(grant, route, canaryService)))
+      return [];
+    const message = `ReferenceGrant ${namespace}/${stableGrant.metadata.name} lets ${where} use Service ${service}, but not ${canaryService}. Requests for the canary would fail.`;
     const advice = `Add \`{ group: "", kind: Service, name: ${canaryService} }\` to its \`spec.to\`.`;
     return [finding('gateway-reference-grant', where, message, advice)];
   });
 };
 
-const unsupportedInputs = ({ spec, target }: Situation): readonly Finding[] => {
-  const [route] = elsewhere(target);
+const checkCrossNamespaceInputs = ({ spec, target }: Situation): readonly Finding[] => {
+  const [route] = listCrossNamespaceRoutes(target);
   if (route === undefined) return [];
   return (['preview', 'match', 'mirror'] as const)
     .filter((input) => spec[input] !== undefined)
@@ -69,8 +77,10 @@ const unsupportedInputs = ({ spec, target }: Situation): readonly Finding[] => {
 export const otherNamespace: ClusterRule = {
   name: 'other-namespace',
   reads: () => [],
-  optional: ({ target }) => (needingGrants(target).length === 0 ? [] : [listRef(REFERENCE_GRANT, target.namespace)]),
-  // Few releases have such a route, so the Role does not ask for it. The warning does.
+  optional: ({ target }) =>
+    listRoutesNeedingReferenceGrant(target).length === 0 ? [] : [listRef(REFERENCE_GRANT, target.namespace)],
+  // Few releases use a route in another namespace, so the Role omits `list` on ReferenceGrants. The warning suggests it
+  // when needed.
   permissions: [],
-  find: (situation, seen) => [...grantFindings(situation.target, seen), ...unsupportedInputs(situation)],
+  find: (context, cache) => [...checkReferenceGrants(context.target, cache), ...checkCrossNamespaceInputs(context)],
 };

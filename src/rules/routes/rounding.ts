@@ -3,19 +3,19 @@ import { sentence } from '../../findings/sentence.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fittingWeights, tooCoarse } from '../../rollout/model/pod-share.ts';
 
-const findings = ({ spec, plan }: Situation): readonly Finding[] => {
-  const first = spec.steps[0];
-  if (plan === null || plan.abilities.unit !== 'pods' || first === undefined) return [];
-  const message = tooCoarse(first.weight, plan.stableReplicas);
+const checkFirstWeightFitsReplicas = ({ spec, plan }: Situation): readonly Finding[] => {
+  const firstStep = spec.steps[0];
+  if (plan === null || plan.abilities.unit !== 'pods' || firstStep === undefined) return [];
+  const message = tooCoarse(firstStep.weight, plan.stableReplicas);
   if (message === null) return [];
   const advice = `Set ${fittingWeights(plan.stableReplicas)}, run more stable pods, or use a route that splits requests.`;
   return [finding('replicas-rounding', 'weights', sentence(message), advice, { allow: 'rounding' })];
 };
 
-/** With `route: replicas` a share is a number of pods: few of them cannot express a small one. */
+/** With `route: replicas`, a weight is a number of pods, so a small Deployment cannot express a small weight. */
 export const rounding: ClusterRule = {
   name: 'rounding',
   reads: () => [],
   permissions: [],
-  find: findings,
+  find: checkFirstWeightFitsReplicas,
 };

@@ -12,47 +12,54 @@ import { matches } from '../../workloads/deployment/read/selectors.ts';
 import { fenceposts, selectorOf } from '../../workloads/deployment/read/shape.ts';
 import { NODES, usableNodes } from './nodes.ts';
 
-/** Ports that a pod takes of its node: hostPort, and with hostNetwork every port that it declares. */
-const portsOf = (pod: Partial<PodSpec>): readonly number[] =>
+/**
+ * Lists the ports that a pod binds on its node: each `hostPort`, and with `hostNetwork` every declared container port.
+ */
+const listPodHostPorts = (pod: Partial<PodSpec>): readonly number[] =>
   runningContainers(pod)
     .flatMap((container) => entriesOf(container.ports))
     .map((port) => port.hostPort ?? (pod.hostNetwork === true ? port.containerPort : 0))
     .filter((port): port is number => typeof port === 'number' && port > 0);
 
-/** The ports that the new version's pods take of their nodes. */
-const takenPorts = (cache: ObjectCache, target: Target): readonly number[] => {
+/** Lists the host ports that the new version's pods bind. */
+const listCanaryHostPorts = (cache: ObjectCache, target: Target): readonly number[] => {
   const stable = deploymentIn(cache, target, 'stable');
-  return stable === null ? [] : [...new Set(portsOf(newPodSpec(cache, target, stable)))].sort((a, b) => a - b);
+  return stable === null ? [] : [...new Set(listPodHostPorts(newPodSpec(cache, target, stable)))].sort((a, b) => a - b);
 };
 
-const portFindings = ({ target, plan }: Situation, cache: ObjectCache): readonly Finding[] => {
+const checkHostPortConflicts = ({ target, plan }: Situation, cache: ObjectCache): readonly Finding[] => {
   const stable = deploymentIn(cache, target, 'stable');
-  const ports = takenPorts(cache, target);
+  const ports = listCanaryHostPorts(cache, target);
   const demand = plan === null ? null : demandOf(cache, plan);
   if (stable === null || demand === null || ports.length === 0) return [];
   const pod = newPodSpec(cache, target, stable);
-  // Where pods may be missing, the update of stable needs no node more.
+  // If `maxUnavailable` lets pods be missing, stable's update needs no extra nodes for surge pods.
   const { unavailable, surge } = fenceposts(stable);
-  const needed = demand.pods - (unavailable > 0 ? surge : 0);
+  const requiredNodes = demand.pods - (unavailable > 0 ? surge : 0);
   const where = refText(deploymentRef(target, 'stable'));
-  const what = `${where} binds host ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} (${pod.hostNetwork === true ? 'hostNetwork' : 'hostPort'}), so its pods cannot share a node. The rollout needs ${needed} nodes`;
+  const problemText = `${where} binds host ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} (${pod.hostNetwork === true ? 'hostNetwork' : 'hostPort'}), so its pods cannot share a node. The rollout needs ${requiredNodes} nodes`;
   if (!cache.lists.has(refKey(NODES))) {
-    const advice = `Check that the cluster has ${needed} eligible nodes.`;
-    return [finding('host-port', where, `${what}, and nodes cannot be listed.`, advice, { severity: 'warning' })];
+    const advice = `Check that the cluster has ${requiredNodes} eligible nodes.`;
+    return [
+      finding('host-port', where, `${problemText}, and nodes cannot be listed.`, advice, { severity: 'warning' }),
+    ];
   }
-  const nodes = usableNodes(listIn(cache, NODES), pod).length;
+  const eligibleNodes = usableNodes(listIn(cache, NODES), pod).length;
   const advice = 'Remove the host port and reach the pods through a Service, or add nodes.';
-  if (nodes >= needed) return [];
+  if (eligibleNodes >= requiredNodes) return [];
   return [
-    finding('host-port', where, `${what}, and the cluster has ${nodes} eligible.`, advice, { allow: 'hostPort' }),
+    finding('host-port', where, `${problemText}, and the cluster has ${eligibleNodes} eligible.`, advice, {
+      allow: 'hostPort',
+    }),
   ];
 };
 
 /**
- * Whether such a pod must not be on a node with one that has these labels. Terms with `matchLabelKeys` hold within a
- * version only (https://www.kubernetes.dev/resources/keps/3633/).
+ * True if a required anti-affinity keeps the pod off nodes that run a pod with these labels. Terms with
+ * `matchLabelKeys` are ignored, because they apply only within one version
+ * (https://www.kubernetes.dev/resources/keps/3633/).
  */
-const keepsFrom = (pod: Partial<PodSpec>, labels: Readonly<Record<string, string>>): boolean =>
+const hasNodeAntiAffinityTo = (pod: Partial<PodSpec>, labels: Readonly<Record<string, string>>): boolean =>
   entriesOf(pod.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution).some(
     ({ topologyKey, labelSelector, matchLabelKeys }) =>
       topologyKey === 'kubernetes.io/hostname' &&
@@ -61,40 +68,53 @@ const keepsFrom = (pod: Partial<PodSpec>, labels: Readonly<Record<string, string
       matches(selectorOf(labelSelector), labels),
   );
 
-/** The labels that keep stable's pods from each other may be ones that the canary's have too; null: none keeps them. */
-const apart = (cache: ObjectCache, target: Target): 'all' | 'from stable' | null => {
+/**
+ * Returns `all` if the new pods' anti-affinity matches both versions, and `from stable` if it matches only stable's
+ * pods. Returns null if it does not match stable's.
+ */
+const detectAntiAffinityScope = (cache: ObjectCache, target: Target): 'all' | 'from stable' | null => {
   const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return null;
   const pod = newPodSpec(cache, target, stable);
-  if (!keepsFrom(pod, stable.labels)) return null;
-  return keepsFrom(pod, canaryLabels(stable.labels, target.relabel)) ? 'all' : 'from stable';
+  if (!hasNodeAntiAffinityTo(pod, stable.labels)) return null;
+  return hasNodeAntiAffinityTo(pod, canaryLabels(stable.labels, target.relabel)) ? 'all' : 'from stable';
 };
 
-/** Only a warning: clusters that keep pods apart often add nodes for them. Nothing is said where nodes cannot be read. */
-const affinityFindings = ({ target, plan }: Situation, cache: ObjectCache): readonly Finding[] => {
+/**
+ * Too few nodes for a pod anti-affinity is only a warning, because such clusters often autoscale. Nothing is reported
+ * if nodes cannot be listed.
+ */
+const checkAntiAffinityNodeCount = ({ target, plan }: Situation, cache: ObjectCache): readonly Finding[] => {
   const stable = deploymentIn(cache, target, 'stable');
   const demand = plan === null ? null : demandOf(cache, plan);
-  const kept = apart(cache, target);
-  if (stable === null || plan === null || demand === null || kept === null || !cache.lists.has(refKey(NODES)))
+  const antiAffinityScope = detectAntiAffinityScope(cache, target);
+  if (
+    stable === null ||
+    plan === null ||
+    demand === null ||
+    antiAffinityScope === null ||
+    !cache.lists.has(refKey(NODES))
+  )
     return [];
   const { unavailable, surge } = fenceposts(stable);
-  const updating = unavailable > 0 ? 0 : surge;
-  const needed = kept === 'all' ? demand.pods - surge + updating : plan.stableReplicas + updating + 1;
-  const nodes = usableNodes(listIn(cache, NODES), newPodSpec(cache, target, stable)).length;
-  if (nodes >= needed) return [];
+  const surgePods = unavailable > 0 ? 0 : surge;
+  const requiredNodes =
+    antiAffinityScope === 'all' ? demand.pods - surge + surgePods : plan.stableReplicas + surgePods + 1;
+  const eligibleNodes = usableNodes(listIn(cache, NODES), newPodSpec(cache, target, stable)).length;
+  if (eligibleNodes >= requiredNodes) return [];
   const where = refText(deploymentRef(target, 'stable'));
-  const message = `${where} has a required podAntiAffinity, so its pods cannot share a node. The rollout needs ${needed} nodes, and the cluster has ${nodes} eligible.`;
+  const message = `${where} has a required podAntiAffinity, so its pods cannot share a node. The rollout needs ${requiredNodes} nodes, and the cluster has ${eligibleNodes} eligible.`;
   const advice =
     'Unless the cluster autoscales, new pods stay Pending and the release fails. Use preferredDuringSchedulingIgnoredDuringExecution instead.';
   return [predictingRollback(finding('pod-anti-affinity', where, message, advice), 'no-nodes')];
 };
 
-/** Pods that cannot share a node, because they take a port of it or keep from each other. */
+/** Checks that there are enough nodes for pods that cannot share one, because of host ports or pod anti-affinity. */
 export const hostPorts: ClusterRule = {
   name: 'host-ports',
   reads: () => [],
   optional: ({ target }, cache) =>
-    takenPorts(cache, target).length > 0 || apart(cache, target) !== null ? [NODES] : [],
+    listCanaryHostPorts(cache, target).length > 0 || detectAntiAffinityScope(cache, target) !== null ? [NODES] : [],
   permissions: [],
-  find: (situation, cache) => [...portFindings(situation, cache), ...affinityFindings(situation, cache)],
+  find: (context, cache) => [...checkHostPortConflicts(context, cache), ...checkAntiAffinityNodeCount(context, cache)],
 };

@@ -1,8 +1,8 @@
 import type { ClusterRule } from '../../ports/rule.ts';
 
 /**
- * Only a name for the e2e suite: a manifest is checked before there is a target, because the first
- * release of a Deployment needs it too (src/preflight/validate-references.ts).
+ * A placeholder that only gives the e2e suite a check name. Manifests are validated earlier, in
+ * src/preflight/validate-references.ts, because a first release needs that too and has no target.
  */
 export const manifest: ClusterRule = {
   name: 'manifest',

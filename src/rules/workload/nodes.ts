@@ -11,7 +11,7 @@ export const PODS_OF_ALL: ListRef = listRef(POD, '');
 
 type Toleration = NonNullable<PodSpec['tolerations']>[number];
 
-const tolerates = (pod: Partial<PodSpec>, taint: Pick<Toleration, 'key' | 'value' | 'effect'>): boolean =>
+const toleratesTaint = (pod: Partial<PodSpec>, taint: Pick<Toleration, 'key' | 'value' | 'effect'>): boolean =>
   entriesOf(pod.tolerations).some(
     ({ key, operator, value, effect }) =>
       (effect === undefined || effect === '' || effect === taint.effect) &&
@@ -20,8 +20,8 @@ const tolerates = (pod: Partial<PodSpec>, taint: Pick<Toleration, 'key' | 'value
   );
 
 /**
- * Nodes that the scheduler may put such a pod on: ready, not cordoned, no taint that it does not tolerate, and with the
- * labels that its nodeSelector asks for. Node affinity is not looked at.
+ * Selects the nodes on which the pod can be scheduled: ready, not cordoned, with only tolerated taints, and matching
+ * its `nodeSelector`. Node affinity is ignored.
  */
 export const usableNodes = (nodes: readonly KubeObject[], pod: Partial<PodSpec>): readonly KubeObject[] =>
   nodes.filter((node) => {
@@ -31,13 +31,13 @@ export const usableNodes = (nodes: readonly KubeObject[], pod: Partial<PodSpec>)
     return (
       spec?.unschedulable !== true &&
       isReady(node) &&
-      taints.every((taint) => tolerates(pod, taint)) &&
+      taints.every((taint) => toleratesTaint(pod, taint)) &&
       Object.entries(texts(pod.nodeSelector)).every(([key, value]) => labels[key] === value)
     );
   });
 
-/** What is left on a node: allocatable, less what the pods on it ask for. */
-const freeOn = (node: KubeObject, pods: readonly KubeObject[]): Amounts => {
+/** Computes a node's allocatable resources minus the requests of its pods. */
+const computeFreeNodeResources = (node: KubeObject, pods: readonly KubeObject[]): Amounts => {
   const allocatable = new Map(
     Object.entries(asKind('Node', node).status?.allocatable ?? {}).map(
       ([name, amount]) => [name, quantityOf(amount) ?? 0] as const,
@@ -47,14 +47,14 @@ const freeOn = (node: KubeObject, pods: readonly KubeObject[]): Amounts => {
     (sum, pod) => sumOf(sum, podResources(podSpecOf(pod)).requests),
     new Map([['pods', pods.length]]),
   );
-  const left = sumOf(allocatable, times(used, -1));
-  return new Map([...left].filter(([name]) => allocatable.has(name)));
+  const remaining = sumOf(allocatable, times(used, -1));
+  return new Map([...remaining].filter(([name]) => allocatable.has(name)));
 };
 
-/** How many pods of these requests the nodes still take, one node at a time. Not more than `wanted` are counted. */
+/** Counts how many more pods with these requests fit on the nodes, up to `maxCount`. */
 export const roomFor = (
   requests: Amounts,
-  wanted: number,
+  maxCount: number,
   nodes: readonly KubeObject[],
   pods: readonly KubeObject[],
 ): number => {
@@ -62,12 +62,12 @@ export const roomFor = (
     pods.filter((pod) => !hasFinished(pod)),
     (pod) => podSpecOf(pod).nodeName,
   );
-  const room = nodes.reduce((sum, node) => {
-    const free = freeOn(node, byNode.get(node.metadata.name) ?? []);
+  const capacity = nodes.reduce((sum, node) => {
+    const freeResources = computeFreeNodeResources(node, byNode.get(node.metadata.name) ?? []);
     const requested = [...requests, ['pods', 1] as const].filter(([, amount]) => amount > 0);
-    // Sums of thousandths are not exact.
-    const fits = requested.map(([name, amount]) => Math.floor(((free.get(name) ?? 0) + 1e-6) / amount));
-    return sum + Math.max(0, Math.min(...fits));
+    // The small tolerance allows for floating-point error in sums of milli-units.
+    const podCounts = requested.map(([name, amount]) => Math.floor(((freeResources.get(name) ?? 0) + 1e-6) / amount));
+    return sum + Math.max(0, Math.min(...podCounts));
   }, 0);
-  return Math.min(room, wanted);
+  return Math.min(capacity, maxCount);
 };

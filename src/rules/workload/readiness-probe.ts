@@ -9,33 +9,41 @@ import { deploymentIn, deploymentRef, serviceRef } from '../../workloads/deploym
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
 
-/** A container is not ready before its startup probe has passed (kubernetes v1.34.3, pkg/kubelet/prober/prober_manager.go). */
-const hasProbe = ({ readinessProbe, startupProbe }: Container): boolean =>
+/**
+ * A startup probe counts too, because a container is not ready until it has passed (kubernetes v1.34.3,
+ * pkg/kubelet/prober/prober_manager.go).
+ */
+const hasReadinessOrStartupProbe = ({ readinessProbe, startupProbe }: Container): boolean =>
   isFields(readinessProbe) || isFields(startupProbe);
 
-const declares = (container: Container, targetPort: unknown): boolean =>
+const declaresPort = (container: Container, targetPort: unknown): boolean =>
   entriesOf(container.ports).some(({ name, containerPort }) => name === targetPort || containerPort === targetPort);
 
-/** The containers behind the Service's ports. Ports need not be declared: then it may be any container. */
-const servingContainers = (containers: readonly Container[], service: KubeObject): readonly Container[] => {
+/**
+ * Selects the containers that declare the Service's target ports. Declaring ports is optional, so all containers are
+ * returned if none matches.
+ */
+const selectServingContainers = (containers: readonly Container[], service: KubeObject): readonly Container[] => {
   const targetPorts = entriesOf(asKind('Service', service).spec?.ports).map(
     ({ targetPort, port }) => targetPort ?? port,
   );
-  const serving = containers.filter((container) => targetPorts.some((port) => declares(container, port)));
-  return serving.length > 0 ? serving : containers;
+  const servingContainers = containers.filter((container) => targetPorts.some((port) => declaresPort(container, port)));
+  return servingContainers.length > 0 ? servingContainers : containers;
 };
 
-/** Reads the pod as it is sent, not as admitted: the probe of an injected mesh proxy says nothing about the app. */
-const findings = (target: Target, cache: ObjectCache): readonly Finding[] => {
+/**
+ * Checks the pod before admission, because the probe of an injected mesh proxy does not show whether the app is ready.
+ */
+const checkReadinessProbe = (target: Target, cache: ObjectCache): readonly Finding[] => {
   const stable = deploymentIn(cache, target, 'stable');
   const service = target.service === null ? null : objectIn(cache, serviceRef(target, target.service));
   if (stable === null || service === null) return [];
   const { containers } = podSpecOf(createSamplePod(stable, target).body);
-  const serving = servingContainers(entriesOf(containers), service);
-  const [first] = serving;
-  if (first === undefined || serving.some(hasProbe)) return [];
+  const servingContainers = selectServingContainers(entriesOf(containers), service);
+  const [firstContainer] = servingContainers;
+  if (firstContainer === undefined || servingContainers.some(hasReadinessOrStartupProbe)) return [];
   const where = refText(deploymentRef(target, 'stable'));
-  const message = `${where} has no readinessProbe on container ${plain(String(first.name))}. New pods get traffic before the app is listening, and those requests fail.`;
+  const message = `${where} has no readinessProbe on container ${plain(String(firstContainer.name))}. New pods get traffic before the app is listening, and those requests fail.`;
   const advice = 'Add a readinessProbe to the container.';
   return [finding('readiness-probe-missing', where, message, advice)];
 };
@@ -44,5 +52,5 @@ export const readinessProbe: ClusterRule = {
   name: 'readiness-probe',
   reads: () => [],
   permissions: [],
-  find: ({ target }, cache) => findings(target, cache),
+  find: ({ target }, cache) => checkReadinessProbe(target, cache),
 };

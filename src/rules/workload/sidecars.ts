@@ -15,35 +15,39 @@ interface PodParts {
   readonly spec: unknown;
 }
 
-/** The volume of the service account's token has a random name. */
-const steady = (value: unknown): unknown =>
+/** Removes the random suffix from the name of the ServiceAccount token volume, so that pods can be compared. */
+const normalizeTokenVolumeName = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value ?? null).replace(/\bkube-api-access-[a-z0-9]{5}\b/g, 'kube-api-access')) as unknown;
 
-/** Lists that admission may begin, so that what is added is reported by its name. */
-const withLists = (spec: Fields): Fields => {
-  const mounting = (containers: unknown) => items(containers).map((one) => ({ volumeMounts: [], env: [], ...one }));
+/**
+ * Defaults the lists that admission may create to empty, so that each added entry is reported by name instead of as a
+ * new list.
+ */
+const withDefaultEmptyLists = (spec: Fields): Fields => {
+  const withContainerLists = (containers: unknown) =>
+    items(containers).map((container) => ({ volumeMounts: [], env: [], ...container }));
   return {
     volumes: [],
     ...spec,
-    containers: mounting(spec['containers']),
-    initContainers: mounting(spec['initContainers']),
+    containers: withContainerLists(spec['containers']),
+    initContainers: withContainerLists(spec['initContainers']),
   };
 };
 
-const partsOf = (pod: Fields): PodParts => {
+const getComparablePodParts = (pod: Fields): PodParts => {
   const { annotations, labels } = fieldsOf(pod['metadata']);
   return {
-    annotations: steady(annotations ?? {}),
-    labels: steady(labels ?? {}),
-    spec: steady(withLists(fieldsOf(pod['spec']))),
+    annotations: normalizeTokenVolumeName(annotations ?? {}),
+    labels: normalizeTokenVolumeName(labels ?? {}),
+    spec: normalizeTokenVolumeName(withDefaultEmptyLists(fieldsOf(pod['spec']))),
   };
 };
 
 /**
- * What every API server fills in for a pod, by place, with its built-in admission (ServiceAccount, Priority,
- * DefaultTolerationSeconds, LimitRanger). A template that came from the API server has the most of it already.
+ * The pod fields that every API server fills in, including through its built-in admission plugins (ServiceAccount,
+ * Priority, DefaultTolerationSeconds, LimitRanger). A template read from the API server already has most of them.
  */
-const DEFAULTED = [
+const DEFAULTED_PATH_PATTERNS = [
   /^annotations\[kubernetes\.io\/limit-ranger\]$/,
   /^spec\.(restartPolicy|terminationGracePeriodSeconds|dnsPolicy|securityContext|schedulerName|serviceAccount|serviceAccountName)$/,
   /^spec\.(enableServiceLinks|preemptionPolicy|priority|tolerations|imagePullSecrets|volumes\[kube-api-access\])$/,
@@ -54,94 +58,111 @@ const DEFAULTED = [
   /\.(defaultMode|fieldRef\.apiVersion|hostPath\.type)$/,
 ] as const;
 
-const isDefaulted = (path: string): boolean => DEFAULTED.some((pattern) => pattern.test(path));
+const isDefaultedByApiServer = (path: string): boolean => DEFAULTED_PATH_PATTERNS.some((pattern) => pattern.test(path));
 
-/** The places that admission made different. */
-const changesOf = (sent: Fields, admitted: Fields): readonly string[] => {
-  const [before, after] = [partsOf(sent), partsOf(admitted)];
+/** Lists the field paths that admission changed in a pod. */
+const listAdmissionChanges = (sent: Fields, admitted: Fields): readonly string[] => {
+  const [before, after] = [getComparablePodParts(sent), getComparablePodParts(admitted)];
   return (['annotations', 'labels', 'spec'] as const).flatMap((part) => changedPaths(before[part], after[part], part));
 };
 
-/** Each pod has these of its own: its node, its name in its labels. */
-const OF_A_POD = /^(spec\.(nodeName|hostname)|labels\.pod-template-hash|labels\.controller-revision-hash)$/;
+/** Matches the fields that differ between pods anyway: the node, the hostname and the revision hash labels. */
+const PER_POD_PATH = /^(spec\.(nodeName|hostname)|labels\.pod-template-hash|labels\.controller-revision-hash)$/;
 
-const namesOf = (spec: unknown): ReadonlySet<string> => new Set(containersOf(fieldsOf(spec)).map(({ name }) => name));
+const getContainerNames = (spec: unknown): ReadonlySet<string> =>
+  new Set(containersOf(fieldsOf(spec)).map(({ name }) => name));
 
-const without = (names: ReadonlySet<string>, others: ReadonlySet<string>): readonly string[] =>
+const subtractNames = (names: ReadonlySet<string>, others: ReadonlySet<string>): readonly string[] =>
   [...names].filter((name) => !others.has(name)).sort();
 
-interface Compared {
+interface PodComparison {
   readonly where: string;
-  /** What was sent, and what the API server answered it would create. */
+  /** The pod as sent in the dry run. `admitted` is the pod that the API server returned. */
   readonly sent: Fields;
   readonly admitted: KubeObject;
   readonly stable: Deployment;
-  /** A pod of stable's current template; null: none was read. */
+  /** A pod of stable's current ReplicaSet, or null if none was read. */
   readonly pod: KubeObject | null;
 }
 
-const compared = ({ target }: Situation, cache: ObjectCache): Compared | null => {
+const buildPodComparison = ({ target }: Situation, cache: ObjectCache): PodComparison | null => {
   const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return null;
   const sample = createSamplePod(stable, target);
   const admitted = objectIn(cache, sample.ref);
   if (admitted === null) return null;
-  const current = currentReplicaSet(replicaSetsIn(cache, target, 'stable'))?.metadata.uid ?? null;
-  const pod = podsIn(cache, target, 'stable').find((one) => current !== null && controllerUid(one) === current) ?? null;
+  const replicaSetUid = currentReplicaSet(replicaSetsIn(cache, target, 'stable'))?.metadata.uid ?? null;
+  const pod =
+    podsIn(cache, target, 'stable').find(
+      (candidate) => replicaSetUid !== null && controllerUid(candidate) === replicaSetUid,
+    ) ?? null;
   return { where: refText(sample.ref), sent: fieldsOf(sample.body), admitted, stable, pod };
 };
 
-const list = (names: readonly string[]): string =>
+const formatTruncatedList = (names: readonly string[]): string =>
   names.length <= 10
     ? names.map(plain).join(', ')
     : `${names.slice(0, 10).map(plain).join(', ')} and ${names.length - 10} more`;
 
-/** Reported only by `plan`: a sidecar that stable has too is harmless. */
-const injected = ({ spec }: Situation, { where, sent, admitted }: Compared): readonly Finding[] => {
-  const names = without(namesOf(admitted['spec']), namesOf(sent['spec']));
+/** Injected sidecars are reported only by `command: plan`, because a sidecar that stable has too is harmless. */
+const reportInjectedSidecars = ({ spec }: Situation, { where, sent, admitted }: PodComparison): readonly Finding[] => {
+  const names = subtractNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
   if (names.length === 0 || spec.command !== 'plan') return [];
   const verb = names.length === 1 ? 'is' : 'are';
-  const message = `${list(names)} ${verb} also injected into the canary's pods. Pod readiness includes ${names.length === 1 ? 'it' : 'them'}, and images are set by container name.`;
+  const message = `${formatTruncatedList(names)} ${verb} also injected into the canary's pods. Pod readiness includes ${names.length === 1 ? 'it' : 'them'}, and images are set by container name.`;
   return [finding('sidecar-injected', where, message)];
 };
 
-/** Injected into one version only: the comparison would be of different things. */
-const uneven = ({ where, admitted, sent, stable, pod }: Compared): readonly Finding[] => {
+/**
+ * Reports sidecars that are injected into only one version, which would make the canary analysis compare different
+ * setups.
+ */
+const checkSidecarMismatch = ({ where, admitted, sent, stable, pod }: PodComparison): readonly Finding[] => {
   if (pod === null) return [];
-  const inCanary = without(namesOf(admitted['spec']), namesOf(sent['spec']));
-  const inStable = without(namesOf(pod['spec']), namesOf(stable.template['spec']));
-  const lost = inStable.filter((name) => !inCanary.includes(name));
-  const gained = inCanary.filter((name) => !inStable.includes(name));
+  const canarySidecars = subtractNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
+  const stableSidecars = subtractNames(getContainerNames(pod['spec']), getContainerNames(stable.template['spec']));
+  const stableOnlyNames = stableSidecars.filter((name) => !canarySidecars.includes(name));
+  const canaryOnlyNames = canarySidecars.filter((name) => !stableSidecars.includes(name));
   const advice = 'Check how the injector selects pods. Restart stable if its pods predate the injector.';
-  const stableOnly = `Stable's pods have ${list(lost)} injected, but the canary's would not.`;
-  const canaryOnly = `The canary's pods would have ${list(gained)} injected, but stable's do not.`;
+  const stableOnlyMessage = `Stable's pods have ${formatTruncatedList(stableOnlyNames)} injected, but the canary's would not.`;
+  const canaryOnlyMessage = `The canary's pods would have ${formatTruncatedList(canaryOnlyNames)} injected, but stable's do not.`;
   return [
-    ...(lost.length === 0 ? [] : [finding('sidecar-stable-only', where, stableOnly, advice)]),
-    ...(gained.length === 0 ? [] : [finding('sidecar-canary-only', where, canaryOnly, advice)]),
+    ...(stableOnlyNames.length === 0 ? [] : [finding('sidecar-stable-only', where, stableOnlyMessage, advice)]),
+    ...(canaryOnlyNames.length === 0 ? [] : [finding('sidecar-canary-only', where, canaryOnlyMessage, advice)]),
   ];
 };
 
-/** What a webhook changes in the copy that neither the API server fills in nor stable's pods have. Shown, not fought. */
-const rewritten = ({ where, sent, admitted, stable, pod }: Compared): readonly Finding[] => {
-  const inStable = new Set(pod === null ? [] : changesOf(stable.template, pod));
-  const own = without(namesOf(admitted['spec']), namesOf(sent['spec']));
-  const isInjected = (path: string): boolean => own.some((name) => path.includes(`ontainers[${name}]`));
-  const paths = changesOf(sent, admitted).filter(
-    (path) => !inStable.has(path) && !isInjected(path) && !isDefaulted(path) && !OF_A_POD.test(path),
+/**
+ * Reports fields that a mutating webhook changes in the canary's pods but not in stable's. The changes are only
+ * reported, not reverted.
+ */
+const checkCanaryOnlyMutations = ({ where, sent, admitted, stable, pod }: PodComparison): readonly Finding[] => {
+  const stableChanges = new Set(pod === null ? [] : listAdmissionChanges(stable.template, pod));
+  const sidecarNames = subtractNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
+  const isInjected = (path: string): boolean => sidecarNames.some((name) => path.includes(`ontainers[${name}]`));
+  const paths = listAdmissionChanges(sent, admitted).filter(
+    (path) =>
+      !stableChanges.has(path) && !isInjected(path) && !isDefaultedByApiServer(path) && !PER_POD_PATH.test(path),
   );
   if (paths.length === 0) return [];
-  const message = `Admission modifies fields of the canary's pods that it did not modify for stable: ${list(paths)}.`;
+  const message = `Admission modifies fields of the canary's pods that it did not modify for stable: ${formatTruncatedList(paths)}.`;
   const advice = 'A mutating webhook causes this. The canary is analysed with these changes.';
   return [finding('admission-changes-canary', where, message, advice)];
 };
 
-/** What webhooks make of the canary's pods, from the answer to the dry run of one. */
+/** Checks how admission webhooks change the canary's pods, using the dry run of a sample pod. */
 export const sidecars: ClusterRule = {
   name: 'sidecars',
   reads: () => [],
   permissions: [],
-  find: (situation, cache) => {
-    const pair = compared(situation, cache);
-    return pair === null ? [] : [...injected(situation, pair), ...uneven(pair), ...rewritten(pair)];
+  find: (context, cache) => {
+    const comparison = buildPodComparison(context, cache);
+    return comparison === null
+      ? []
+      : [
+          ...reportInjectedSidecars(context, comparison),
+          ...checkSidecarMismatch(comparison),
+          ...checkCanaryOnlyMutations(comparison),
+        ];
   },
 };

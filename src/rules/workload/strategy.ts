@@ -14,24 +14,27 @@ import { type Deployment, plain } from '../../workloads/deployment/read/shape.ts
 import { findUpdateGap } from './update-gap.ts';
 
 /**
- * The controller sets such a condition only on the pods of that one target group
+ * The AWS Load Balancer Controller sets this readiness condition only on the pods of one target group
  * (https://github.com/argoproj/argo-rollouts/issues/792).
  */
-const OF_TARGET_GROUP = /^target-health\.(alb\.ingress|elbv2)\.k8s\.aws\//;
+const TARGET_GROUP_READINESS_GATE = /^target-health\.(alb\.ingress|elbv2)\.k8s\.aws\//;
 
-const gatesOf = (spec: Partial<PodSpec>): readonly string[] =>
+const listReadinessGates = (spec: Partial<PodSpec>): readonly string[] =>
   entriesOf(spec.readinessGates).flatMap(({ conditionType }) => textOf(conditionType) ?? []);
 
 /**
- * In a namespace with the label the controller takes its old gates out of each new pod (aws-load-balancer-controller,
- * docs/deploy/pod_readiness_gate.md): only a gate that stable's pods have too is waited for.
+ * Reports a target group readiness gate that the canary's pods could never satisfy. Only gates that stable's pods also
+ * have count, because in a namespace with the injection label, the controller removes its legacy gates from new pods
+ * (aws-load-balancer-controller, docs/deploy/pod_readiness_gate.md).
  */
 export const gateFindings = (cache: ObjectCache, target: Target, stable: Deployment): readonly Finding[] => {
   if (target.canaryService === null || kindOf(target).canary === 'borrowed') return [];
   const { namespace } = target;
   const pods = podsOf(stable, listIn(cache, listRef(REPLICA_SET, namespace)), listIn(cache, listRef(POD, namespace)));
-  const kept = new Set(pods.flatMap((pod) => gatesOf(podSpecOf(pod))));
-  const gate = gatesOf(newPodSpec(cache, target, stable)).find((one) => OF_TARGET_GROUP.test(one) && kept.has(one));
+  const stableGates = new Set(pods.flatMap((pod) => listReadinessGates(podSpecOf(pod))));
+  const gate = listReadinessGates(newPodSpec(cache, target, stable)).find(
+    (conditionType) => TARGET_GROUP_READINESS_GATE.test(conditionType) && stableGates.has(conditionType),
+  );
   if (gate === undefined) return [];
   const where = refText(deploymentRef(target, 'stable'));
   const message = `${where} has ${plain(gate)} in its readinessGates. The canary's pods are not in that target group, so they would never become ready.`;
@@ -39,56 +42,66 @@ export const gateFindings = (cache: ObjectCache, target: Target, stable: Deploym
   return [finding('readiness-gate', where, message, advice, { allow: 'readinessGates' })];
 };
 
-type Context = Situation & { readonly stable: Deployment; readonly where: string };
+type StrategyContext = Situation & { readonly stable: Deployment; readonly where: string };
 
-/** Pods count once they are available, and `ready-timeout` ends the wait for that. */
-const minReady = (context: Context): readonly Finding[] => {
-  const ms = 1_000 * (asKind('Deployment', context.stable.object).spec?.minReadySeconds ?? 0);
-  const limit = context.spec.readyTimeoutMs;
-  if (ms === 0 || 2 * ms <= limit) return [];
-  const numbers = `minReadySeconds is ${formatDuration(ms)}, and \`ready-timeout\` is ${formatDuration(limit)}`;
-  const advice = `Set \`ready-timeout\` to at least the pod startup time plus ${formatDuration(ms)}.`;
+/** A pod counts as available only after `minReadySeconds`, and that must happen within `ready-timeout`. */
+const checkMinReadySeconds = (context: StrategyContext): readonly Finding[] => {
+  const minReadyMs = 1_000 * (asKind('Deployment', context.stable.object).spec?.minReadySeconds ?? 0);
+  const readyTimeoutMs = context.spec.readyTimeoutMs;
+  if (minReadyMs === 0 || 2 * minReadyMs <= readyTimeoutMs) return [];
+  const valuesText = `minReadySeconds is ${formatDuration(minReadyMs)}, and \`ready-timeout\` is ${formatDuration(readyTimeoutMs)}`;
+  const advice = `Set \`ready-timeout\` to at least the pod startup time plus ${formatDuration(minReadyMs)}.`;
   const { where } = context;
-  const never = `New pods of ${where} can never become available in time: ${numbers}.`;
-  if (ms >= limit) return [finding('min-ready-exceeds-timeout', where, never, advice)];
-  const message = `New pods of ${where} have only ${formatDuration(limit - ms)} to start: ${numbers}.`;
+  const neverReadyMessage = `New pods of ${where} can never become available in time: ${valuesText}.`;
+  if (minReadyMs >= readyTimeoutMs) return [finding('min-ready-exceeds-timeout', where, neverReadyMessage, advice)];
+  const message = `New pods of ${where} have only ${formatDuration(readyTimeoutMs - minReadyMs)} to start: ${valuesText}.`;
   return [finding('min-ready-near-timeout', where, message, advice)];
 };
 
-/** https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#progress-deadline-seconds */
-const USUAL_DEADLINE_MS = 600_000;
+/**
+ * Kubernetes' default for `progressDeadlineSeconds`:
+ * https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#progress-deadline-seconds
+ */
+const DEFAULT_PROGRESS_DEADLINE_MS = 600_000;
 
-const progressDeadline = (context: Context): readonly Finding[] => {
-  const ms = 1_000 * (asKind('Deployment', context.stable.object).spec?.progressDeadlineSeconds ?? 0);
-  const limit = context.spec.readyTimeoutMs;
+const checkProgressDeadline = (context: StrategyContext): readonly Finding[] => {
+  const deadlineMs = 1_000 * (asKind('Deployment', context.stable.object).spec?.progressDeadlineSeconds ?? 0);
+  const readyTimeoutMs = context.spec.readyTimeoutMs;
   // With `until: promotion`, a long timeout is for the external update of stable, not for slow pods.
-  const isForOthers = context.spec.conduct.until?.kind === 'promotion' && ms >= USUAL_DEADLINE_MS;
-  if (ms === 0 || ms >= limit || isForOthers) return [];
-  const message = `${context.where} has a progressDeadlineSeconds of ${formatDuration(ms)}, which is shorter than \`ready-timeout\` (${formatDuration(limit)}). The shorter limit applies.`;
+  const isTimeoutForExternalUpdate =
+    context.spec.conduct.until?.kind === 'promotion' && deadlineMs >= DEFAULT_PROGRESS_DEADLINE_MS;
+  if (deadlineMs === 0 || deadlineMs >= readyTimeoutMs || isTimeoutForExternalUpdate) return [];
+  const message = `${context.where} has a progressDeadlineSeconds of ${formatDuration(deadlineMs)}, which is shorter than \`ready-timeout\` (${formatDuration(readyTimeoutMs)}). The shorter limit applies.`;
   const advice = 'Raise progressDeadlineSeconds, or lower `ready-timeout` to match.';
   return [finding('progress-deadline-short', context.where, message, advice)];
 };
 
-const history = ({ stable, where }: Context): readonly Finding[] => {
+const checkRevisionHistoryLimit = ({ stable, where }: StrategyContext): readonly Finding[] => {
   if (asKind('Deployment', stable.object).spec?.revisionHistoryLimit !== 0) return [];
   const message = `${where} has revisionHistoryLimit: 0, so \`command: rollback\` will not find a previous version after this release.`;
   return [finding('revision-history-zero', where, message, 'Set revisionHistoryLimit to 1 or more.')];
 };
 
-/** How stable is updated, and whether users would notice. */
+/**
+ * Checks stable's update strategy and related Deployment settings for problems that would affect users or the rollout.
+ */
 export const strategy: ClusterRule = {
   name: 'strategy',
   withoutRoute: true,
   reads: () => [],
   permissions: [],
-  find: (situation: Situation, cache: ObjectCache) => {
-    const stable = deploymentIn(cache, situation.target, 'stable');
+  find: (ruleContext: Situation, cache: ObjectCache) => {
+    const stable = deploymentIn(cache, ruleContext.target, 'stable');
     if (stable === null) return [];
-    const context: Context = { ...situation, stable, where: refText(deploymentRef(situation.target, 'stable')) };
+    const context: StrategyContext = {
+      ...ruleContext,
+      stable,
+      where: refText(deploymentRef(ruleContext.target, 'stable')),
+    };
     return [
-      ...findUpdateGap(situation, stable, context.where),
-      ...[minReady, progressDeadline, history].flatMap((check) => check(context)),
-      ...gateFindings(cache, situation.target, stable),
+      ...findUpdateGap(ruleContext, stable, context.where),
+      ...[checkMinReadySeconds, checkProgressDeadline, checkRevisionHistoryLimit].flatMap((check) => check(context)),
+      ...gateFindings(cache, ruleContext.target, stable),
     ];
   },
 };
