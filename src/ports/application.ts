@@ -15,47 +15,55 @@ export type Program = 'helm' | 'kubectl' | 'kustomize';
 
 export interface RunOptions {
   readonly stdin?: string;
-  /** Variables in addition to those of the job. */
+  /** Environment variables for the program, in addition to those of the job. */
   readonly environment?: Environment;
 }
 
 /** A temporary folder that only this user can read. */
 export interface PrivateFolder {
   readonly path: string;
-  /** Returns the file's path. The name may include folders. */
+  /** Writes a file into the folder and returns its path. The name may include subfolders. */
   writeFile(name: string, content: string | Uint8Array): string;
-  /** Returns a path that only the programs of `run` can read. On Linux it has no name on disk, so a kill leaves nothing. */
+  /**
+   * Stores a secret and returns a path that only programs started by `run` can read. On Linux the file has no name on
+   * disk, so a killed process leaves nothing behind.
+   */
   writeSecret(content: string | Uint8Array): string;
   /** Reads the first file whose name matches. Returns null if there is none. */
   readFile(matches: (name: string) => boolean): Uint8Array | null;
   run: Tools['run'];
 }
 
-/** The programs and files of the machine that the release runs on. */
+/** Gives access to the programs and files of the machine that runs the release. */
 export interface Tools {
   readonly environment: Environment;
-  /** The path of the Node.js that runs the action. */
+  /** The path of the Node.js executable that runs the action. */
   readonly node: string;
-  /** Without a shell, in the workspace. `helm` gets the cluster and the credentials of the action. */
+  /** Runs a program in the workspace, without a shell. `helm` gets the action's cluster and credentials. */
   run(program: Program, args: readonly string[], options?: RunOptions): Promise<ProgramResult>;
-  /** The folder is removed when `use` has ended. */
+  /** Creates a private temporary folder, and removes it when the `use` callback has finished. */
   withFolder<Value>(use: (folder: PrivateFolder) => Promise<Value>): Promise<Value>;
-  /** Returns null if the path is neither a folder nor a regular file. It is relative to the workspace. */
+  /** Reads a path relative to the workspace. Returns null if it is neither a folder nor a regular file. */
   readPath(path: string): { readonly kind: 'folder' } | { readonly kind: 'file'; readonly content: Uint8Array } | null;
-  /** A file, a folder or a glob pattern. */
+  /** Loads the manifests at a path, which may be a file, a folder or a glob pattern. */
   manifests(path: string): ManifestFiles;
 }
 
-/** Carries out the parts of a rollout that concern the rest of the application. */
+/** Runs the parts of a release that go beyond the canary's Deployment: Helm, applied manifests and followers. */
 export interface ApplicationDriver {
-  /** Does what can be done now. null: the step is complete. `isWanted` is asked before each task. */
+  /**
+   * Runs the step's tasks that can run now, and calls `isWanted` before each one. Returns null if the step is complete.
+   */
   advance(
     rollout: Rollout,
     step: ApplicationStep,
     options: { readonly isWanted: () => boolean; readonly log: (text: string) => void },
   ): Promise<WriteOutcome | null>;
-  /** Puts the `env` values of the files back into a pod template that was loaded from the saved state. null: nothing to do. */
+  /**
+   * Copies the `env` values from the manifest files back into a pod template that was loaded from the saved state.
+   * Returns null if there is nothing to do.
+   */
   restoreEnv(rollout: Rollout): Promise<WriteOutcome | null>;
-  /** Why this job could not promote the rollout; null: it can. */
+  /** Explains why this job cannot promote the rollout. Returns null if it can. */
   lacks(rollout: Rollout): Promise<string | null>;
 }

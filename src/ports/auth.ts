@@ -2,16 +2,19 @@ import type { AuthSpec } from '../rollout/model/auth-spec.ts';
 import type { Ms } from '../util/units.ts';
 import type { Http } from './http.ts';
 
-/** Requests with the credentials of a login, which are fetched at the first and renewed. A login that fails is `unreachable`. */
+/**
+ * Creates an HTTP client that logs in on its first request and renews the credentials. A failed login is reported as
+ * `unreachable`.
+ */
 export type Authenticate = (spec: AuthSpec) => Http;
 
-/** Credentials of a source that nobody can renew. */
+/** The expiry of metrics provider credentials that cannot be refreshed. */
 export interface CredentialEnd {
-  /** An input, or the host that they are sent to. */
+  /** The name of the input that holds the credentials, or the host that they are sent to. */
   readonly where: string;
-  /** Epoch ms. */
+  /** The expiry time, in milliseconds since the Unix epoch. */
   readonly at: Ms;
-  /** false: they do not tell, and `at` is what is usual for their kind. */
+  /** False if the credentials do not state their expiry. `at` then assumes the usual lifetime for their type. */
   readonly isKnown: boolean;
   readonly from: 'login' | 'header';
   readonly advice: string;

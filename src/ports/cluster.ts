@@ -1,6 +1,6 @@
 import type { KubeObject, ListRef, ObjectRef, Request, ResourceKind } from '../kube/objects/objects.ts';
 
-/** What failed on the runner, before the API server was called. */
+/** The cause of a failure on the runner itself, before any request reached the API server. */
 export type LocalFault = 'credential-plugin' | 'kubeconfig-file';
 
 /** A field on which a server-side apply failed, and the manager that owns it. */
@@ -9,14 +9,16 @@ export interface FieldConflict {
   readonly manager: string;
 }
 
-/** Why a call did not do what it was asked; the same words for every verb. Messages carry no credentials. */
+/**
+ * The reason why a Kubernetes API call failed. All verbs use the same kinds, and messages never contain credentials.
+ */
 export type CallProblem =
   | { readonly kind: 'conflict'; readonly message: string; readonly fields?: readonly FieldConflict[] }
   | { readonly kind: 'missing'; readonly message: string }
   | { readonly kind: 'forbidden'; readonly message: string }
   | { readonly kind: 'unauthorised'; readonly message: string }
   | { readonly kind: 'throttled'; readonly message: string; readonly retryAfterMs: number | null }
-  /** `isLasting`: asking again cannot help. */
+  /** The call got no usable response. `isLasting` is set if a retry cannot help. */
   | {
       readonly kind: 'unreachable';
       readonly message: string;
@@ -30,7 +32,10 @@ export type CallProblem =
       readonly causes: readonly { readonly field: string; readonly message: string }[];
     };
 
-/** A failed JSON Patch `test` is a 422 with empty details: a conflict. A 409 AlreadyExists is a conflict too. */
+/**
+ * The result of a Kubernetes API call. Both a failed JSON Patch `test` (a 422 with empty details) and a 409
+ * AlreadyExists are reported as `conflict`.
+ */
 export type CallResult<Value> = { readonly kind: 'ok'; readonly value: Value } | CallProblem;
 
 export interface AccessQuestion {
@@ -47,24 +52,36 @@ export interface ServedKind extends ResourceKind {
 
 export type WatchEvent = { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly object: KubeObject };
 
-/** The API server. No write is retried inside: the caller re-reads and re-plans. Reads may be retried by the transport. */
+/**
+ * A client for the Kubernetes API server. It may retry reads, but never writes: the caller must read the object again
+ * and plan a new write.
+ */
 export interface Cluster {
-  /** The namespace of the context in use. */
+  /** The namespace of the current kubeconfig context. */
   readonly defaultNamespace: string;
-  /** The server's URL without credentials, for messages. */
+  /** The API server's URL without credentials, for use in messages. */
   readonly server: string;
-  /** `missing` for an absent object, and for a kind the cluster does not serve. */
+  /** Reads one object. The result is `missing` if the object does not exist or the cluster does not serve its kind. */
   read(ref: ObjectRef, signal: AbortSignal): Promise<CallResult<KubeObject>>;
-  /** Follows `continue` to the end. */
+  /** Lists objects, and follows the `continue` token through all pages. */
   list(ref: ListRef, signal: AbortSignal): Promise<CallResult<readonly KubeObject[]>>;
-  /** Ends when the signal fires or the server closes it; re-listing is the caller's. */
+  /**
+   * Watches objects until the signal is aborted or the API server closes the stream. The caller must then list them
+   * again.
+   */
   watch(ref: ListRef, signal: AbortSignal): AsyncIterable<WatchEvent>;
-  /** Strict field validation, our field manager. The answer's object; for delete the Status or the object. */
+  /**
+   * Sends a write with strict field validation and this action's field manager. Returns the resulting object. A delete
+   * may return a Status instead.
+   */
   send(
     request: Request,
     options: { readonly dryRun: boolean; readonly signal: AbortSignal },
   ): Promise<CallResult<KubeObject>>;
-  /** GET through the service proxy: `service://NAMESPACE/NAME:PORT` + path. `headers` go on to the Service. */
+  /**
+   * Sends a GET through the API server's Service proxy, for a `service://NAMESPACE/NAME:PORT` URL. `headers` are
+   * forwarded to the Service.
+   */
   proxy(
     service: { readonly namespace: string; readonly name: string; readonly port: string; readonly scheme?: 'https' },
     path: string,
@@ -72,8 +89,11 @@ export interface Cluster {
     headers?: readonly (readonly [name: string, value: string])[],
   ): Promise<CallResult<{ readonly status: number; readonly body: string; readonly retryAfterMs?: number | null }>>;
   /**
-   * GET of a pod's own port through the API server. `path` begins with a slash; one with `..` is `invalid`: it would leave
-   * the pod. Tried once; an answer over 2 MiB is `unreachable`. `port`: a number, as names are not known here.
+   * Sends one GET to a pod through the API server's pod proxy, without retries. `port` must be a number, because port
+   * names are not resolved here.
+   *
+   * `path` begins with a slash. A path with `..` is `invalid`, because it could escape the pod's URL. A response over 2
+   * MiB is `unreachable`.
    */
   podProxy(
     pod: {
@@ -85,7 +105,10 @@ export interface Cluster {
     path: string,
     signal: AbortSignal,
   ): Promise<CallResult<{ readonly status: number; readonly body: string }>>;
-  /** Any request to a pod, sent once, of whose response only the status and size are kept. null: the pod was not reached, or broke off. */
+  /**
+   * Sends one HTTP request to a pod, and returns only the response's status and size. The value is null if the pod was
+   * not reached or broke off the response.
+   */
   podRequest(
     pod: Parameters<Cluster['podProxy']>[0],
     request: {
@@ -96,19 +119,23 @@ export interface Cluster {
     },
     signal: AbortSignal,
   ): Promise<CallResult<{ readonly status: number; readonly bytes: number } | null>>;
-  /** SelfSubjectAccessReview, one answer per question, in order. */
+  /** Checks RBAC permissions with SelfSubjectAccessReviews. Returns one boolean for each request, in order. */
   can(questions: readonly AccessQuestion[], signal: AbortSignal): Promise<CallResult<readonly boolean[]>>;
   /**
-   * The apiVersions (`apps/v1`) of each kind's group that serve its plural, preferred first; [] when none. One answer per
-   * kind, in order. Costs one request for all groups, and one for each version of a group that is there.
+   * Returns the apiVersions (such as `apps/v1`) in which the cluster serves each kind, preferred version first. The
+   * list is empty for a kind that is not served.
+   *
+   * Discovery costs one request for all API groups, plus one for each version of an installed group.
    */
   discover(
     types: readonly Pick<ResourceKind, 'apiVersion' | 'plural'>[],
     signal: AbortSignal,
   ): Promise<CallResult<readonly (readonly string[])[]>>;
-  /** All kinds of these API versions. A version that is not served has none. */
+  /** Lists all kinds that the cluster serves in these API versions. An API version that is not served adds none. */
   kinds(apiVersions: readonly string[], signal: AbortSignal): Promise<CallResult<readonly ServedKind[]>>;
-  /** The last lines of a container, or those of the last `seconds` among them; hostile text. */
+  /**
+   * Reads the last lines of a container's log, optionally limited to the last `seconds`. Treat the text as untrusted.
+   */
   logs(
     pod: ObjectRef,
     container: string,
@@ -117,6 +144,9 @@ export interface Cluster {
     signal: AbortSignal,
     seconds?: number,
   ): Promise<CallResult<string>>;
-  /** When the credentials in use end, where that can be told (JWT `exp`, exec expiry). Epoch ms. */
+  /**
+   * Returns when the cluster credentials expire, in epoch milliseconds, from the JWT's `exp` or the exec plugin's
+   * expiry. Returns null if that is unknown.
+   */
   credentialsExpireAt(): number | null;
 }

@@ -2,56 +2,72 @@ import type { ProviderKind, ProviderQuery, ProviderSettings } from '../rollout/m
 import type { Ms, Result } from '../util/units.ts';
 
 /**
- * All that a vendor's file has to say: a request and a reader, both pure. Placeholders, logins, pace, statuses of HTTP,
- * running totals, lateness and corrections are not its business.
+ * The adapter for a metrics vendor: two pure functions that build a request and parse its response. Shared code handles
+ * placeholders, logins, poll rate, HTTP statuses, running totals, late data and corrections.
  */
 export interface CountProvider extends ProviderKind {
-  ask(question: ProviderQueryRange): ProviderRequest;
-  /** Of an answer with a status of success. It may throw where the body has another form than the vendor's. */
-  read(body: string, question: ProviderQueryRange): Result<readonly Row[], Refusal>;
-  /** For an error status that has a meaning of its own at this provider; null: it has the usual one. */
+  ask(range: ProviderQueryRange): ProviderRequest;
+  /** Parses the body of a successful response. May throw if the body is not in the vendor's format. */
+  read(body: string, range: ProviderQueryRange): Result<readonly Row[], Refusal>;
+  /**
+   * Interprets an HTTP error status that has a special meaning for this provider. Returns null if the usual meaning
+   * applies.
+   */
   refusalOf?(status: number, body: string): Refusal | null;
-  /** The usual reason why a query finds nothing at this provider, and the fix. */
+  /** A hint for users: the usual reason why a query returns no data from this provider, and the fix. */
   readonly emptyHint?: string;
 }
 
 export interface ProviderQueryRange {
-  /** With placeholders filled in; `written` is without. At least one, at most `perRequest`. */
+  /**
+   * Between one and `perRequest` queries, with their placeholders filled in. `written` keeps each query as the user
+   * wrote it.
+   */
   readonly queries: readonly (ProviderQuery & { readonly written: string })[];
-  /** Borders of buckets, epoch ms: `from` belongs to it, `to` does not. */
+  /**
+   * The start of the time range, on a bucket boundary, in epoch milliseconds. `from` is inclusive and `to` is
+   * exclusive.
+   */
   readonly from: Ms;
   readonly to: Ms;
   readonly bucketMs: Ms;
   readonly settings: ProviderSettings;
-  /** It goes through the API server, and can have no body. */
+  /** True if the request goes through the API server's Service proxy, in which case it cannot have a body. */
   readonly isProxied: boolean;
 }
 
 export interface ProviderRequest {
-  /** Below `store-url`, with a slash first. */
+  /** The path relative to `store-url`. It begins with a slash. */
   readonly path: string;
   readonly parameters?: readonly (readonly [name: string, value: string | number])[];
   readonly headers?: readonly (readonly [name: string, value: string])[];
-  /** Makes it a POST. */
+  /** The request body. If it is set, the request is a POST. */
   readonly body?: { readonly type: string; readonly text: string };
 }
 
-/** Counts of the same query, pod and bucket are added up. Rows outside of the time that was asked for are dropped. */
+/**
+ * One count from a provider's response. Rows with the same query, pod and time bucket are summed. Rows outside the
+ * queried time range are dropped.
+ */
 export interface Row {
-  /** Index in `queries`. */
+  /** The index of the row's query in `queries`. */
   readonly query: number;
   readonly pod: string | null;
-  /** Any instant within its bucket, epoch ms; the end of a bucket is none. */
+  /** Any time within the row's bucket, in epoch milliseconds. A bucket's end time belongs to the next bucket. */
   readonly at: Ms;
-  /** null: the store has nothing there. */
+  /** The count, or null if the provider has no data for this bucket. */
   readonly value: number | null;
-  /** The next bucket may still lower it. Until then, the metric's counts end before this bucket. */
+  /** True if the next bucket may still lower this count. Until then, the metric's counts end before this bucket. */
   readonly isProvisional?: boolean;
 }
 
 /**
- * `partial`: the provider says that data is missing. `invalid`: asking again would not help. `not-found`: it does not know
- * the metric. `denied` and `limited`: what 403 and 429 mean elsewhere.
+ * An error that a metrics provider returned for a query.
+ *
+ * - `partial`: the provider reports that data is missing.
+ * - `invalid`: a retry would not help.
+ * - `not-found`: the provider does not know the metric.
+ * - `denied` and `limited`: the equivalents of HTTP 403 and 429.
  */
 export interface Refusal {
   readonly kind: 'partial' | 'invalid' | 'not-found' | 'denied' | 'limited';

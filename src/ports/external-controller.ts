@@ -14,7 +14,7 @@ import type { ControllerStatus, ControllerStep } from '../rollout/model/external
 import type { Revision } from '../rollout/model/external-note.ts';
 import type { Arm, Ms, Result } from '../util/units.ts';
 
-/** The controller's object, and what was read after it. */
+/** A Flagger Canary or Argo Rollout, together with the related objects that were read after it. */
 export interface ControllerSnapshot {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
@@ -22,48 +22,75 @@ export interface ControllerSnapshot {
 }
 
 export interface ControllerArm {
-  /** The Deployment or ReplicaSet of its pods; null: there is none now. */
+  /** The Deployment or ReplicaSet that owns this version's pods, or null if there is none at the moment. */
   readonly owner: KubeObject | null;
-  /** For `{{deployment}}` and `{{service}}`. */
+  /** The value of the `{{deployment}}` placeholder in queries. `service` is the value of `{{service}}`. */
   readonly deployment: string;
   readonly service: string | null;
 }
 
-/** A controller that releases step by step by itself. Pure, like a router: objects in, facts and requests out. */
+/**
+ * The adapter for a controller that runs releases itself, such as Flagger or Argo Rollouts. Its methods are pure: they
+ * take objects, and return facts or API requests.
+ */
 export interface ExternalController {
   readonly title: string;
   readonly kind: ResourceKind;
-  /** For its own kinds. Those for pods, and for a Deployment that holds the template, are added. */
+  /**
+   * The RBAC permissions for the controller's own kinds. The caller adds those for pods and for a Deployment that holds
+   * the pod template.
+   */
   readonly permissions: readonly Permission[];
-  /** Whether stable's template, put back in the middle of a release, ends that. Otherwise it is released like any other. */
+  /**
+   * True if restoring stable's pod template aborts a release in progress. Otherwise the controller releases that
+   * template like any other.
+   */
   readonly returnsToStable: boolean;
-  /** Whether a new template may come while the one before is promoted. */
+  /** True if the controller accepts a new pod template while it is still promoting the previous one. */
   readonly startsWhilePromoting: boolean;
-  /** Whether an object of its kind is its own: a fork has the same kind. */
+  /**
+   * Returns true if this controller manages the object. The kind alone is not enough, because a fork uses the same
+   * kind.
+   */
   owns(object: KubeObject): boolean;
-  /** The object whose `spec.template` is released. */
+  /** Returns the object whose `spec.template` the controller releases. */
   holder(snapshot: ControllerSnapshot): ObjectRef;
-  /** What the methods below need beside the holder; asked again with what was read, until nothing is new. */
+  /**
+   * Lists the objects that the other methods need, in addition to the one with the pod template. It is called again
+   * after each read, until it returns nothing new.
+   */
   reads(snapshot: ControllerSnapshot): readonly ReadRef[];
-  /** Lists that only add words to a report, and may be forbidden. */
+  /** Returns optional lists that only add detail to a report. RBAC may forbid reading them. */
   details(snapshot: ControllerSnapshot): readonly ListRef[];
-  /** Reasons not to start. */
+  /** Returns the findings that prevent a release from starting. */
   obstacles(snapshot: ControllerSnapshot): readonly Finding[];
   steps(snapshot: ControllerSnapshot): readonly ControllerStep[];
-  /** How long it may need to notice a change. */
+  /** Returns how long the controller may take to notice a change. */
   paceMs(snapshot: ControllerSnapshot): Ms;
   arms(snapshot: ControllerSnapshot): Readonly<Record<Arm, ControllerArm>>;
-  /** For `{{route}}`. */
+  /** Returns the value of the `{{route}}` placeholder in queries. */
   route(snapshot: ControllerSnapshot): string;
   baseline(snapshot: ControllerSnapshot): Revision['baseline'];
-  /** Whether the template seems to have a change that its next interval will find. The status does not show one yet. */
+  /**
+   * Returns true if the pod template seems to have a change that the controller's status does not show yet. The
+   * controller will detect it at its next interval.
+   */
   mayHaveMissed?(snapshot: ControllerSnapshot): boolean;
-  /** The revision annotation for a template with these images. `id` is unique to this release. */
+  /** Returns the revision annotation for a pod template with these images. `id` is unique to this release. */
   markFor(snapshot: ControllerSnapshot, images: Revision['images'], id: string): string | null;
-  /** Never takes what the status says of another revision for this one's. */
+  /**
+   * Reads the controller's status for this revision. A status that refers to another revision is never attributed to
+   * this one.
+   */
   read(snapshot: ControllerSnapshot, revision: Revision): ControllerStatus;
-  /** Requests in order, [] when it is so already; or why the controller cannot, as a sentence. */
+  /**
+   * Returns the API requests that carry out a command, in order, or none if it is already in effect. Fails with a
+   * sentence if the controller cannot carry it out.
+   */
   steer(snapshot: ControllerSnapshot, command: CommandName): Result<readonly Request[], string>;
-  /** Takes back what a command left in the object's spec, so that it does not hold for the next release. */
+  /**
+   * Returns the API requests that remove a command's changes from the object's spec, so that they do not affect the
+   * next release.
+   */
   undo(snapshot: ControllerSnapshot, command: CommandName): readonly Request[];
 }

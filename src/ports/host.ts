@@ -1,4 +1,4 @@
-// What the commands need from a front end: the GitHub Action, or a command line.
+// The interfaces that the commands need from a front end, which is either the GitHub Action or the CLI.
 import type { Entry } from '../rollout/model/journal.ts';
 import type { Run } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
@@ -10,11 +10,11 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface Log {
   entry(entry: Entry): void;
-  /** Outside of the journal. */
+  /** Logs a warning without adding it to the rollout's journal. */
   warning(text: string): void;
 }
 
-/** What a process leaves for a later one, which finishes the rollout if this one is killed. */
+/** The record that a process saves so that a later process can finish the rollout if the first is killed. */
 export interface SavedRun {
   readonly target: { readonly namespace: string; readonly deployment: string };
   readonly rolloutId: string;
@@ -22,14 +22,17 @@ export interface SavedRun {
   readonly finished: boolean;
 }
 
-/** Who gave a command on an open rollout. */
+/** The person or job that sent a control command to an open rollout. */
 export interface Sender {
   readonly by: string | null;
-  /** Distinguishes this command from every other. */
+  /** An id that is unique to this command. */
   readonly commandId: string;
-  /** null: whichever rollout is open. */
+  /** The rollout that the command is for. If null, the command applies to whichever rollout is open. */
   readonly rolloutId: string | null;
-  /** Why the sender may not steer this rollout; null: they may. A comment is bound to its pull request. */
+  /**
+   * Explains why the sender may not control this rollout, or returns null if they may. A command in a comment only
+   * applies to the rollout of its pull request.
+   */
   readonly mayNotSteer: (rollout: Rollout) => string | null;
 }
 
@@ -37,9 +40,12 @@ export interface Host {
   readonly log: Log;
   readonly cancelled: AbortSignal;
   readonly files: {
-    /** Reads the configuration again, as it is meant for Flagger or Argo Rollouts; null: it is invalid for them. */
+    /**
+     * Parses the configuration again, for a release that Flagger or Argo Rollouts runs. Returns null if it is invalid
+     * for those controllers.
+     */
     readonly readForController: () => Spec | ControlSpec | null;
-    readonly saveRun: (saved: SavedRun) => void;
+    readonly saveRun: (savedRun: SavedRun) => void;
   };
   readonly identity: {
     readonly run: Run;
@@ -48,11 +54,14 @@ export interface Host {
     readonly rolloutId: string;
   };
   readonly reporters: {
-    /** After each step and transition. Never awaited. */
+    /** Reports progress after each step and state transition. The rollout never waits for it. */
     readonly progress: (rollout: Rollout) => void;
-    /** Receives every state, for a live view. */
+    /** Receives every state of the rollout, for a live view. */
     readonly watch?: (rollout: Rollout) => void;
-    /** Reports a release that another process started, where that one would have. false: not all of it arrived. */
+    /**
+     * Reports a release that another process started, to the destinations that process would have used. Resolves to
+     * false if part of the report was not delivered.
+     */
     readonly reportOther: (rollout: Rollout) => Promise<boolean>;
     readonly notifier: Notifier | null;
   };

@@ -1,24 +1,29 @@
-/** Redirects are not followed, responses are bounded, secrets are redacted from messages. */
+/**
+ * An HTTP client that does not follow redirects, limits the size of responses, and redacts secrets from error messages.
+ */
 export interface Http<Body = string> {
   get(url: string, options: HttpOptions): Promise<HttpAnswer>;
-  /** With its `Content-Type` among the headers. What was sent may have had its effect, so it is tried once unless `retries` is given. */
+  /**
+   * Sends a request with a body, whose `Content-Type` must be among the headers. A failed request may still have taken
+   * effect, so it is not retried unless `retries` is set.
+   */
   send(method: 'POST' | 'PUT' | 'PATCH', url: string, body: Body, options: HttpOptions): Promise<HttpAnswer>;
 }
 
 export interface AnyMethodHttp {
-  /** Sent once, whatever the method. */
+  /** Sends a request with any HTTP method, and never retries it. */
   request(method: string, url: string, body: string | null, options: HttpOptions): Promise<HttpAnswer>;
 }
 
 export interface HttpOptions {
   readonly headers: readonly (readonly [name: string, value: string])[];
-  /** PEM of the authority to trust instead of the system's. */
+  /** The PEM certificate of a CA to trust instead of the system's CAs. */
   readonly ca: string | null;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
-  /** A larger answer is `unreachable`; 16 MiB when left out. */
+  /** The maximum response size, 16 MiB by default. A larger response is reported as `unreachable`. */
   readonly largestBytes?: number;
-  /** How often a network error or a 5xx is tried again; a GET twice when left out. */
+  /** The number of retries after a network error or a 5xx response. The default for a GET is 2. */
   readonly retries?: number;
 }
 
@@ -26,5 +31,5 @@ export type HttpAnswer =
   | { readonly kind: 'answer'; readonly status: number; readonly body: string; readonly retryAfterMs: number | null }
   | { readonly kind: 'unreachable'; readonly message: string; readonly cause?: HttpFailure };
 
-/** The failures that callers treat differently from a failed connection. */
+/** The HTTP failures that callers handle differently from a failed connection. */
 export type HttpFailure = 'timeout' | 'too-large' | 'certificate' | 'cut-off';

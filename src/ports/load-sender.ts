@@ -3,13 +3,16 @@ import type { Cohort } from '../rollout/model/traffic.ts';
 
 export type LoadTarget =
   | { readonly kind: 'pod'; readonly namespace: string; readonly name: string; readonly port: number }
-  /** The users' address. `cohort`: the preview header or cookie that selects the new version. */
+  /**
+   * Sends the request to the application's public URL. `cohort` is the preview header or cookie that selects the new
+   * version.
+   */
   | { readonly kind: 'url'; readonly cohort: Cohort | null };
 
-/** Sends the requests of `load`, with this job's own URL, headers and bodies. */
+/** Sends the generated requests of the `load` input, with the URL, headers and bodies that this job was given. */
 export interface LoadSender {
-  /** The inputs that this job lacks for this plan, in words; null: none. */
+  /** Describes the inputs that this job is missing to send the planned load. Returns null if none are missing. */
   lacks(load: PlannedLoad): string | null;
-  /** Sends one request once. `request`: its index in the plan. Never rejects. */
-  send(load: PlannedLoad, request: number, to: LoadTarget, signal: AbortSignal): Promise<LoadResponse | Unsent>;
+  /** Sends one request, without retries. `request` is its index in the planned load. The promise never rejects. */
+  send(load: PlannedLoad, request: number, target: LoadTarget, signal: AbortSignal): Promise<LoadResponse | Unsent>;
 }

@@ -4,36 +4,55 @@ import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
 import type { Ms } from '../util/units.ts';
 import type { CredentialEnd } from './auth.ts';
 
-/** Answers queries; never judges. Secrets never appear in findings, samples or logs. */
+/**
+ * Runs metric queries, and leaves the analysis to the caller. Secrets never appear in its findings, samples or logs.
+ */
 export interface MetricsProvider {
-  /** Asks each query once, bound to stable. Unreachable, credentials refused, no such metric, several series and PromQL errors (with position) are different findings. */
+  /**
+   * Runs each query once against stable, as a pre-flight check. It reports separate findings for an unreachable
+   * provider, rejected credentials, an unknown metric, multiple series and PromQL errors (with their position).
+   */
   check(queries: readonly BoundQuery[], signal: AbortSignal): Promise<SourceCheck>;
   /**
-   * A whole tick: both arms at one instant `to`. Counted: raw points since `from`. Measured: one value.
-   * Never rejects: what went wrong is a sample of kind `no-data` or `error`.
+   * Polls all queries for stable and the canary at the same time, `to`. A counter query returns its raw points since
+   * `from`, and a measured query returns one value.
+   *
+   * The promise never rejects. A failure is returned as a sample of kind `no-data` or `error`.
    */
   sample(queries: readonly BoundQuery[], from: Ms, to: Ms, signal: AbortSignal): Promise<readonly Sample[]>;
   /**
-   * Raw points of counted and latency queries over a time before the rollout, as far as the source keeps any; a source
-   * without a memory answers `no-data`. Queries of other kinds get none. Never rejects.
+   * Returns the raw points of counter and latency queries from before the rollout, as far as the provider retains them.
+   * A provider without history returns `no-data`, and other kinds of query get no sample. The promise never rejects.
    */
   history(queries: readonly BoundQuery[], from: Ms, to: Ms, signal: AbortSignal): Promise<readonly Sample[]>;
-  /** Finds out for which of stable's queries the pods are read beside the store from now on. null: none is of counters. */
+  /**
+   * Determines which of stable's queries are also scraped directly from the pods from here on, in addition to the
+   * metrics provider. Resolves to null if no query is for counters.
+   */
   readonly readAhead?: (queries: readonly BoundQuery[], signal: AbortSignal) => Promise<DirectScrape | null>;
-  /** The inputs that it would need for these metrics, in words; null: none. */
+  /** Describes the inputs that the provider is missing to query these metrics. Returns null if none are missing. */
   readonly lacks?: (metrics: readonly Pick<BoundQuery, 'endpoint'>[]) => string | null;
-  /** Known after `check`. */
+  /**
+   * Lists the provider's credentials that cannot be refreshed, with their expiry. The list is only known after `check`
+   * has run.
+   */
   readonly credentialEnds?: () => readonly CredentialEnd[];
 }
 
 export interface SourceCheck {
   readonly findings: readonly Finding[];
-  /** True, and no trouble: for who reads a plan. Each release would only repeat it. */
+  /** Informational findings that are shown only by `command: plan`, because every release would repeat them. */
   readonly notices?: readonly Finding[];
-  /** Time between two raw samples of stable's series, read from their timestamps; null when it could not be seen. */
+  /**
+   * The time between two raw samples of stable's series, according to their timestamps. Null if it could not be
+   * determined.
+   */
   readonly scrapeIntervalMs: Ms | null;
-  /** Where some counters come faster than `scrapeIntervalMs`, for which the slowest of several sources counts: how fast. */
+  /**
+   * The sampling interval of counters that update faster than `scrapeIntervalMs`, which is the interval of the slowest
+   * source.
+   */
   readonly counterIntervalMs?: Ms;
-  /** How often it may be asked for counters. */
+  /** The minimum time between two polls of the provider's counters. */
   readonly paceMs: Ms;
 }

@@ -1,43 +1,63 @@
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { Target } from '../rollout/model/plan.ts';
 
-/** A router's, or a convention's, own counters and histograms, known beforehand. Pure data: `drive` turns it into metrics. */
+/**
+ * Describes the well-known counters and histograms of a router or a metrics convention. A preset is only data, which
+ * the pre-flight checks turn into metrics.
+ */
 export interface Preset {
-  /** What a user writes. */
+  /** The preset's name, as users write it in the configuration. */
   readonly name: string;
   readonly title: string;
-  /** What a router counts holds failures that the application never saw. */
+  /** Where the requests are counted. A router's counters include failures that never reached the application. */
   readonly kind: 'router' | 'application';
-  /** In the order in which the store is asked for them. Empty: none of its series tells the arms apart. */
+  /**
+   * The variants in the order in which the metrics provider is queried for them. Empty if none of the preset's series
+   * distinguishes the canary from stable.
+   */
   readonly variants: readonly PresetVariant[];
-  /** Spellings that only the routes themselves tell, as they are before the first write. They are asked for first. */
+  /**
+   * Returns variants that can only be derived from the routes, as they are before the rollout changes them. These
+   * variants are tried first.
+   */
   readonly variantsOf?: (routes: readonly KubeObject[], target: Target) => readonly PresetVariant[];
-  /** Series of stable that hold the canary's requests too, and why nothing can be analysed where the store has only these. */
+  /**
+   * A selector for stable's series that also include the canary's requests. `why` explains that no analysis is possible
+   * if the provider has only these series.
+   */
   readonly blended: { readonly requests: string; readonly why: string } | null;
-  /** What must be so for the series to be in the store. */
+  /** Advice on the setup that makes these series appear in the metrics provider. */
   readonly advice: string;
 }
 
 /**
- * Selectors are plain, with placeholders, and select one arm: by the pods or the Deployment, or by the Service, which
- * differs between the arms only where the canary has one of its own. `{{route}}` stands in regular expressions only, as a
- * group: it may become several names. A `{{namespace}}` that is the last placeholder before it is the route's namespace.
+ * Plain PromQL selectors with placeholders. Each selects one version by its pods, Deployment or Service. A Service
+ * distinguishes the versions only if the canary has its own.
+ *
+ * `{{route}}` may expand to several names, so it appears only as a group in a regular expression. If `{{namespace}}` is
+ * the last placeholder before it, that is the route's namespace.
  */
 export interface Selected {
   readonly requests: string;
   readonly failures: string;
-  /** Selector of the `_bucket` series of a classic histogram. */
+  /** The selector for the `_bucket` series of a classic histogram. */
   readonly histogram: string | null;
 }
 
-/** One spelling of the series. */
+/** One set of metric and label names under which a preset's series may be exported. */
 export interface PresetVariant extends Selected {
-  /** Whose failures its codes show. */
+  /** The protocol whose failures this variant's status codes reveal. */
   readonly calls: 'http' | 'grpc' | 'any';
-  /** Of the canary, where it is told by other labels than stable. Absent: the same selectors, with its names. */
+  /**
+   * The canary's selectors, if it is identified by different labels than stable. If unset, the canary uses stable's
+   * selectors with its own names.
+   */
   readonly canary?: Selected;
-  /** The status that a router counts when the client gave up; it is a failure beside `"5.."`. Absent: it has none. */
+  /**
+   * The status code that the router records when a client disconnects before the response. It counts as a failure in
+   * addition to `"5.."`. Unset if the router has no such code.
+   */
   readonly unanswered?: string;
-  /** Of the histogram. */
+  /** The time unit of the latency histogram. */
   readonly unit: 's' | 'ms' | null;
 }

@@ -3,57 +3,69 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import type { HttpOptions } from './http.ts';
 import type { StateStore } from './state-store.ts';
 
-/** A service outside of GitHub that is told of releases. It says what to send; it neither waits, repeats nor warns. */
+/**
+ * A service outside GitHub that is notified of releases, such as Slack. Its adapter only decides what to send. Shared
+ * code handles waiting, retries and warnings.
+ */
 export interface Receiver {
-  /** Its memos are saved under it: never changed. */
+  /** The key under which this target's memos are saved in the rollout state. It must never change. */
   readonly name: string;
-  /** In a sentence: `Slack`. */
+  /** The target's name for use in messages, such as `Slack`. */
   readonly title: string;
-  /** What to do when it refuses the address or the credentials. */
+  /** Advice for the user if the service rejects the URL or the credentials. */
   readonly advice: string;
-  /** null: it is not asked for. */
-  open(given: Given): Notify | null;
+  /** Creates the function that sends this target's notifications. Returns null if the target is not configured. */
+  open(context: Given): Notify | null;
 }
 
 export interface Given extends ReceiverSettings {
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** For mistakes in the environment, which no reader of inputs has seen. */
+  /** Warns about invalid environment variables, which input validation does not cover. */
   readonly warn: (text: string) => void;
 }
 
 /**
- * Brings the receiver up to date. It gets the newest notification only, one call at a time for each release, and is called again
- * after trouble that may pass. `stretches`: all that this job has seen end, oldest first.
+ * Sends the latest notification to a target. Calls for one release never overlap, and a call is repeated after a
+ * transient error. `timeline` lists all spans that ended during this job, oldest first.
  */
 export type Notify = (notification: Notification, outbox: Outbox, timeline: readonly TimelineSpan[]) => Promise<void>;
 
-/** Of one receiver and one release. */
+/** Sends the requests of one notification target for one release, and records which were delivered. */
 export interface Outbox {
-  /** The body of a 2xx; throws otherwise. An object is sent as JSON. */
+  /** Sends a POST and returns the body of a 2xx response, or throws. An object is sent as JSON. */
   post(url: string, body: object | Uint8Array, options?: PostOptions): Promise<string>;
-  /** Unless this job or an earlier one did. What is refused for good is warned of, and keeps nothing else from being sent. */
+  /**
+   * Calls `send`, unless this job or an earlier one already did for this key. A permanent failure logs a warning and
+   * does not block other notifications.
+   */
   once(key: string, send: () => Promise<unknown>): Promise<void>;
-  /** Saved with the rollout, where others can write: never a secret, and hostile when read. */
+  /**
+   * Values that are saved in the rollout state, which others can edit. Never store a secret here, and treat the values
+   * as untrusted.
+   */
   readonly memos: Map<string, string>;
-  /** For this job alone. */
+  /** Values that are kept in memory for this job only. */
   readonly notes: Map<string, string>;
 }
 
 export interface PostOptions extends Partial<Pick<HttpOptions, 'headers' | 'ca' | 'timeoutMs'>> {
-  /** Of the content, unless a header says another; absent: JSON. */
+  /** The content type of the body, unless a header sets another. The default is JSON. */
   readonly type?: string;
-  /** The statuses that are worth another try; absent: 408, 429 and 5xx. */
+  /** The HTTP statuses that are retried. The default is 408, 429 and all 5xx. */
   readonly passing?: readonly number[];
 }
 
-/** What receivers need of a rollout beyond its reports. */
+/** The hooks into a rollout that notification targets need in addition to its reports. */
 export interface Notifier {
-  /** After every event: reports are too rare to time a wait by. */
+  /** Called after every rollout event, because reports are too infrequent to measure how long a wait took. */
   turned(rollout: Rollout): void;
-  /** The same store, saving the receivers' memos with the state. */
+  /** Wraps the state store so that the notification targets' memos are saved with the rollout state. */
   withMemos(store: StateStore): StateStore;
-  /** For a release without a store. */
+  /** Returns the notification targets' memos, for a release that has no state store. */
   memos(rollout: Rollout): NonNullable<Rollout['memos']>;
-  /** Reports, and waits a few seconds at most until that is in the memos. Never rejects. */
+  /**
+   * Sends a report, and waits up to a few seconds until its delivery is recorded in the memos. The promise never
+   * rejects.
+   */
   parting(rollout: Rollout): Promise<void>;
 }

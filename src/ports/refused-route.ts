@@ -1,20 +1,31 @@
 import type { ResourceKind } from '../kube/objects/objects.ts';
 
-/** What splits traffic in some clusters, and no router works with: told with what to do instead. */
+/**
+ * A mesh or ingress that can split traffic, but that this action does not support. Pre-flight checks report it and
+ * suggest an alternative.
+ */
 export interface RefusedRoute {
-  /** For sentences: `Open Service Mesh`. */
+  /** The product's name for use in messages, such as `Open Service Mesh`. */
   readonly name: string;
-  /** What a user may write for it before the slash of `route`, lower case. */
+  /** The lower-case names that a user may write for this product before the slash in `route`. */
   readonly words: readonly string[];
-  /** By which it is known in a cluster. */
+  /** The resource kinds that reveal that this product is installed in a cluster. */
   readonly kinds: readonly (ResourceKind & { readonly isNamespaced: boolean })[];
-  /** `PLURAL.GROUP` of others' kinds that it works by: a route of one is refused where the cluster serves `kinds`. */
+  /**
+   * Route kinds of other projects that this product also reads, as `PLURAL.GROUP`. Such a route is rejected if the
+   * cluster serves one of `kinds`.
+   */
   readonly takes: readonly string[];
-  /** It works beside what routers know, so that a cluster that serves it has nothing wrong: told where it names the Service. */
+  /**
+   * Set if the product commonly runs alongside supported routers. It is then reported only if one of its objects
+   * references the Service.
+   */
   readonly isUsual?: true;
-  /** Why not, and what to do instead: each a clause without a full stop. */
+  /**
+   * The reason why the product is unsupported. `wayOut` suggests an alternative. Both are clauses without a full stop.
+   */
   readonly why: string;
   readonly wayOut: string;
-  /** Its page in docs/routers, where there is more to say. */
+  /** The page in docs/routers that has more details, if there is one. */
   readonly page?: string;
 }

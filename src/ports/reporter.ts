@@ -4,11 +4,14 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 
 export type { PodNote };
 
-/** Shows a snapshot and sentences to people. What it throws is a warning and never changes the outcome. */
+/**
+ * Shows a rollout's state and journal to people. An exception from a reporter is logged as a warning, and never changes
+ * the outcome.
+ */
 export interface Reporter {
   readonly name: string;
-  /** After each step and each change of phase. Never waited for by the rollout. */
+  /** Reports progress after each step and each phase change. The rollout never waits for it. */
   report(rollout: Rollout, journal: readonly Entry[]): Promise<void>;
-  /** Once, at the end. */
+  /** Reports the outcome once, when the rollout has ended. */
   conclude(outcome: Outcome, journal: readonly Entry[], pods: readonly PodNote[]): Promise<void>;
 }

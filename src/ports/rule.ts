@@ -5,48 +5,59 @@ import type { Plan, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { TrafficRouter } from './traffic-router.ts';
 
-/** A kind of object by which users may come to a Service, in a version that the cluster serves. */
+/** A kind of object that can route user traffic to a Service, in an API version that the cluster serves. */
 export interface PathKind {
   readonly type: ResourceKind;
-  /** The router that knows the kind: several may know one. */
+  /** The name of a router that handles this kind. Several routers may handle the same kind. */
   readonly router: string;
-  /** What a user writes for it before the slash of `route`. null: it is never split. */
+  /** The name that users write for this kind before the slash in `route`. Null if the kind cannot split traffic. */
   readonly word: string | null;
   readonly leadsTo: TrafficRouter['leadsTo'];
   readonly joined?: TrafficRouter['joined'];
-  /** Whether the router would take the object for a route to the Service. */
+  /** Returns true if the router would accept the object as a route to the Service. */
   readonly splits: (object: KubeObject, service: ServiceHost) => boolean;
 }
 
-/** What is known when checks are looked for: everything is found, and nothing is written. */
+/** The input of the pre-flight cluster checks. They run after discovery, and before anything is written. */
 export interface Situation {
   readonly spec: Spec;
   readonly target: Target;
-  /** null: none could be made; what needs it is reported next time. */
+  /** The rollout's plan, or null if none could be made. Findings that need a plan are then left for the next run. */
   readonly plan: Plan | null;
-  /** What the router writes, by `refKey` of the route, as `TrafficRouter.fields` names it. */
+  /** The fields that the router writes, as listed by `TrafficRouter.fields` and keyed by the route's `refKey`. */
   readonly fields: Readonly<Record<string, readonly string[]>>;
-  /** Every kind of route that a router knows and the cluster serves. */
+  /** Every route kind that a router handles and the cluster serves. */
   readonly paths: readonly PathKind[];
 }
 
 /**
- * Something that is usually in a cluster, and in the way of a rollout. Pure, like a router. Its lists are read one by one: a
- * kind that is not served is an empty list, and one that may not be read is reported as not checked and is no key of `seen.lists`.
+ * A pure pre-flight check for a common cluster setup that can interfere with a rollout.
+ *
+ * Each of its lists is read separately. A kind that the cluster does not serve gives an empty list. A list that RBAC
+ * forbids is missing from `cache.lists`, and is reported as not checked.
  */
 export interface ClusterRule {
-  /** kebab-case; one word per check, as the e2e suite `clusters` names it too. */
+  /** The check's name in kebab-case. The e2e suite `clusters` uses the same name. */
   readonly name: string;
-  /** Whether it is looked for where something else than a Deployment is released, too. */
+  /** Set if the check also runs when the released workload is not a Deployment. */
   readonly ofAll?: true;
-  /** Whether its errors hold with any route: they are told beside an earlier refusal too, when there is no plan and no router. */
+  /**
+   * Set if the check's errors do not depend on the route. They are then also reported after an earlier rejection, when
+   * there is no plan or router.
+   */
   readonly withoutRoute?: true;
-  /** Lists in the namespace, or with the namespace `''` of the whole cluster. Beside what workload and router read, which is `seen`. */
-  readonly reads: (situation: Situation, seen: ObjectCache) => readonly ListRef[];
-  /** Lists that few may read: where one is no key of `seen.lists`, `find` tells it. */
-  readonly optional?: (situation: Situation, seen: ObjectCache) => readonly ListRef[];
-  /** For the Role: all of them `optional`, because what cannot be read is reported. */
+  /**
+   * Returns the lists that the check needs, in addition to the workload's and router's objects in `cache`. The
+   * namespace `''` lists the whole cluster.
+   */
+  readonly reads: (context: Situation, cache: ObjectCache) => readonly ListRef[];
+  /** Returns lists that RBAC often forbids. If one is missing from `cache.lists`, `find` reports that itself. */
+  readonly optional?: (context: Situation, cache: ObjectCache) => readonly ListRef[];
+  /** The RBAC permissions for the generated Role. All are `optional`, because a forbidden read is only reported. */
   readonly permissions: readonly Permission[];
-  /** Errors that may be allowed carry `allow`. `seen` has what was read for all checks, the router's and the workload's too. */
-  readonly find: (situation: Situation, seen: ObjectCache) => readonly Finding[];
+  /**
+   * Runs the check. Errors that users can override have `allow` set. `cache` holds the objects read for all checks, the
+   * router and the workload.
+   */
+  readonly find: (context: Situation, cache: ObjectCache) => readonly Finding[];
 }

@@ -3,7 +3,10 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import type { CallProblem, CallResult } from './cluster.ts';
 
-/** Identity of a lock holder: random, so that a post step can prove that it is the same run. */
+/**
+ * The identity of the run that holds the lock. The id is random, so that a post step can prove that it belongs to the
+ * same run.
+ */
 export interface Holder {
   readonly id: string;
   readonly runUrl: string | null;
@@ -11,7 +14,7 @@ export interface Holder {
 
 export type Acquired =
   | {
-      readonly kind: 'acquired' /** Changes with every takeover. */;
+      readonly kind: 'acquired' /** The lock was acquired. Its fencing `token` changes with every takeover. */;
       readonly token: string;
       readonly rollout: SavedRollout | null;
     }
@@ -24,57 +27,76 @@ export type Acquired =
     }
   | { readonly kind: 'failed'; readonly problem: CallProblem };
 
-/** State read back is hostile until every field was checked. */
+/** A rollout read back from its ConfigMap. The saved state is untrusted until every field has been validated. */
 export type SavedRollout =
   | { readonly kind: 'rollout'; readonly rollout: Rollout }
   | { readonly kind: 'unreadable'; readonly why: string };
 
 export type Saved =
   | { readonly kind: 'saved' }
-  /** `how`: a clause, `https://… took the lock`. */
+  /** The lock was lost. `how` is a clause for messages, such as `https://… took the lock`. */
   | { readonly kind: 'lost'; readonly how: string }
   | { readonly kind: 'failed'; readonly problem: CallProblem };
 
 export type { Command };
 
-/** A Deployment whose state lies in the cluster: a rollout is open, or was left behind. */
+/** A Deployment that has rollout state in the cluster, because a rollout is in progress or was orphaned. */
 export interface OpenRollout {
   readonly namespace: string;
   readonly deployment: string;
-  /** Its run died between taking the lock and saving its first state: nothing of the user's was touched. */
+  /**
+   * True if the run died after taking the lock and before saving its first state. None of the user's objects were
+   * changed.
+   */
   readonly lockOnly?: boolean;
 }
 
-/** Every open rollout of a namespace, or of all that may be read (null). Names only; each has to be loaded by its own store. */
+/**
+ * Lists the open rollouts in a namespace, or in all readable namespaces if it is null. It returns only names, so each
+ * rollout must be loaded through its own state store.
+ */
 export type ListOpen = (namespace: string | null, signal: AbortSignal) => Promise<CallResult<readonly OpenRollout[]>>;
 
-/** State in a ConfigMap, lock in a Lease, both named `canary-rollout-<deployment>`. */
+/** Keeps a rollout's state in a ConfigMap and its lock in a Lease. Both are named `canary-rollout-<deployment>`. */
 export interface StateStore {
-  /** Without taking the lock: is a rollout open? */
+  /** Loads the open rollout, if there is one, without taking the lock. */
   load(signal: AbortSignal): Promise<
-    /** `lock`: of a run that has just begun, or that died before it saved anything or after it was done. */
+    /**
+     * There is no saved state. A `lock` belongs to a run that has just started, or that died before its first save or
+     * after it finished.
+     */
     | { readonly kind: 'none'; readonly lock: (Acquired & { kind: 'held' }) | null }
     | { readonly kind: 'open'; readonly saved: SavedRollout; readonly lock: (Acquired & { kind: 'held' }) | null }
     | { readonly kind: 'failed'; readonly problem: CallProblem }
   >;
   acquire(holder: Holder, signal: AbortSignal): Promise<Acquired>;
-  /** `lost` when somebody else holds the Lease, or has held it since. One that a person deleted is made again. */
+  /**
+   * Renews the Lease, and recreates it if a person deleted it. Returns `lost` if another run holds the Lease or has
+   * held it in the meantime.
+   */
   renew(signal: AbortSignal): Promise<Saved>;
   /**
-   * Until when, on the clock, nobody else can have taken the lock: its duration after the last renewal that succeeded was
-   * sent. null: it is not held, or was lost. From then on no forward write may be sent before a renewal succeeds. A person
-   * who deletes the Lease makes it untrue; then only tokens and marks decide.
+   * Returns the time until which no other run can take the lock: the Lease duration after the last successful renewal
+   * was sent. Returns null if the lock is not held or was lost.
+   *
+   * After that time, no write that advances the rollout may be sent until a renewal succeeds. If a person deletes the
+   * Lease, only the fencing tokens protect against concurrent writes.
    */
   heldUntil(): Ms | null;
-  /** Only while the lock is held by this run. */
+  /** Saves the rollout state. This run must hold the lock. */
   save(rollout: Rollout, signal: AbortSignal): Promise<Saved>;
-  /** Gives the lock back. `keepState` false: ConfigMap and Lease are deleted, with preconditions. */
+  /** Releases the lock. If `keepState` is false, the ConfigMap and the Lease are deleted, with preconditions. */
   release(keepState: boolean, signal: AbortSignal): Promise<Saved>;
-  /** Each command once, within 2 s of the annotation. Ends when the signal fires. */
+  /**
+   * Yields each control command once, within 2 seconds of its annotation being set. Ends when the signal is aborted.
+   */
   commands(signal: AbortSignal): AsyncIterable<Command>;
-  /** The command that stands in the cluster now, noted there as heard; null: none, or none that is understood. */
+  /**
+   * Returns the pending control command, and marks it as received in the cluster. The value is null if there is no
+   * valid command.
+   */
   pending(signal: AbortSignal): Promise<CallResult<Command | null>>;
-  /** Leaves a command for whoever holds the lock. `missing`: no rollout is open. */
+  /** Stores a control command for the run that holds the lock. Returns `missing` if no rollout is open. */
   hand(command: Omit<Command, 'raw'>, signal: AbortSignal): Promise<CallResult<Command>>;
   acknowledge(command: Command, signal: AbortSignal): Promise<Saved>;
 }

@@ -13,140 +13,204 @@ import type { Target } from '../rollout/model/plan.ts';
 import type { Capabilities, Traffic, Verification } from '../rollout/model/traffic.ts';
 import type { BasisPoints, Json, Ms, Result } from '../util/units.ts';
 
-/** With `subsets`, what leads only to those of other Deployments does not lead to it. */
+/**
+ * Identifies stable's Service. If `subsets` is set, a route that only targets the subsets of other Deployments does not
+ * count as routing to it.
+ */
 export interface StableService extends Pick<Target, 'subsets'> {
   readonly namespace: string;
   readonly name: string;
 }
 
-/** A kind of route that an adapter knows, and the words a user may write for it before the slash. */
+/** A route kind that a router supports, with the names that users may write for it before the slash in `route`. */
 export interface RouteKind extends ResourceKind {
-  /** Lower case, the first one is shown: `httproute`, `httproutes`. */
+  /** The lower-case names for this kind in `route`, such as `httproute` and `httproutes`. Messages show the first. */
   readonly aliases: readonly string[];
-  /** Versions it can work with, best first; the first that the cluster serves is used. */
+  /** The supported API versions in order of preference. The first that the cluster serves is used. */
   readonly versions: readonly string[];
   /**
-   * Found without being named only where no route of another kind leads to the Service: it was added later, and whoever had
-   * one route found must not have two.
+   * Set if this kind is auto-detected only when no route of another kind targets the Service. Support for it was added
+   * later, and must not make an existing setup's route ambiguous.
    */
   readonly yields?: true;
-  /** Where else people keep such a route, for whoever names one that does not exist. */
+  /** A hint about where else such routes are often defined, shown if the named route does not exist. */
   readonly elsewhere?: string;
 }
 
-/** A kind of the same family that leads to Services and is never split: it has no weights, or they are not worked with. */
+/**
+ * A related kind that routes to Services but is never split, because it has no weights or its weights are unsupported.
+ */
 export type UnsplitKind = Omit<RouteKind, 'aliases' | 'yields'>;
 
-/** Weights that not every controller of a route takes as they are meant. */
+/** Describes a limit on how fine weights can be, because some controllers of the route misapply finer ones. */
 export interface Coarser {
-  /** The finest weights that each of them does. */
+  /** The smallest weight increment that all of these controllers apply correctly. */
   readonly granularity: BasisPoints;
-  /** What the others make of finer ones, and what is known of this one: a clause. */
+  /**
+   * A clause that explains how some controllers misapply finer weights, and what is known about this route's
+   * controller.
+   */
   readonly why: string;
   readonly advice: string;
-  /** What `allow` names to write the finer weights all the same. */
+  /** The value of the `allow` input that permits finer weights anyway. */
   readonly allow: string;
 }
 
 export interface PreviewCapability {
-  /** RBAC permissions beside those for the weights. */
+  /** The RBAC permissions that a preview needs, in addition to those for setting weights. */
   readonly permissions: readonly Permission[];
-  /** Whether a pod of their own can answer them; else the canary's do, and what they send counts as evidence. */
+  /**
+   * True if a dedicated pod can serve preview requests. Otherwise the canary's pods serve them, and they count in the
+   * canary analysis.
+   */
   readonly ownPod: boolean;
-  /** Host and path by which users reach the Service through the object: `shop.example/pay`; null: it names no host. */
+  /**
+   * Returns the host and path at which the route exposes the Service, such as `shop.example/pay`. Returns null if the
+   * route has no host.
+   */
   readonly address: (object: KubeObject, service: string) => string | null;
 }
 
 /**
- * Knows one family of objects that split traffic. Pure: it turns objects into requests and statements; `drive` alone
- * reads and sends. Every request is a guarded patch of owned fields only and can be repeated safely.
+ * The adapter for one ingress, gateway or mesh that splits traffic.
+ *
+ * A router is pure: it turns cached objects into API requests and findings, and its caller does all reads and writes.
+ * Every patch is guarded, changes only fields that the rollout owns, and is safe to repeat.
  */
 export interface TrafficRouter {
   readonly name: string;
-  /** One line for tables: what it is. */
+  /** A one-line description of the router, for tables. */
   readonly title: string;
   readonly kinds: readonly RouteKind[];
-  /** The workload whose own objects these are, by its name: no other is released behind them. Absent: Deployments. */
+  /**
+   * The name of the only workload type that this router supports, because the routes are that workload's own objects.
+   * If unset, the router supports Deployments.
+   */
   readonly workload?: string;
-  /** It heeds `Target.subsets`, so that stable may share its Service with others. */
+  /** Set if the router honours `Target.subsets`, which lets stable share its Service with other Deployments. */
   readonly bySubsets?: true;
-  /** Kinds beside these that users may come by: told where one leads past the routes. Absent: none are known. */
+  /**
+   * Related kinds that can route to the Service but cannot be split. Pre-flight checks report such an object if it
+   * bypasses the split.
+   */
   readonly unsplit?: readonly UnsplitKind[];
   readonly abilities: Capabilities;
-  /** What leads those who ask for the new version past the weights (`target.preview`); absent: nothing can. */
+  /**
+   * The router's support for sending preview requests (`target.preview`) to the new version regardless of the weights.
+   * Unset if it has none.
+   */
   readonly preview?: PreviewCapability;
-  /** The route kinds on which it supports `sticky`, for messages; absent: none. */
+  /** The route kinds on which the router supports `sticky`, as text for messages. Unset if there are none. */
   readonly sticky?: string;
-  /** The fields that it writes, in Markdown, for the table on its page. */
+  /** The fields that the router writes, in Markdown, for the table on its documentation page. */
   readonly writes: readonly string[];
-  /** RBAC permissions in the rollout's namespace. One to list its kinds that is only for finding routes stands alone: it is not needed for those that are named. */
+  /**
+   * The RBAC permissions that the router needs in the rollout's namespace. A `list` permission that only serves
+   * auto-detection is a separate entry, because named routes do not need it.
+   */
   readonly permissions: readonly Permission[];
-  /** Which of these objects send traffic to the Service. `objects` are all of the adapter's kinds in the namespace. */
+  /**
+   * Selects the objects that route traffic to the Service. `objects` holds all objects of the router's kinds in the
+   * namespace.
+   */
   candidates(objects: readonly KubeObject[], service: StableService): readonly ObjectRef[];
   /**
-   * Whether the object, of `kinds` or `unsplit`, sends requests to the Service now, also in a form that cannot be split. An
-   * entry of weight 0 sends none. null: the object is not for this router.
+   * Returns true if the object currently sends requests to the Service, even in a form that cannot be split. A backend
+   * with weight 0 does not count. Returns null if this router does not handle the object.
    */
   leadsTo(object: KubeObject, service: StableService): boolean | null;
   /**
-   * Whether a split of one object is one of the other too, as where the controller splits by Service and port. Absent: each
-   * has its own.
+   * Returns true if splitting one object's traffic also splits the other's, because the controller splits by Service
+   * and port. If unset, each object is split independently.
    */
   readonly joined?: (
     object: KubeObject,
     other: KubeObject,
     service: { readonly namespace: string; readonly name: string },
   ) => boolean;
-  /** Of an object that is another's: whose, and what works there, each a clause. null: it does not tell. */
+  /**
+   * For an object that belongs to a different controller, returns that controller and an alternative that works with
+   * it, as clauses. Returns null if the object does not reveal one.
+   */
   readonly others?: (object: KubeObject) => { readonly whose: string; readonly wayOut: string } | null;
-  /** Everything the other methods need to have been read. */
+  /** Lists everything that must be in the cache before the router's other methods are called. */
   reads(target: Target): readonly ReadRef[];
   /**
-   * Whether the routes have a form it can work with: before the first write, and after a foreign change. With `original`,
-   * rules that were added since are told from rules that lost our entry.
+   * Checks that the routes have a supported structure. It runs before the first write and after an outside change. With
+   * `original`, it can distinguish newly added rules from rules that lost their canary backend.
    */
-  check(seen: ObjectCache, target: Target, original?: Json): readonly Finding[];
-  /** The owned fields as they are before the first write, in a form of its own, for `plan` and `restore`. Saved with the state. */
-  original(seen: ObjectCache, target: Target): Json;
-  /** What the routes do now. A missing or foreign-changed entry of ours is a problem in words; weights of ours that disagree between rules are one too. With `original`, rules that were added since do not count. */
-  current(seen: ObjectCache, target: Target, original?: Json): Result<Traffic, string>;
-  /** Requests that make it so; [] when it is so already. One patch per object with both weights. Guarded by uid, generation, names and the holder mark. */
+  check(cache: ObjectCache, target: Target, original?: Json): readonly Finding[];
+  /**
+   * Records the fields that the rollout will change, before the first write. The result has a router-specific format,
+   * is saved in the state, and is passed to `plan` and `restore`.
+   */
+  original(cache: ObjectCache, target: Target): Json;
+  /**
+   * Reads the current traffic split from the routes. Fails with a message if a canary backend is missing or was edited,
+   * or if the rules' weights disagree. With `original`, rules added during the rollout are ignored.
+   */
+  current(cache: ObjectCache, target: Target, original?: Json): Result<Traffic, string>;
+  /**
+   * Returns the API requests that set the desired traffic split, or none if it is already set. Each object gets one
+   * patch with both weights, which tests its uid, generation, backend names and the lock holder's fencing token.
+   */
   plan(
-    seen: ObjectCache,
+    cache: ObjectCache,
     target: Target,
-    want: Traffic,
+    desiredTraffic: Traffic,
     guard: Guard,
     original: Json,
   ): Result<readonly Request[], string>;
-  /** Requests that return all traffic to stable, with the entry kept: guarded by the way-back mark and names, not by generation. [] when it is so already. */
-  wayBack(seen: ObjectCache, target: Target, guard: Guard, original: Json): readonly Request[];
   /**
-   * The way back as somebody else may have to send it later, whatever the weight is then: guarded like `wayBack`, and there
-   * even when nothing has to be returned yet. One per object that has an entry of ours.
+   * Returns the API requests that send all traffic back to stable, or none if it already has it. They keep the canary
+   * backend. They test the rollback token and the backend names, but not the generation.
    */
-  returns(seen: ObjectCache, target: Target, guard: Guard): readonly Request[];
+  wayBack(cache: ObjectCache, target: Target, guard: Guard, original: Json): readonly Request[];
   /**
-   * Routes that are there and name the canary, and whose form cannot be read any more: `wayBack` and `restore` can do nothing
-   * about them, and their controller may hold to the weights of before. Absent: there are never any.
+   * Returns rollback patches that the watchdog can send later, whatever the weight is by then. There is one for each
+   * object with a canary backend, even at weight 0. They test the rollback token and the backend names.
    */
-  readonly unread?: (seen: ObjectCache, target: Target) => readonly ObjectRef[];
-  /** Requests that remove what is ours and put the owned fields back. Guarded by names and the holder mark. [] when it is so already. */
-  restore(seen: ObjectCache, target: Target, original: Json, guard: Guard): readonly Request[];
-  /** How surely `want` is in force, up to the router's highest rung without traffic. `pending` before the controller's status has moved. */
-  verify(seen: ObjectCache, target: Target, want: Traffic, original?: Json): Verification;
-  /** How long after a write the data plane of these routes may need, where their status names the implementation. Absent: `abilities.settleMs`. */
-  settleMs?(seen: ObjectCache, target: Target): Ms;
-  /** Adjusts the capabilities to the controller that these routes' status names. Absent if all controllers behave alike. */
-  readonly narrowAbilities?: (abilities: Capabilities, seen: ObjectCache, target: Target) => Capabilities;
-  /** Objects that `coarser` would like to have seen, and that few may read. */
-  readonly hints?: (seen: ObjectCache, target: Target) => readonly ObjectRef[];
-  /** Before the start: where it is not known that the routes' controller takes weights as fine as `abilities` says. null: it does. */
-  readonly coarser?: (seen: ObjectCache, target: Target) => Coarser | null;
-  /** The fields that `plan` writes, as a plan shows them: `spec.rules[0].backendRefs[].weight`. By `refKey`. */
-  fields(seen: ObjectCache, target: Target): Readonly<Record<string, readonly string[]>>;
+  returns(cache: ObjectCache, target: Target, guard: Guard): readonly Request[];
   /**
-   * Objects that it makes itself, beside the user's routes: `plan` creates and `restore` removes them. They carry both
-   * marks and the label of what we manage, and `reads` names them. Told from the target alone.
+   * Lists routes that reference the canary but can no longer be parsed. Neither rollback nor `restore` can change them,
+   * and their controller may keep serving the previous weights. Unset if this cannot happen.
+   */
+  readonly unread?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
+  /**
+   * Returns the API requests that remove the canary from the routes and restore their original fields, or none if that
+   * is done. They test the backend names and the lock holder's fencing token.
+   */
+  restore(cache: ObjectCache, target: Target, original: Json, guard: Guard): readonly Request[];
+  /**
+   * Returns the verification level that the desired traffic split has reached, without using metrics. The result is
+   * `pending` until the controller's status reflects the change.
+   */
+  verify(cache: ObjectCache, target: Target, desiredTraffic: Traffic, original?: Json): Verification;
+  /**
+   * Returns how long the data plane may take to apply a write, for the implementation that the routes' status names. If
+   * unset, `abilities.settleMs` applies.
+   */
+  settleMs?(cache: ObjectCache, target: Target): Ms;
+  /**
+   * Adjusts the router's capabilities to the controller that the routes' status names. Unset if all controllers behave
+   * alike.
+   */
+  readonly narrowAbilities?: (abilities: Capabilities, cache: ObjectCache, target: Target) => Capabilities;
+  /** Lists objects that help to determine the controller's weight granularity. RBAC often forbids reading them. */
+  readonly hints?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
+  /**
+   * Returns a limit if the routes' controller is not known to apply weights as fine as `abilities` states, and null
+   * otherwise. It is called before the rollout starts.
+   */
+  readonly coarser?: (cache: ObjectCache, target: Target) => Coarser | null;
+  /**
+   * Lists the fields that `plan` writes, such as `spec.rules[0].backendRefs[].weight`, for display. The result is keyed
+   * by `refKey`.
+   */
+  fields(cache: ObjectCache, target: Target): Readonly<Record<string, readonly string[]>>;
+  /**
+   * Lists the objects that the router creates next to the user's routes, based only on the target. `plan` creates them,
+   * `restore` deletes them, and `reads` includes them. They carry both fencing tokens and the managed-by label.
    */
   readonly creates?: (target: Target) => readonly ObjectRef[];
 }

@@ -3,52 +3,71 @@ import type { KubeObject, ObjectCache, ObjectRef, Permission, Request } from '..
 import type { Plan, Target } from '../rollout/model/plan.ts';
 import type { Progress } from '../rollout/model/rollout.ts';
 
-/** What a watchdog is to do when the runner falls silent, as the adapters planned it at the time it is started. */
+/**
+ * The patches that the watchdog sends if the runner stops renewing the Lease. They are planned when the watchdog
+ * starts.
+ */
 export interface WatchdogOrders {
   readonly plan: Plan;
   readonly guard: Guard;
-  /** `TrafficRouter.returns`: JSON Patches that test the way-back mark. */
+  /** The router's rollback patches, which are JSON Patches that test the rollback token. */
   readonly returns: readonly Request[];
-  /** The canary Service's selector, a JSON Patch that tests the Service's own mark. null: there is none. */
+  /**
+   * A fallback JSON Patch that points the canary Service's selector at stable's pods, and tests that Service's fencing
+   * token. Null if no such patch applies.
+   */
   readonly lastResort: Request | null;
 }
 
 export type WatchdogHealth =
   | { readonly kind: 'absent' }
-  /** It sees the Lease. */
+  /** The watchdog is running and can read the Lease. */
   | { readonly kind: 'alive' }
-  /** It was made, but does not see the Lease: not started yet, or it cannot. */
+  /** The watchdog's Job exists, but it has not started yet or cannot read the Lease. */
   | { readonly kind: 'unready' }
-  /** It will not come back by itself. */
+  /** The watchdog has stopped and will not restart by itself. */
   | { readonly kind: 'dead'; readonly reason: string };
 
 export interface WatchdogPods {
   readonly pods: readonly KubeObject[];
-  /** The end of the log of a pod that is not ready; empty when it cannot be read. Hostile text. */
+  /**
+   * The end of the log of a watchdog pod that is not ready, or empty if it cannot be read. Treat the text as untrusted.
+   */
   readonly log: string;
 }
 
 /**
- * The dead man's switch: a Job in the cluster that returns the traffic when nobody has renewed the Lease for a while.
- * Pure: it turns objects into requests and statements.
+ * The adapter for the watchdog, a Job that returns traffic to stable if the Lease has not been renewed for a while. Its
+ * methods are pure: they take objects, and return facts or API requests.
  */
 export interface Watchdog {
-  /** RBAC permissions of the runner, in the rollout's namespace; those of the Job itself are in `role`. */
+  /**
+   * The RBAC permissions that the runner needs in the rollout's namespace. `role` has those of the watchdog Job itself.
+   */
   readonly permissions: readonly Permission[];
-  /** The Job: `<deployment>-canary-watchdog`. */
+  /** Returns the reference to the watchdog Job, which is named `<deployment>-canary-watchdog`. */
   ref(target: Target): ObjectRef;
-  /** Everything the methods below need to have been read: the Job and the state's ConfigMap. */
+  /** Lists the objects that the other methods need in the cache: the watchdog Job and the state ConfigMap. */
   reads(target: Target): readonly ObjectRef[];
-  /** Creates it, whatever is there. `stateUid`: of the ConfigMap, which owns it. [] where no watchdog is asked for, by the plan and by this job. */
+  /**
+   * Returns the API requests that create the Job, even if one exists. `stateUid` is the uid of the ConfigMap that owns
+   * it. Returns none if neither the plan nor this job configures a watchdog.
+   */
   creation(orders: WatchdogOrders, stateUid: string): readonly Request[];
-  /** Requests after which it runs, replacing a dead one or an earlier rollout's; [] when it runs, when there is no state to watch, and when none is asked for. */
-  start(seen: ObjectCache, orders: WatchdogOrders): readonly Request[];
-  /** Requests that remove it, with preconditions; [] when it is gone. */
-  remove(seen: ObjectCache, target: Target): readonly Request[];
-  /** What the Job's status says. A Job that an earlier rollout left is `absent`. */
-  health(seen: ObjectCache, target: Target): WatchdogHealth;
-  /** Whether a watchdog that was just started has read the Lease, and if not, why. */
+  /**
+   * Returns the API requests that start the watchdog, replacing a dead Job or one from an earlier rollout. Returns none
+   * if it is running, there is no state to watch, or no watchdog is configured.
+   */
+  start(cache: ObjectCache, orders: WatchdogOrders): readonly Request[];
+  /** Returns the API requests that delete the watchdog Job, with preconditions. Returns none if it is already gone. */
+  remove(cache: ObjectCache, target: Target): readonly Request[];
+  /** Reads the watchdog's health from the Job's status. A Job left by an earlier rollout counts as `absent`. */
+  health(cache: ObjectCache, target: Target): WatchdogHealth;
+  /** Reports whether a newly started watchdog has read the Lease, and the reason if it has not. */
   startup(plan: Plan, health: WatchdogHealth, pods: WatchdogPods): Progress;
-  /** What the user gives its service account: Role and RoleBinding as YAML. null where no watchdog is asked for. */
+  /**
+   * Returns the Role and RoleBinding that the watchdog's ServiceAccount needs, as YAML. Returns null if no watchdog is
+   * configured.
+   */
   role(plan: Pick<Plan, 'target'> & { readonly watchdog: { readonly serviceAccount: string } | null }): string | null;
 }

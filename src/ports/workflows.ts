@@ -1,39 +1,48 @@
 import type { WorkflowFile, WorkflowOutcome, WorkflowRun } from '../rollout/model/checks.ts';
 
-/** One run that is asked for: of this workflow, at this moment of this rollout. */
+/** A request for one run of a GitHub workflow, at one point in a rollout. */
 export interface WorkflowQuestion {
-  /** Its name in `.github/workflows`. */
+  /** The workflow's file name in `.github/workflows`. */
   readonly file: string;
-  /** The branch or tag that it runs on. */
+  /** The branch or tag that the workflow runs on. */
   readonly ref: string;
-  /** No other question has it: a run that shows it in its name is the answer to this one. */
+  /** A unique id for this request. A workflow run whose name contains the id belongs to this request. */
   readonly id: string;
-  /** What is handed over, as far as the workflow has such inputs. */
+  /** The inputs for the run. Only those that the workflow declares are passed. */
   readonly inputs: Readonly<Record<string, string>>;
 }
 
 export type WorkflowFound =
-  /** `ref`: where it would run. `file` null: it cannot be read. */
+  /** The workflow exists and would run on `ref`. `file` is null if its definition cannot be read. */
   | { readonly kind: 'there'; readonly ref: string; readonly file: WorkflowFile | null; readonly isDisabled: boolean }
-  /** Not on the default branch, where GitHub looks for what can be started. `others`: those that are there. */
+  /**
+   * The workflow is not on the default branch, where GitHub requires it for a dispatch. `others` lists the workflows
+   * that are.
+   */
   | { readonly kind: 'missing'; readonly others: readonly string[] }
-  /** GitHub did not say. `ref`: of this run; null: it has none that a workflow can be started on. */
+  /**
+   * GitHub did not reveal whether the workflow exists. `ref` is the current run's ref, or null if a workflow cannot be
+   * started on it.
+   */
   | { readonly kind: 'unknown'; readonly why: string; readonly ref: string | null };
 
 /**
- * Workflows of the repository that test the canary. What goes wrong is an answer: nothing here rejects, or takes longer than
- * a few requests may.
+ * Starts and polls the repository's GitHub workflows that test the canary. Failures are returned as values. No method
+ * rejects, or takes longer than a few API requests.
  */
 export interface Workflows {
-  /** Starts nothing. */
+  /** Looks up a workflow without starting it. */
   find(file: string): Promise<WorkflowFound>;
-  /** Why this job may start no workflow; null: it may, or GitHub did not say. Starts nothing. */
+  /**
+   * Explains why this job may not start workflows, without starting one. Returns null if it may, or if GitHub did not
+   * reveal that.
+   */
   lack(file: string): Promise<string | null>;
-  /** Whether a run has to show its question in its name (`run-name`) to be found. */
+  /** True if a workflow run can only be found when its `run-name` contains the request's id. */
   readonly needsRunName: boolean;
-  /** Starts a run, unless one is there already. */
-  start(question: WorkflowQuestion): Promise<WorkflowOutcome>;
-  /** `run` null: GitHub did not name it, and it is looked for. */
-  look(question: WorkflowQuestion, run: WorkflowRun | null): Promise<WorkflowOutcome>;
-  cancel(question: WorkflowQuestion, run: WorkflowRun | null): Promise<WorkflowOutcome>;
+  /** Starts a workflow run, unless one already exists for this request. */
+  start(request: WorkflowQuestion): Promise<WorkflowOutcome>;
+  /** Polls a workflow run. If `run` is null because GitHub did not return it on dispatch, the run is searched for. */
+  look(request: WorkflowQuestion, run: WorkflowRun | null): Promise<WorkflowOutcome>;
+  cancel(request: WorkflowQuestion, run: WorkflowRun | null): Promise<WorkflowOutcome>;
 }

@@ -16,99 +16,154 @@ import type { CopiedKind, ImageChange, Manifest } from '../rollout/model/spec.ts
 import type { Cohort } from '../rollout/model/traffic.ts';
 import type { Arm, Json, Result } from '../util/units.ts';
 
-/** Stable's template with other images, a whole template, or the one that it had before the current one. */
+/**
+ * The version to release: stable's pod template with new images, a template from a manifest, or stable's previous
+ * template.
+ */
 export type RequestedVersion =
   | { readonly kind: 'images'; readonly images: readonly ImageChange[] }
-  /** `template`: the manifest's as the API server completes it; null: it was not asked yet. */
+  /**
+   * `template` is the manifest's pod template with the API server's defaults applied. It is null until the dry run has
+   * been sent.
+   */
   | { readonly kind: 'manifest'; readonly manifest: Manifest; readonly template: Json | null }
-  /** `isUrgent`: nothing is compared with stable, so its pods need not be ready. */
+  /** With `isUrgent`, the canary is not compared with stable, so stable's pods need not be ready. */
   | { readonly kind: 'previous'; readonly isUrgent?: true };
 
-/** What the user asked for, before a Target can be made. */
+/** The user's settings for the workload, from which discovery builds a `Target`. */
 export interface WorkloadRequest {
   readonly rolloutId: string;
   readonly namespace: string;
   readonly deployment: string;
-  /** An existing Deployment to be the canary; null: it is made. */
+  /** The name of an existing Deployment to use as the canary. If null, the rollout creates one. */
   readonly canaryDeployment: string | null;
-  /** Kinds of which the canary gets copies. */
+  /** The kinds of resource that are copied for the canary. */
   readonly copy: readonly CopiedKind[];
-  /** Objects of these kinds that get none: `KIND/NAME`. */
+  /** Objects of the copied kinds that are excluded from copying, as `KIND/NAME`. */
   readonly left: readonly string[];
-  /** null: find it. */
+  /** The name of stable's Service, or null to auto-detect it. */
   readonly service: string | null;
   readonly version: RequestedVersion;
-  /** `pods`: the named Service is meant to match both arms. */
+  /** How traffic is split. With `pods`, the named Service is meant to select the pods of both stable and the canary. */
   readonly unit: 'requests' | 'pods';
   readonly annotations: Readonly<Record<string, string>>;
-  /** Who gets the new version from before the first weight on; absent: nobody. */
+  /**
+   * The header or cookie that selects the new version, starting before the first weight is set. Unset if there is no
+   * preview.
+   */
   readonly preview?: Cohort;
-  /** The router sends to subsets of a Service. */
+  /** Set if the router can route to subsets of a Service. */
   readonly bySubsets?: true;
-  /** A metric of the user's selects by `{{service}}`, and so counts all pods behind it. */
+  /** True if one of the user's metrics selects by `{{service}}`, and therefore counts all pods behind the Service. */
   readonly metricsByService?: boolean;
 }
 
-/** Knows one kind of workload: how to copy, watch, promote and remove it. Pure, like a router. */
+/**
+ * The adapter that copies, observes, promotes and removes one type of workload. Its methods are pure: they take
+ * objects, and return facts or API requests.
+ */
 export interface Workload {
   readonly name: string;
   readonly permissions: readonly Permission[];
-  /** Everything `resolve` needs: the Deployment, all Services, autoscalers, Deployments of the namespace. Kinds the cluster does not serve are left out of Seen. */
+  /**
+   * Lists the reads that `resolve` needs: the Deployment, and the namespace's Services, autoscalers and Deployments.
+   * Kinds that the cluster does not serve are left out of the cache.
+   */
   discoveryReads(request: WorkloadRequest): readonly ReadRef[];
   /**
-   * The write that gives stable the manifest's template, or creates a Deployment that does not exist. Sent dry, its answer
-   * has the template as the API server completes it. null: the version is no manifest.
+   * Returns the write that gives stable the manifest's pod template, or that creates a missing Deployment. A dry run of
+   * it returns the template with the API server's defaults. `write` is null if the version is not a manifest.
    */
   offer(
-    seen: ObjectCache,
+    cache: ObjectCache,
     request: WorkloadRequest,
   ): { readonly write: Request | null; readonly findings: readonly Finding[] };
-  /** Objects of other kinds that the name may mean, looked for only where there is no such Deployment; what cannot be read is left out. */
+  /**
+   * Lists workloads of other kinds that the name might refer to. They are read only if the Deployment does not exist,
+   * and unreadable ones are skipped.
+   */
   sameNameWorkloads(request: WorkloadRequest): readonly ObjectRef[];
-  /** Names of the Services that select stable's pods, but for those of this rollout. */
-  services(seen: ObjectCache, request: WorkloadRequest): readonly string[];
-  /** Finds Service, labels and names, and every reason not to start. Findings of severity error mean `target` must not be used. */
+  /** Lists the names of the Services that select stable's pods, except those that this rollout created. */
+  services(cache: ObjectCache, request: WorkloadRequest): readonly string[];
+  /**
+   * Resolves the Service, labels and names of the rollout, and reports every reason not to start. If a finding is an
+   * error, `target` must not be used.
+   */
   resolve(
-    seen: ObjectCache,
+    cache: ObjectCache,
     request: WorkloadRequest,
   ): { readonly target: UnroutedTarget | null; readonly findings: readonly Finding[] };
   /**
-   * Further companions, where stable is scraped only through other Services than the route's; none where they are not needed or
-   * cannot all be made. `seen`: the survey, with the monitors that could be listed.
+   * Lists additional resources to copy for the canary if stable is scraped only through Services other than the
+   * route's. Returns none if they are not needed or cannot all be created. `cache` holds the discovered objects and the
+   * monitors that could be listed.
    */
-  scrapedCopies?(seen: ObjectCache, request: WorkloadRequest, target: Target): readonly CopiedResource[];
-  /** Whether stable already runs these images, or this template, and is ready; never so for the previous version. */
-  isUnchanged(seen: ObjectCache, request: WorkloadRequest): boolean;
-  /** Whether stable's pod template is the requested version, ready or not. Absent where stable is never updated. */
-  runsVersion?(seen: ObjectCache, request: WorkloadRequest): boolean;
-  /** Everything the methods below need to have been read. `pods`: also the pods, for their problems and imageIDs. */
+  scrapedCopies?(cache: ObjectCache, request: WorkloadRequest, target: Target): readonly CopiedResource[];
+  /**
+   * Returns true if stable is ready and already runs the requested images or template. Always false if the previous
+   * version is requested.
+   */
+  isUnchanged(cache: ObjectCache, request: WorkloadRequest): boolean;
+  /**
+   * Returns true if stable's pod template is the requested version, whether or not its pods are ready. Unset if stable
+   * is never updated.
+   */
+  runsVersion?(cache: ObjectCache, request: WorkloadRequest): boolean;
+  /**
+   * Lists the reads that the methods below need. If `pods` is true, it includes the pods, for their errors and
+   * imageIDs.
+   */
   reads(target: Target, pods: boolean): readonly ReadRef[];
-  /** Requests that bring the stage about; [] when it is so already. Never touches what is not ours. */
-  plan(seen: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Result<readonly Request[], string>;
-  /** A Pod of the canary's template, only ever sent with dryRun: admission refuses here what it would refuse a ReplicaSet later. */
-  samplePod(seen: ObjectCache, target: Target): Request;
-  /** What the stage leaves as somebody else set it, in words, from the read that it was planned from. */
-  notes?(seen: ObjectCache, target: Target, stage: WorkloadStage): readonly string[];
-  /** The most that the plan runs at a time. `seen` may hold the admitted sample pod, as if it had been read. null: that cannot be told. */
-  peak(seen: ObjectCache, plan: Plan): Peak | null;
-  progress(seen: ObjectCache, target: Target, stage: WorkloadStage): Progress;
-  observe(seen: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>>;
-  /** RE2 for `{{pods}}` of each arm, from its ReplicaSets' names; an exact list of pod names where expressions could match a neighbour. null: the arm has no pods. */
-  podsExpression(seen: ObjectCache, target: Target): Readonly<Record<Arm, string | null>>;
-  /** Whether an arm is ready and has no pods because nobody asks it anything: that it counts no requests is no lack of data. */
-  isAsleep?(seen: ObjectCache, target: Target, arm: Arm): boolean;
-  /** Where an arm's pods are listed, and no others. */
-  podsOf(seen: ObjectCache, target: Target, arm: Arm): ListRef;
-  /** Why stable cannot get the new version now; null when it can. Absent: stable is never updated. */
-  cannotUpdate?(seen: ObjectCache, target: Target, guard: Guard): string | null;
-  /** Names of stable's revisions that have the released version. */
-  revisionsOfRelease?(seen: ObjectCache, target: Target): readonly string[];
-  /** The object that the user releases. */
+  /**
+   * Returns the API requests that bring the workload to this stage, or none if it is already there. They never change
+   * anything that the rollout does not own.
+   */
+  plan(cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Result<readonly Request[], string>;
+  /**
+   * Builds a Pod from the canary's template, for a dry run only. Admission control then rejects it up front, instead of
+   * rejecting the ReplicaSet's pods later.
+   */
+  samplePod(cache: ObjectCache, target: Target): Request;
+  /**
+   * Describes the outside changes that this stage leaves in place, based on the same cache that the stage was planned
+   * from.
+   */
+  notes?(cache: ObjectCache, target: Target, stage: WorkloadStage): readonly string[];
+  /**
+   * Computes the peak capacity that the plan uses at one time, or null if it cannot be determined. `cache` may hold the
+   * sample pod from the admission dry run.
+   */
+  peak(cache: ObjectCache, plan: Plan): Peak | null;
+  progress(cache: ObjectCache, target: Target, stage: WorkloadStage): Progress;
+  observe(cache: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>>;
+  /**
+   * Returns each version's RE2 pattern for `{{pods}}`, built from its ReplicaSets' names. It lists exact pod names if a
+   * pattern could match another workload's pods, and is null for a version without pods.
+   */
+  podsExpression(cache: ObjectCache, target: Target): Readonly<Record<Arm, string | null>>;
+  /**
+   * Returns true if a version is ready but scaled to zero because it gets no requests. Its lack of counted requests is
+   * then not missing data.
+   */
+  isAsleep?(cache: ObjectCache, target: Target, arm: Arm): boolean;
+  /** Returns the list request that selects exactly the pods of one version. */
+  podsOf(cache: ObjectCache, target: Target, arm: Arm): ListRef;
+  /**
+   * Explains why stable cannot be updated to the new version now, or returns null if it can. Unset if stable is never
+   * updated.
+   */
+  cannotUpdate?(cache: ObjectCache, target: Target, guard: Guard): string | null;
+  /** Lists the names of stable's revisions that run the released version. */
+  revisionsOfRelease?(cache: ObjectCache, target: Target): readonly string[];
+  /** Returns the reference to the workload that the user releases. */
   stable(namespace: string, name: string): ObjectRef;
-  /** The object that runs the canary's pods. */
+  /** Returns the reference to the object that runs the canary's pods. */
   canary(target: Target): ObjectRef;
-  /** The objects that get marks, existing ones only; created ones carry them from birth. */
+  /**
+   * Lists the existing objects that must be given fencing tokens. Objects that the rollout creates have them from the
+   * start.
+   */
   marked(target: Target): readonly ObjectRef[];
-  /** Pods of an arm that were read, newest first, for logs. */
-  pods(seen: ObjectCache, target: Target, arm: Arm): readonly KubeObject[];
+  /** Lists the cached pods of one version, newest first, for reading their logs. */
+  pods(cache: ObjectCache, target: Target, arm: Arm): readonly KubeObject[];
 }

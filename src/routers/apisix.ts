@@ -25,14 +25,20 @@ import { copyOf, type Described, namedEntries, readEntries, readRules, roleOf } 
 import { type WeightedRouter, weightedRouter } from './base/weighted/router.ts';
 import { hasStable, ofRole } from './base/weighted/rules.ts';
 
-/** `Accepted` since version 2 of the controller, `ResourcesAvailable` before. */
-const acceptedOf = ({ object }: { readonly object: KubeObject }): Fields | null =>
+/**
+ * The condition is named `Accepted` since version 2 of the APISIX controller, and `ResourcesAvailable` in earlier
+ * versions.
+ */
+const findAcceptedCondition = ({ object }: { readonly object: KubeObject }): Fields | null =>
   conditionOf(object['status'], 'Accepted') ?? conditionOf(object['status'], 'ResourcesAvailable');
 
-const status = (route: { readonly ref: ObjectRef; readonly object: KubeObject }): Verification | null => {
-  const condition = acceptedOf(route);
+const verifyApisixRouteStatus = (route: {
+  readonly ref: ObjectRef;
+  readonly object: KubeObject;
+}): Verification | null => {
+  const condition = findAcceptedCondition(route);
   const name = refText(route.ref);
-  // Written statuses can be switched off: then nothing is known but what was written.
+  // The APISIX controller's status updates can be disabled. The weight is then only known to be written.
   if (condition === null) return { kind: 'reached', rung: 'V0' };
   if ((countOf(condition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0))
     return { kind: 'pending', waitingFor: `the APISIX controller to accept ${name}` };
@@ -44,126 +50,135 @@ const status = (route: { readonly ref: ObjectRef; readonly object: KubeObject })
   };
 };
 
-const httpOf = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['http']).map(fieldsOf);
+const listHttpRules = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['http']).map(fieldsOf);
 
-const backendsTo = (rule: Fields, service: string): readonly Fields[] =>
+const listBackendsForService = (rule: Fields, service: string): readonly Fields[] =>
   listOf(rule['backends'])
     .map(fieldsOf)
     .filter(({ serviceName, weight }) => serviceName === service && weight !== 0);
 
-const priorityOf = ({ priority }: Fields): number => (typeof priority === 'number' ? priority : 0);
+const getRulePriority = ({ priority }: Fields): number => (typeof priority === 'number' ? priority : 0);
 
-/** APISIX reads the cookie itself, so that no expression has to find it: apisix/core/ctx.lua. */
-const expressionFor = ({ kind, name, value }: Cohort): Fields => ({
+/** APISIX parses cookies itself, so the match needs no regular expression (apisix/core/ctx.lua). */
+const buildCohortMatchExpression = ({ kind, name, value }: Cohort): Fields => ({
   subject: { scope: kind === 'header' ? 'Header' : 'Cookie', name },
   op: 'Equal',
   value,
 });
 
-const ruleFor = (rule: Fields, service: string, cohort: Cohort): Fields => {
+const buildPreviewRule = (rule: Fields, service: string, cohort: Cohort): Fields => {
   const { upstreams: _others, ...rest } = rule;
   const match = fieldsOf(rule['match']);
   return {
     ...rest,
-    priority: priorityOf(rule) + 1,
-    match: { ...match, exprs: [...listOf(match['exprs']), expressionFor(cohort)] },
-    backends: backendsTo(rule, service).map(({ weight: _weight, ...entry }) => entry),
+    priority: getRulePriority(rule) + 1,
+    match: { ...match, exprs: [...listOf(match['exprs']), buildCohortMatchExpression(cohort)] },
+    backends: listBackendsForService(rule, service).map(({ weight: _weight, ...entry }) => entry),
   };
 };
 
-const textsOf = (match: Fields, member: string): readonly string[] =>
-  listOf(match[member]).flatMap((one) => textOf(one) ?? []);
+const listMatchValues = (match: Fields, field: string): readonly string[] =>
+  listOf(match[field]).flatMap((value) => textOf(value) ?? []);
 
-/** The part of a path used for lookup. Everything after the first `*` is matched later. */
-const nodeOf = (path: string): string => path.replace(/\*.*$/s, '*');
+/** Returns the part of a path that APISIX uses to look up routes. Everything after the first `*` is matched later. */
+const toPathLookupKey = (path: string): string => path.replace(/\*.*$/s, '*');
 
-const mayMeet = (one: readonly string[], other: readonly string[]): boolean =>
-  one.length === 0 ||
-  other.length === 0 ||
-  one.some((text) => other.includes(text)) ||
-  [...one, ...other].some((text) => text.startsWith('*'));
+const mayMatchValuesOverlap = (values: readonly string[], otherValues: readonly string[]): boolean =>
+  values.length === 0 ||
+  otherValues.length === 0 ||
+  values.some((text) => otherValues.includes(text)) ||
+  [...values, ...otherValues].some((text) => text.startsWith('*'));
 
-const mayShareRequests = (one: Fields, other: Fields): boolean => {
-  const [a, b] = [fieldsOf(one['match']), fieldsOf(other['match'])];
-  const nodes = textsOf(b, 'paths').map(nodeOf);
+const mayMatchSameRequests = (rule: Fields, otherRule: Fields): boolean => {
+  const [a, b] = [fieldsOf(rule['match']), fieldsOf(otherRule['match'])];
+  const lookupKeys = listMatchValues(b, 'paths').map(toPathLookupKey);
   return (
-    textsOf(a, 'paths').some((path) => nodes.includes(nodeOf(path))) &&
-    mayMeet(textsOf(a, 'hosts'), textsOf(b, 'hosts')) &&
-    mayMeet(textsOf(a, 'methods'), textsOf(b, 'methods'))
+    listMatchValues(a, 'paths').some((path) => lookupKeys.includes(toPathLookupKey(path))) &&
+    mayMatchValuesOverlap(listMatchValues(a, 'hosts'), listMatchValues(b, 'hosts')) &&
+    mayMatchValuesOverlap(listMatchValues(a, 'methods'), listMatchValues(b, 'methods'))
   );
 };
 
-/** A rule that leads elsewhere, and would come after ours: its requests that meet both would go to the preview. */
-const rivalOf = (rules: readonly Fields[], service: string): number =>
+/**
+ * Finds a rule for another backend that the preview rule could outrank. Requests that match both rules would go to the
+ * preview. Returns -1 if there is none.
+ */
+const findConflictingRuleIndex = (rules: readonly Fields[], service: string): number =>
   rules.findIndex(
-    (other) =>
-      backendsTo(other, service).length === 0 &&
+    (otherRule) =>
+      listBackendsForService(otherRule, service).length === 0 &&
       rules.some(
         (rule) =>
-          backendsTo(rule, service).length > 0 &&
-          [0, 1].includes(priorityOf(other) - priorityOf(rule)) &&
-          mayShareRequests(rule, other),
+          listBackendsForService(rule, service).length > 0 &&
+          [0, 1].includes(getRulePriority(otherRule) - getRulePriority(rule)) &&
+          mayMatchSameRequests(rule, otherRule),
       ),
   );
 
 /**
- * The longest path comes first, and of rules with one path that with the highest priority:
- * https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroutehttp and lua-resty-radixtree 2.9.2
- * (lib/resty/radixtree.lua, sort_route), which github.com/apache/apisix at f519a0f takes.
+ * The preview rule gets a higher priority than its source. APISIX tries the longest path first, and then the highest
+ * priority: https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroutehttp and
+ * lua-resty-radixtree 2.9.2 (lib/resty/radixtree.lua, sort_route), which github.com/apache/apisix at f519a0f uses.
  */
 const previewRoute: PreviewRoute = {
   isOf: ({ kind }) => kind === 'ApisixRoute',
   copy: (object, service, cohort) => {
-    const rules = httpOf(object);
-    const ours = rules.filter((rule) => backendsTo(rule, service).length > 0);
-    if (ours.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);
-    const rival = rivalOf(rules, service);
-    if (rival >= 0)
+    const rules = listHttpRules(object);
+    const stableRules = rules.filter((rule) => listBackendsForService(rule, service).length > 0);
+    if (stableRules.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);
+    const conflictIndex = findConflictingRuleIndex(rules, service);
+    if (conflictIndex >= 0)
       return problem(
-        `spec.http[${rival}] has an overlapping path and would lose requests that match both rules. Raise its \`priority\` by 2`,
+        `spec.http[${conflictIndex}] has an overlapping path and would lose requests that match both rules. Raise its \`priority\` by 2`,
       );
     const { stream: _stream, ...spec } = fieldsOf(object['spec']);
-    const copy = copyOf({ ...spec, http: ours.map((rule) => ruleFor(rule, service, cohort)) });
+    const copy = copyOf({ ...spec, http: stableRules.map((rule) => buildPreviewRule(rule, service, cohort)) });
     return ok({ labels: copiedLabels(object), fields: { spec: copy } });
   },
   address: (object, service) => {
-    const rule = httpOf(object).find((one) => backendsTo(one, service).length > 0);
+    const rule = listHttpRules(object).find((candidate) => listBackendsForService(candidate, service).length > 0);
     const match = fieldsOf(rule?.['match']);
     return publicAddress(listOf(match['hosts'])[0], listOf(match['paths'])[0]);
   },
   names: (copy) =>
-    httpOf(copy).flatMap((rule, at) =>
+    listHttpRules(copy).flatMap((rule, ruleIndex) =>
       listOf(rule['backends']).map(
         (entry, index) =>
-          [`/spec/http/${at}/backends/${index}/serviceName`, textOf(fieldsOf(entry)['serviceName']) ?? ''] as const,
+          [
+            `/spec/http/${ruleIndex}/backends/${index}/serviceName`,
+            textOf(fieldsOf(entry)['serviceName']) ?? '',
+          ] as const,
       ),
     ),
-  status,
+  status: verifyApisixRouteStatus,
 };
 
-// https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroute
+// The ApisixRoute API reference: https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroute
 
 const GROUP = 'apisix.apache.org';
 const API_VERSION = `${GROUP}/v2`;
 
 const APISIX_ROUTE = routeKind(API_VERSION, 'ApisixRoute', 'apisixroutes');
-/** Settings for the Service of the same name: scheme, timeouts, retries, health checks, subsets. */
+/**
+ * An ApisixUpstream configures the scheme, timeouts, retries, health checks and subsets of the Service with the same
+ * name.
+ */
 const APISIX_UPSTREAM: ResourceKind = { apiVersion: API_VERSION, kind: 'ApisixUpstream', plural: 'apisixupstreams' };
 
-/** `DefaultWeight` (api/v2/shared_types.go). */
-const ABSENT = { weight: 'weight', absent: () => 100 };
+/** An APISIX backend without a weight has weight 100 (`DefaultWeight` in api/v2/shared_types.go). */
+const BACKEND_LIST_FORMAT = { weight: 'weight', absent: () => 100 };
 
-const portOf = (entry: Fields): Json => countOf(entry['servicePort']) ?? textOf(entry['servicePort']);
+const getBackendServicePort = (entry: Fields): Json => countOf(entry['servicePort']) ?? textOf(entry['servicePort']);
 
-/** A backend is a Service of the route's own namespace. */
-const describeBackend =
-  (namespace: string, sides: Sides) =>
+/** An ApisixRoute's backend is always a Service in the route's own namespace. */
+const createBackendDescriber =
+  (namespace: string, serviceNames: Sides) =>
   (entry: Fields): Described | null => {
     const name = textOf(entry['serviceName']);
-    const port = portOf(entry);
+    const port = getBackendServicePort(entry);
     if (name === null) return null;
     return {
-      role: roleOf({ name, namespace }, sides),
+      role: roleOf({ name, namespace }, serviceNames),
       name,
       pair: canonical([port, entry['subset'] ?? null, entry['resolveGranularity'] ?? null]),
       key: canonical(['Service', name, port, entry['subset'] ?? null]),
@@ -171,45 +186,58 @@ const describeBackend =
     };
   };
 
-/** An ApisixUpstream takes its part beside the backends. */
-const describeUpstream = (entry: Fields): Described | null => {
+/** An entry in a rule's `upstreams` gets a share of the traffic just like its `backends`. */
+const describeUpstreamBackend = (entry: Fields): Described | null => {
   const name = textOf(entry['name']);
   return name === null
     ? null
     : { role: 'foreign', name, pair: '', key: canonical(['ApisixUpstream', name]), identity: ['/name'] };
 };
 
-const ruleOf = (fields: Fields, index: number, namespace: string, sides: Sides): Rule | string => {
+const parseHttpRule = (fields: Fields, index: number, namespace: string, serviceNames: Sides): Rule | string => {
   const text = `spec.http[${index}]`;
-  const at = `/spec/http/${index}`;
+  const pointer = `/spec/http/${index}`;
   if (fields['backends'] === undefined && isFields(fields['backend']))
     return `${text}.backend is a legacy field without weights. Use the list \`backends\``;
-  const backends = readEntries(fields['backends'] ?? [], `${at}/backends`, describeBackend(namespace, sides), ABSENT);
-  const upstreams = readEntries(fields['upstreams'] ?? [], `${at}/upstreams`, describeUpstream, ABSENT);
+  const backends = readEntries(
+    fields['backends'] ?? [],
+    `${pointer}/backends`,
+    createBackendDescriber(namespace, serviceNames),
+    BACKEND_LIST_FORMAT,
+  );
+  const upstreams = readEntries(
+    fields['upstreams'] ?? [],
+    `${pointer}/upstreams`,
+    describeUpstreamBackend,
+    BACKEND_LIST_FORMAT,
+  );
   if (backends === null) return `${text}.backends is not a list of Services with integer weights`;
   if (upstreams === null) return `${text}.upstreams is not a list of names with integer weights`;
   const signature = canonical([fields['name'], fields['match']]);
   return { index, text: `${text}.backends`, signature, backends: [...backends, ...upstreams], form: null };
 };
 
-const rules: Dialect['rules'] = (object, sides) => {
+const parseApisixRouteRules: Dialect['rules'] = (object, serviceNames) => {
   const list = fieldsOf(object['spec'])['http'] ?? [];
   if (!Array.isArray(list)) return problem('spec.http is not a list');
-  const namespace = object.metadata.namespace ?? sides.namespace;
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
   return readRules(list, (fields, index) =>
-    isFields(fields) ? ruleOf(fields, index, namespace, sides) : `spec.http[${index}] is not a rule`,
+    isFields(fields) ? parseHttpRule(fields, index, namespace, serviceNames) : `spec.http[${index}] is not a rule`,
   );
 };
 
-/** A backend of the route's own namespace, as those of `http` are. */
-const isStream = ({ metadata, ...object }: KubeObject, { namespace, service }: Sides): boolean =>
+/**
+ * Returns true if a rule in `spec.stream` routes to the Service. Like HTTP backends, stream backends are in the route's
+ * own namespace.
+ */
+const hasStreamRuleForService = ({ metadata, ...object }: KubeObject, { namespace, service }: Sides): boolean =>
   (metadata.namespace ?? namespace) === namespace &&
   listOf(fieldsOf(object['spec'])['stream']).some(
     (stream) => fieldsOf(fieldsOf(stream)['backend'])['serviceName'] === service,
   );
 
-const streamFindings = (route: Route, sides: Sides): readonly Finding[] => {
-  if (!isStream(route.object, sides)) return [];
+const checkStreamRules = (route: Route, serviceNames: Sides): readonly Finding[] => {
+  if (!hasStreamRuleForService(route.object, serviceNames)) return [];
   return [
     routeFinding(
       'route-partial-split',
@@ -219,8 +247,11 @@ const streamFindings = (route: Route, sides: Sides): readonly Finding[] => {
   ];
 };
 
-/** A subset is a choice of stable's pods by their labels: nobody can say which of the canary's it would be. */
-const subsetFindings = (route: Route): readonly Finding[] =>
+/**
+ * Rejects a backend that uses a subset. A subset selects stable's pods by label, and the equivalent canary pods cannot
+ * be determined.
+ */
+const checkBackendSubsets = (route: Route): readonly Finding[] =>
   route.rules.flatMap((rule) =>
     ofRole(rule, 'stable').flatMap(({ fields }) =>
       textOf(fields['subset'])
@@ -237,11 +268,12 @@ const subsetFindings = (route: Route): readonly Finding[] =>
   );
 
 /**
- * The controller writes weights as the plugin `traffic-split` of a service, and a route's own plugin of the name takes its
- * place: https://github.com/apache/apisix-ingress-controller at d510f66 (internal/adc/translator/apisixroute.go) and
- * https://github.com/apache/apisix at f519a0f (apisix/plugin.lua, merge_service_route).
+ * The controller implements weights with the `traffic-split` plugin on an APISIX service, and a route's own plugin of
+ * that name overrides it: https://github.com/apache/apisix-ingress-controller at d510f66
+ * (internal/adc/translator/apisixroute.go) and https://github.com/apache/apisix at f519a0f (apisix/plugin.lua,
+ * merge_service_route).
  */
-const pluginFindings = (route: Route): readonly Finding[] =>
+const checkTrafficSplitPlugin = (route: Route): readonly Finding[] =>
   route.rules
     .filter(hasStable)
     .filter(({ index }) =>
@@ -259,11 +291,12 @@ const pluginFindings = (route: Route): readonly Finding[] =>
     );
 
 /**
- * By the Admin API, the service comes to name the canary's upstream before that is made, and until then APISIX answers every
- * request of the service with 500: https://github.com/api7/adc at 1c37ce4 (libs/differ/src/differv3.ts, order) and
- * https://github.com/apache/apisix at f519a0f (apisix/plugins/traffic-split.lua, access).
+ * Through the Admin API, the APISIX service references the canary's upstream before that upstream is created. Until
+ * then, APISIX returns 500 for all of the service's requests: https://github.com/api7/adc at 1c37ce4
+ * (libs/differ/src/differv3.ts, order) and https://github.com/apache/apisix at f519a0f
+ * (apisix/plugins/traffic-split.lua, access).
  */
-const entering = (route: Route): Finding =>
+const buildTransientErrorsFinding = (route: Route): Finding =>
   routeFinding(
     'apisix-transient-errors',
     route,
@@ -271,44 +304,59 @@ const entering = (route: Route): Finding =>
     "The ingress controller's `apisix-standalone` provider is not affected.",
   );
 
-const check: NonNullable<Dialect['check']> = (route, sides, claimed) => {
-  const condition = acceptedOf(route);
-  const isRefused = condition !== null && condition['status'] === 'False';
+const checkApisixRoute: NonNullable<Dialect['check']> = (route, serviceNames, isRolloutStarted) => {
+  const condition = findAcceptedCondition(route);
+  const isRejected = condition !== null && condition['status'] === 'False';
   return [
-    ...(isRefused ? [routeFinding('route-not-accepted', route, ` is not accepted: ${complaint(condition)}`)] : []),
-    ...(claimed
+    ...(isRejected ? [routeFinding('route-not-accepted', route, ` is not accepted: ${complaint(condition)}`)] : []),
+    ...(isRolloutStarted
       ? []
-      : [entering(route), ...streamFindings(route, sides), ...subsetFindings(route), ...pluginFindings(route)]),
+      : [
+          buildTransientErrorsFinding(route),
+          ...checkStreamRules(route, serviceNames),
+          ...checkBackendSubsets(route),
+          ...checkTrafficSplitPlugin(route),
+        ]),
   ];
 };
 
-const upstreamRef = ({ namespace }: Target, service: string | null | undefined): readonly ObjectRef[] =>
+const listApisixUpstreamRefs = ({ namespace }: Target, service: string | null | undefined): readonly ObjectRef[] =>
   service == null ? [] : [objectRef(APISIX_UPSTREAM, namespace, service)];
 
-const specOf = (object: KubeObject): Fields => fieldsOf(object['spec']);
+const getSpec = (object: KubeObject): Fields => fieldsOf(object['spec']);
 
-/** The names of the fields that differ. */
-const differences = (one: KubeObject, other: KubeObject): readonly string[] =>
-  [...new Set([...Object.keys(specOf(one)), ...Object.keys(specOf(other))])].filter(
-    (key) => canonical(specOf(one)[key] ?? null) !== canonical(specOf(other)[key] ?? null),
+/** Lists the names of the top-level spec fields that differ between two objects. */
+const listDifferingSpecFields = (upstream: KubeObject, otherUpstream: KubeObject): readonly string[] =>
+  [...new Set([...Object.keys(getSpec(upstream)), ...Object.keys(getSpec(otherUpstream))])].filter(
+    (key) => canonical(getSpec(upstream)[key] ?? null) !== canonical(getSpec(otherUpstream)[key] ?? null),
   );
 
-/** https://github.com/apache/apisix at f519a0f (apisix/plugins/traffic-split.lua): the upstream is chosen by weight alone. */
-const isSticky = (upstream: KubeObject): boolean =>
-  [specOf(upstream), ...listOf(specOf(upstream)['portLevelSettings']).map(fieldsOf)].some(
+/**
+ * Consistent hashing does not pin users to a version, because APISIX chooses the upstream by weight alone:
+ * https://github.com/apache/apisix at f519a0f (apisix/plugins/traffic-split.lua).
+ */
+const usesConsistentHashing = (upstream: KubeObject): boolean =>
+  [getSpec(upstream), ...listOf(getSpec(upstream)['portLevelSettings']).map(fieldsOf)].some(
     ({ loadbalancer }) => fieldsOf(loadbalancer)['type'] === 'chash',
   );
 
-/** The canary's Service would be spoken to in another way than stable's. */
-const upstreamFindings: NonNullable<WeightedRouter['checkRelated']> = (cache, target) => {
-  const [stable] = upstreamRef(target, target.service);
-  const [canary] = upstreamRef(target, target.canaryService);
-  const [of, copy] = [stable, canary].map((ref) => (ref === undefined ? null : objectIn(cache, ref)));
-  if (stable === undefined || canary === undefined || of == null) return [];
+/**
+ * Checks that the canary Service has the same ApisixUpstream settings as stable. Otherwise APISIX would connect to the
+ * two versions differently.
+ */
+const checkCanaryApisixUpstream: NonNullable<WeightedRouter['checkRelated']> = (cache, target) => {
+  const [stable] = listApisixUpstreamRefs(target, target.service);
+  const [canary] = listApisixUpstreamRefs(target, target.canaryService);
+  const [stableUpstream, canaryUpstream] = [stable, canary].map((ref) =>
+    ref === undefined ? null : objectIn(cache, ref),
+  );
+  if (stable === undefined || canary === undefined || stableUpstream == null) return [];
 
-  const sticky = isSticky(of) ? [stickyFinding({ ref: stable }, 'loadbalancer chash')] : [];
-  if (target.companions.some(({ ref }) => refKey(ref) === refKey(canary))) return sticky;
-  if (copy == null)
+  const affinityFindings = usesConsistentHashing(stableUpstream)
+    ? [stickyFinding({ ref: stable }, 'loadbalancer chash')]
+    : [];
+  if (target.companions.some(({ ref }) => refKey(ref) === refKey(canary))) return affinityFindings;
+  if (canaryUpstream == null)
     return [
       finding(
         'apisix-upstream-mismatch',
@@ -317,19 +365,22 @@ const upstreamFindings: NonNullable<WeightedRouter['checkRelated']> = (cache, ta
         `Set \`copy: ${stable.kind}\` to copy it for the rollout, or create a permanent ${refText(canary)} with the same spec.`,
         { allow: `${stable.kind}/${stable.name}` },
       ),
-      ...sticky,
+      ...affinityFindings,
     ];
-  const fields = differences(of, copy);
-  if (fields.length === 0) return sticky;
+  const fields = listDifferingSpecFields(stableUpstream, canaryUpstream);
+  if (fields.length === 0) return affinityFindings;
   const message = `${refText(canary)} differs from ${refText(stable)} in ${fields.slice(0, 5).join(', ')}`;
   const advice = `Give it the same spec, or delete it and set \`copy: ${stable.kind}\`.`;
-  return [finding('apisix-upstream-mismatch', refText(stable), message, advice, { severity: 'warning' }), ...sticky];
+  return [
+    finding('apisix-upstream-mismatch', refText(stable), message, advice, { severity: 'warning' }),
+    ...affinityFindings,
+  ];
 };
 
-/** The pod of the preview has a Service of its own as well. */
-const previewFindings: NonNullable<WeightedRouter['checkRelated']> = (cache, target) => {
-  const [stable] = upstreamRef(target, target.service);
-  const [preview] = upstreamRef(target, target.preview?.own?.service);
+/** The preview pod has its own Service, which also needs an ApisixUpstream if stable has one. */
+const checkPreviewApisixUpstream: NonNullable<WeightedRouter['checkRelated']> = (cache, target) => {
+  const [stable] = listApisixUpstreamRefs(target, target.service);
+  const [preview] = listApisixUpstreamRefs(target, target.preview?.own?.service);
   if (stable === undefined || preview === undefined || objectIn(cache, stable) === null) return [];
   if (objectIn(cache, preview) !== null) return [];
   return [
@@ -343,23 +394,23 @@ const previewFindings: NonNullable<WeightedRouter['checkRelated']> = (cache, tar
   ];
 };
 
-const dialect: Dialect = {
+const apisixRouteAdapter: Dialect = {
   kind: APISIX_ROUTE,
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
-  rules,
-  leads: (object, sides) => isStream(object, sides) || null,
+  rules: parseApisixRouteRules,
+  leads: (object, serviceNames) => hasStreamRuleForService(object, serviceNames) || null,
   ...namedEntries('serviceName', ({ text }) => text),
-  check,
-  status,
+  check: checkApisixRoute,
+  status: verifyApisixRouteStatus,
 };
 
-const router = weightedRouter({
+const apisixWeightedRouter = weightedRouter({
   name: 'apisix',
   title: 'Apache APISIX: ApisixRoute',
-  dialects: [dialect],
+  dialects: [apisixRouteAdapter],
   rung: 'V1',
-  // The controller sends what changed in a few seconds at most; no figure is published.
+  // The APISIX controller applies changes within a few seconds. No official figure is published.
   settleMs: 10_000,
   permissions: [
     {
@@ -370,10 +421,15 @@ const router = weightedRouter({
     },
   ],
   reads: (target) =>
-    [target.service, target.canaryService, target.preview?.own?.service].flatMap((name) => upstreamRef(target, name)),
-  checkRelated: (cache, target) => [...upstreamFindings(cache, target), ...previewFindings(cache, target)],
+    [target.service, target.canaryService, target.preview?.own?.service].flatMap((name) =>
+      listApisixUpstreamRefs(target, name),
+    ),
+  checkRelated: (cache, target) => [
+    ...checkCanaryApisixUpstream(cache, target),
+    ...checkPreviewApisixUpstream(cache, target),
+  ],
   writes: ['`spec.http[].backends[].weight`', 'an entry of `spec.http[].backends` for the canary'],
 });
 
-/** Apache APISIX by its ingress controller. */
-export const apisix: TrafficRouter = withPreview(router, [previewRoute]);
+/** The router for Apache APISIX, which sets weights in the ingress controller's ApisixRoutes. */
+export const apisix: TrafficRouter = withPreview(apisixWeightedRouter, [previewRoute]);

@@ -34,11 +34,14 @@ const API_VERSION = 'appmesh.k8s.aws/v1beta2';
 const VIRTUAL_ROUTER = routeKind(API_VERSION, 'VirtualRouter', 'virtualrouters');
 const VIRTUAL_NODE: ResourceKind = { apiVersion: API_VERSION, kind: 'VirtualNode', plural: 'virtualnodes' };
 
-/** A route has one of these. https://aws.github.io/aws-app-mesh-controller-for-k8s/reference/api_spec/ */
+/**
+ * Each App Mesh route has exactly one of these protocol fields:
+ * https://aws.github.io/aws-app-mesh-controller-for-k8s/reference/api_spec/
+ */
 const PROTOCOLS = ['httpRoute', 'http2Route', 'grpcRoute', 'tcpRoute'] as const;
 
-const describe =
-  (routerNamespace: string, sides: Sides) =>
+const createWeightedTargetDescriber =
+  (routerNamespace: string, serviceNames: Sides) =>
   (entry: Fields): Described | null => {
     const node = fieldsOf(entry['virtualNodeRef']);
     const name = textOf(node['name']);
@@ -47,8 +50,9 @@ const describe =
     const key = canonical([arn, node['namespace'] ?? routerNamespace, name, port]);
     if (name === null) return arn === null ? null : { role: 'foreign', name: arn, pair: '', key, identity: [] };
     return {
-      // Nodes are known by the names of their Services: pods get their proxy by their node when they start.
-      role: roleOf({ name, namespace: textOf(node['namespace']) ?? routerNamespace }, sides),
+      // A VirtualNode is assumed to have the same name as its Service. A pod gets its proxy from its VirtualNode when
+      // it starts.
+      role: roleOf({ name, namespace: textOf(node['namespace']) ?? routerNamespace }, serviceNames),
       name,
       pair: String(port),
       key,
@@ -56,37 +60,43 @@ const describe =
     };
   };
 
-const rules: Dialect['rules'] = (object, sides) => {
+const parseVirtualRouterRules: Dialect['rules'] = (object, serviceNames) => {
   const list = fieldsOf(object['spec'])['routes'] ?? [];
   if (!Array.isArray(list)) return problem('spec.routes is not a list');
-  const namespace = object.metadata.namespace ?? sides.namespace;
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
   return readRules(list, (route, index) => {
-    const protocol = PROTOCOLS.find((one) => isFields(fieldsOf(route)[one]));
+    const protocol = PROTOCOLS.find((key) => isFields(fieldsOf(route)[key]));
     if (protocol === undefined) return null;
     const fields = fieldsOf(fieldsOf(route)[protocol]);
     const text = `spec.routes[${index}].${protocol}`;
     const targets = fieldsOf(fields['action'])['weightedTargets'];
-    const at = `/spec/routes/${index}/${protocol}/action/weightedTargets`;
-    const backends = readEntries(targets, at, describe(namespace, sides));
+    const pointer = `/spec/routes/${index}/${protocol}/action/weightedTargets`;
+    const backends = readEntries(targets, pointer, createWeightedTargetDescriber(namespace, serviceNames));
     if (backends === null) return `${text}.action.weightedTargets is not a list of nodes with integer weights`;
     const signature = canonical([fieldsOf(route)['name'], protocol, fields['match']]);
     return { index, text, signature, backends, form: null };
   });
 };
 
-/** The controller has given this generation to AWS, or could not. */
-const isTaken = ({ object }: Route): boolean => {
+/**
+ * Returns true if the App Mesh controller has synced the current generation to AWS, and the VirtualRouter is active.
+ */
+const isSyncedToAws = ({ object }: Route): boolean => {
   const { observedGeneration } = fieldsOf(object['status']);
-  const active = conditionOf(object['status'], 'VirtualRouterActive');
-  return (countOf(observedGeneration) ?? 0) >= (object.metadata.generation ?? 0) && active?.['status'] === 'True';
+  const activeCondition = conditionOf(object['status'], 'VirtualRouterActive');
+  return (
+    (countOf(observedGeneration) ?? 0) >= (object.metadata.generation ?? 0) && activeCondition?.['status'] === 'True'
+  );
 };
 
-const status: NonNullable<Dialect['status']> = (route) =>
-  isTaken(route) ? null : { kind: 'pending', waitingFor: `the App Mesh controller to accept ${refText(route.ref)}` };
+const verifyVirtualRouterStatus: NonNullable<Dialect['status']> = (route) =>
+  isSyncedToAws(route)
+    ? null
+    : { kind: 'pending', waitingFor: `the App Mesh controller to accept ${refText(route.ref)}` };
 
-/** A controller that has not synced the current spec would not sync a weight either. */
-const activity = (route: Route): readonly Finding[] =>
-  isTaken(route)
+/** An App Mesh controller that has not synced the current spec would not sync a weight either. */
+const checkVirtualRouterActive = (route: Route): readonly Finding[] =>
+  isSyncedToAws(route)
     ? []
     : [
         routeFinding(
@@ -97,42 +107,55 @@ const activity = (route: Route): readonly Finding[] =>
         ),
       ];
 
-const check: NonNullable<Dialect['check']> = (route, _sides, claimed) => {
-  const isOfConnections = route.rules.some((rule) => rule.text.includes('.tcpRoute') && hasStable(rule));
-  return claimed ? [] : [...activity(route), ...(isOfConnections ? [splitsConnections(route)] : [])];
+const checkVirtualRouter: NonNullable<Dialect['check']> = (route, _sides, isRolloutStarted) => {
+  const hasTcpRoute = route.rules.some((rule) => rule.text.includes('.tcpRoute') && hasStable(rule));
+  return isRolloutStarted
+    ? []
+    : [...checkVirtualRouterActive(route), ...(hasTcpRoute ? [splitsConnections(route)] : [])];
 };
 
-const dialect: Dialect = {
+const virtualRouterAdapter: Dialect = {
   kind: VIRTUAL_ROUTER,
-  // https://docs.aws.amazon.com/app-mesh/latest/APIReference/API_WeightedTarget.html (0 to 100), API_HttpRouteAction (10)
+  // App Mesh allows weights from 0 to 100
+  // (https://docs.aws.amazon.com/app-mesh/latest/APIReference/API_WeightedTarget.html) and 10 targets in a route
+  // (API_HttpRouteAction).
   limits: { relative: { largest: 100, parts: 100 }, maxBackends: 10 },
   zeroWeightEntry: true,
-  rules,
+  rules: parseVirtualRouterRules,
   insert: (_rule, stable, { canary }, { canaryService }) => {
     const node = copyOf(fieldsOf(stable.fields['virtualNodeRef']), { name: canaryService });
     return [addAfter(stable, copyOf(stable.fields, { virtualNodeRef: node, weight: canary }))];
   },
   remove: removeEntry,
   rename: ({ at }, { service }) => (service === null ? [] : [addAt(`${at}/virtualNodeRef/name`, service)]),
-  check,
-  status,
-  fields: ({ text }, { service, canaryService }, multiplied) => {
+  check: checkVirtualRouter,
+  status: verifyVirtualRouterStatus,
+  fields: ({ text }, { service, canaryService }, isScaled) => {
     const list = `${text}.action.weightedTargets`;
-    const entryOf = (name: string | null): string => `${list}[virtualNodeRef.name=${name}]`;
-    return [entryOf(canaryService), multiplied ? `${list}[].weight` : `${entryOf(service)}.weight`];
+    const formatTargetPath = (name: string | null): string => `${list}[virtualNodeRef.name=${name}]`;
+    return [formatTargetPath(canaryService), isScaled ? `${list}[].weight` : `${formatTargetPath(service)}.weight`];
   },
 };
 
-const nodeRef = ({ namespace }: Target, service: string | null): ObjectRef | null =>
+const buildVirtualNodeRef = ({ namespace }: Target, service: string | null): ObjectRef | null =>
   service === null ? null : objectRef(VIRTUAL_NODE, namespace, service);
 
-/** Connection settings to compare: TLS, health checks, timeouts, pools. Hosts and selectors are expected to differ. */
-const SETTINGS = ['listeners', 'backends', 'backendDefaults'] as const;
+/**
+ * The VirtualNode fields that must match between stable and the canary. They hold TLS, health checks, timeouts and
+ * connection pools. Hosts and selectors are expected to differ.
+ */
+const CONNECTION_SETTINGS = ['listeners', 'backends', 'backendDefaults'] as const;
 
-const settingFindings = (stable: KubeObject | null, canary: KubeObject, ref: ObjectRef): readonly Finding[] => {
+const checkVirtualNodeSettings = (
+  stable: KubeObject | null,
+  canary: KubeObject,
+  ref: ObjectRef,
+): readonly Finding[] => {
   if (stable === null) return [];
-  const [one, other] = [fieldsOf(stable['spec']), fieldsOf(canary['spec'])];
-  const fields = SETTINGS.filter((key) => canonical(one[key] ?? null) !== canonical(other[key] ?? null));
+  const [stableSpec, canarySpec] = [fieldsOf(stable['spec']), fieldsOf(canary['spec'])];
+  const fields = CONNECTION_SETTINGS.filter(
+    (key) => canonical(stableSpec[key] ?? null) !== canonical(canarySpec[key] ?? null),
+  );
   if (fields.length === 0) return [];
   return [
     finding(
@@ -144,35 +167,39 @@ const settingFindings = (stable: KubeObject | null, canary: KubeObject, ref: Obj
   ];
 };
 
-const ended = finding(
+const endOfSupportFinding = finding(
   'router-end-of-life',
   'route',
   'AWS App Mesh reached end of support on 2026-09-30. Weights take effect only while its control plane still responds',
   'Move the route to the Gateway API (VPC Lattice or another mesh): docs/routers/gateway-api.md.',
 );
 
-const nodeFindings: NonNullable<Parameters<typeof weightedRouter>[0]['checkRelated']> = (cache, target) => {
-  const ref = nodeRef(target, target.canaryService);
+const checkCanaryVirtualNode: NonNullable<Parameters<typeof weightedRouter>[0]['checkRelated']> = (cache, target) => {
+  const ref = buildVirtualNodeRef(target, target.canaryService);
   const node = ref === null ? null : objectIn(cache, ref);
-  const of = nodeRef(target, target.service);
-  if (ref === null) return [ended];
-  if (node !== null) return [ended, ...settingFindings(of === null ? null : objectIn(cache, of), node, ref)];
-  const missing = finding(
+  const stableRef = buildVirtualNodeRef(target, target.service);
+  if (ref === null) return [endOfSupportFinding];
+  if (node !== null)
+    return [
+      endOfSupportFinding,
+      ...checkVirtualNodeSettings(stableRef === null ? null : objectIn(cache, stableRef), node, ref),
+    ];
+  const missingNodeFinding = finding(
     'appmesh-node-missing',
     refText(ref),
     `${refText(ref)} does not exist. Canary pods need it for sidecar injection`,
     `Create it as a copy of VirtualNode ${target.service}, with a podSelector for the canary pods and the hostname of Service ${ref.name}.`,
   );
-  return [ended, missing];
+  return [endOfSupportFinding, missingNodeFinding];
 };
 
-/** AWS App Mesh, whose nodes bear the names of their Services. */
+/** The router for AWS App Mesh. Each VirtualNode must have the same name as its Service. */
 export const appmesh: TrafficRouter = weightedRouter({
   name: 'appmesh',
   title: 'AWS App Mesh (end of support): VirtualRouter',
-  dialects: [dialect],
+  dialects: [virtualRouterAdapter],
   rung: 'V1',
-  // The controller calls AWS, and AWS the proxies: no figure is published.
+  // A weight travels from the controller through AWS to the proxies. No propagation time is published.
   settleMs: 30_000,
   permissions: [
     {
@@ -183,7 +210,9 @@ export const appmesh: TrafficRouter = weightedRouter({
     },
   ],
   reads: (target) =>
-    [nodeRef(target, target.canaryService), nodeRef(target, target.service)].filter((ref) => ref !== null),
-  checkRelated: nodeFindings,
+    [buildVirtualNodeRef(target, target.canaryService), buildVirtualNodeRef(target, target.service)].filter(
+      (ref) => ref !== null,
+    ),
+  checkRelated: checkCanaryVirtualNode,
   writes: ['`spec.routes[].*Route.action.weightedTargets[].weight`', 'an entry of `weightedTargets` for the canary'],
 });

@@ -12,11 +12,11 @@ import type { Dialect, Route, Sides } from './base/weighted/dialect.ts';
 import { type Described, type Listing, namedEntries, readEntries, roleOf } from './base/weighted/entries.ts';
 import { weightedRouter } from './base/weighted/router.ts';
 
-// File paths refer to control-plane/ in github.com/hashicorp/consul-k8s at a507b1d (2.1.0-dev). Paths under agent/
-// refer to github.com/hashicorp/consul 1.22.0.
+// Source paths in this file's comments refer to control-plane/ in github.com/hashicorp/consul-k8s at a507b1d
+// (2.1.0-dev). Paths under agent/ refer to github.com/hashicorp/consul 1.22.0.
 
 const GROUP = 'consul.hashicorp.com';
-const KIND: RouteKind = {
+const SERVICE_SPLITTER: RouteKind = {
   apiVersion: `${GROUP}/v1alpha1`,
   kind: 'ServiceSplitter',
   plural: 'servicesplitters',
@@ -25,65 +25,78 @@ const KIND: RouteKind = {
   yields: true,
 };
 
-/** Go leaves members out that are empty, and reads absent ones as empty: api/v1alpha1/servicesplitter_types.go. */
-const filled = (value: unknown): string | null => textOf(value) || null;
-
-/** The Consul service that an entry leads to; without a name the one that the object is named after (ToConsul, Validate). */
-const serviceOf = (entry: Fields, { metadata }: KubeObject): string => filled(entry['service']) ?? metadata.name;
+/**
+ * Consul's Go types omit empty fields and read missing ones as empty, so the two cases are equivalent
+ * (api/v1alpha1/servicesplitter_types.go).
+ */
+const asNonEmptyString = (value: unknown): string | null => textOf(value) || null;
 
 /**
- * Whether an entry names another Consul namespace than the object's, or a partition. Those of Consul Enterprise may be named
- * after those of Kubernetes: namespaces/namespaces.go (ConsulNamespace).
+ * Returns the Consul service that a split routes to. It defaults to the name of the object itself (ToConsul, Validate).
  */
-const isElsewhere = (entry: Fields, namespace: string): boolean =>
-  filled(entry['partition']) !== null || (filled(entry['namespace']) ?? namespace) !== namespace;
+const getSplitServiceName = (entry: Fields, { metadata }: KubeObject): string =>
+  asNonEmptyString(entry['service']) ?? metadata.name;
 
-const describe =
-  (object: KubeObject, sides: Sides) =>
+/**
+ * Returns true if a split names a partition, or a Consul namespace other than the object's. Consul Enterprise
+ * namespaces may mirror Kubernetes namespaces (namespaces/namespaces.go, ConsulNamespace).
+ */
+const targetsOtherNamespaceOrPartition = (entry: Fields, namespace: string): boolean =>
+  asNonEmptyString(entry['partition']) !== null || (asNonEmptyString(entry['namespace']) ?? namespace) !== namespace;
+
+const createSplitDescriber =
+  (object: KubeObject, serviceNames: Sides) =>
   (entry: Fields): Described => {
-    const namespace = object.metadata.namespace ?? sides.namespace;
-    const name = serviceOf(entry, object);
-    const place = [entry['serviceSubset'], entry['namespace'], entry['partition']].map(filled);
+    const namespace = object.metadata.namespace ?? serviceNames.namespace;
+    const name = getSplitServiceName(entry, object);
+    const scope = [entry['serviceSubset'], entry['namespace'], entry['partition']].map(asNonEmptyString);
     return {
-      role: isElsewhere(entry, namespace) ? 'foreign' : roleOf({ name, namespace }, sides),
+      role: targetsOtherNamespaceOrPartition(entry, namespace) ? 'foreign' : roleOf({ name, namespace }, serviceNames),
       name,
       pair: '',
-      key: [name, ...place].join('/'),
+      key: [name, ...scope].join('/'),
       identity: ['/service', '/serviceSubset'],
     };
   };
 
-/** A weight that is absent is 0, alone too: the member is a float32 that is left out when it is empty. */
-const SPLITS: Listing = { weight: 'weight', absent: () => 0, decimals: 2 };
+/**
+ * A Consul split without a weight has weight 0, even if it is the only split. The field is a float32 that is omitted
+ * when it is zero.
+ */
+const SPLIT_LIST_FORMAT: Listing = { weight: 'weight', absent: () => 0, decimals: 2 };
 
-const rules: Dialect['rules'] = (object, sides) => {
+const parseServiceSplitterRules: Dialect['rules'] = (object, serviceNames) => {
   const { splits } = fieldsOf(object['spec']);
-  const backends = readEntries(splits, '/spec/splits', describe(object, sides), SPLITS);
+  const backends = readEntries(splits, '/spec/splits', createSplitDescriber(object, serviceNames), SPLIT_LIST_FORMAT);
   return backends === null
     ? problem('spec.splits is not a list of services whose weights have at most two decimals')
     : ok([{ index: 0, text: 'spec.splits', signature: 'splits', backends, form: null }]);
 };
 
-/** Reasons that a retry does not fix: controllers/configentries/configentry_controller.go (ReconcileEntry). */
-const FINAL = ['ExternallyManagedConfigError', 'MigrationFailedError'];
+/**
+ * The reasons in Consul's `Synced` condition that a retry does not fix
+ * (controllers/configentries/configentry_controller.go, ReconcileEntry).
+ */
+const PERMANENT_ERROR_REASONS = ['ExternallyManagedConfigError', 'MigrationFailedError'];
 
 /**
- * `Synced` names no generation: it can refuse, but it cannot confirm. What Consul refuses has the same reason as what did not
- * reach it, and both are tried again at least every five seconds: the same file (setupWithManager).
+ * The `Synced` condition has no generation, so it can reject a weight but not confirm it. A rejection by Consul has the
+ * same reason as a failure to reach Consul, and both are retried at least every five seconds
+ * (configentry_controller.go, setupWithManager).
  */
-const status: NonNullable<Dialect['status']> = ({ ref, object }): Verification | null => {
-  const synced = conditionOf(object['status'], 'Synced') ?? {};
-  if (synced['status'] === 'True') return null;
-  const text = complaint(synced);
-  if (FINAL.includes(textOf(synced['reason']) ?? ''))
+const verifyServiceSplitterStatus: NonNullable<Dialect['status']> = ({ ref, object }): Verification | null => {
+  const syncedCondition = conditionOf(object['status'], 'Synced') ?? {};
+  if (syncedCondition['status'] === 'True') return null;
+  const text = complaint(syncedCondition);
+  if (PERMANENT_ERROR_REASONS.includes(textOf(syncedCondition['reason']) ?? ''))
     return { kind: 'refused', code: 'route-not-accepted', reason: `Consul rejected ${refText(ref)}: ${text}` };
   return { kind: 'pending', waitingFor: `Consul to accept ${refText(ref)}${text === '' ? '' : ` (${text})`}` };
 };
 
-const acceptance = (route: Route): readonly Finding[] => {
-  const synced = conditionOf(route.object['status'], 'Synced');
-  if (synced?.['status'] === 'True') return [];
-  const text = synced === null ? '' : complaint(synced);
+const checkSplitterSynced = (route: Route): readonly Finding[] => {
+  const syncedCondition = conditionOf(route.object['status'], 'Synced');
+  if (syncedCondition?.['status'] === 'True') return [];
+  const text = syncedCondition === null ? '' : complaint(syncedCondition);
   return [
     routeFinding(
       'route-not-accepted',
@@ -94,55 +107,65 @@ const acceptance = (route: Route): readonly Finding[] => {
   ];
 };
 
-const MIGRATE = `${GROUP}/migrate-entry`;
+const MIGRATE_ENTRY_ANNOTATION = `${GROUP}/migrate-entry`;
 
-/** With this annotation, Consul accepts only the config that it already has: the same file (ReconcileEntry). */
-const migration = (route: Route): readonly Finding[] =>
-  route.object.metadata.annotations?.[MIGRATE] === 'true'
+/**
+ * With the `migrate-entry` annotation, Consul accepts only the config that it already has (configentry_controller.go,
+ * ReconcileEntry).
+ */
+const checkMigrateEntryAnnotation = (route: Route): readonly Finding[] =>
+  route.object.metadata.annotations?.[MIGRATE_ENTRY_ANNOTATION] === 'true'
     ? [
         routeFinding(
           'consul-migrate-entry',
           route,
-          ` has the annotation ${MIGRATE}, so Consul ignores changes to it`,
+          ` has the annotation ${MIGRATE_ENTRY_ANNOTATION}, so Consul ignores changes to it`,
           'Remove the annotation. The splitter is synced and no longer needs it.',
         ),
       ]
     : [];
 
-/** Entries of stable that a copy for the canary would not do justice to. */
-const entryFindings = (route: Route, sides: Sides): readonly Finding[] => {
-  const namespace = route.object.metadata.namespace ?? sides.namespace;
+/**
+ * Rejects a stable split with a subset, a partition or another namespace, because a copy of it would not route to the
+ * canary correctly.
+ */
+const checkStableSplitScope = (route: Route, serviceNames: Sides): readonly Finding[] => {
+  const namespace = route.object.metadata.namespace ?? serviceNames.namespace;
   return listOf(fieldsOf(route.object['spec'])['splits'])
     .map(fieldsOf)
     .flatMap((entry, index): readonly Finding[] => {
-      const at = `spec.splits[${index}]`;
-      const subset = filled(entry['serviceSubset']);
-      if (serviceOf(entry, route.object) !== sides.service) return [];
-      if (isElsewhere(entry, namespace))
+      const location = `spec.splits[${index}]`;
+      const subset = asNonEmptyString(entry['serviceSubset']);
+      if (getSplitServiceName(entry, route.object) !== serviceNames.service) return [];
+      if (targetsOtherNamespaceOrPartition(entry, namespace))
         return [
           routeFinding(
             'consul-split-scope',
             route,
-            `: ${at} sets a Consul namespace or partition for service ${sides.service}, which may not match Service ${sides.service}`,
+            `: ${location} sets a Consul namespace or partition for service ${serviceNames.service}, which may not match Service ${serviceNames.service}`,
             "Remove `namespace` and `partition` from the split if they match the splitter's own.",
           ),
         ];
-      // The subset is one of stable's ServiceResolver, and the canary's pods are another service: agent/consul/discoverychain/compile.go.
+      // The subset is defined by stable's ServiceResolver, and the canary is a separate Consul service
+      // (agent/consul/discoverychain/compile.go).
       return subset === null
         ? []
         : [
             routeFinding(
               'consul-split-scope',
               route,
-              `: ${at} routes to the subset ${subset} of service ${sides.service}, but service ${sides.canaryService} has no subsets`,
+              `: ${location} routes to the subset ${subset} of service ${serviceNames.service}, but service ${serviceNames.canaryService} has no subsets`,
               'Remove `serviceSubset` from the split. The canary is a separate service.',
             ),
           ];
     });
 };
 
-/** Calls to stable's service are split only by the splitter of that name: agent/consul/discoverychain/compile.go. */
-const callerFindings = (route: Route, { service }: Sides): readonly Finding[] =>
+/**
+ * Requests to a Consul service are split only by the ServiceSplitter with the same name
+ * (agent/consul/discoverychain/compile.go).
+ */
+const checkSplitterNameMatchesService = (route: Route, { service }: Sides): readonly Finding[] =>
   route.ref.name === service
     ? []
     : [
@@ -154,44 +177,64 @@ const callerFindings = (route: Route, { service }: Sides): readonly Finding[] =>
         ),
       ];
 
-const check: NonNullable<Dialect['check']> = (route, sides, claimed) =>
-  claimed
-    ? migration(route)
-    : [...acceptance(route), ...migration(route), ...entryFindings(route, sides), ...callerFindings(route, sides)];
+const checkServiceSplitter: NonNullable<Dialect['check']> = (route, serviceNames, isRolloutStarted) =>
+  isRolloutStarted
+    ? checkMigrateEntryAnnotation(route)
+    : [
+        ...checkSplitterSynced(route),
+        ...checkMigrateEntryAnnotation(route),
+        ...checkStableSplitScope(route, serviceNames),
+        ...checkSplitterNameMatchesService(route, serviceNames),
+      ];
 
 /**
- * Weights add up to 100, have at most two decimals, and can be 0: api/v1alpha1/servicesplitter_types.go (validate). A
- * service without pods is allowed: agent/consul/discoverychain/compile.go (getResolverNode).
+ * ServiceSplitter weights must add up to 100, may have two decimals, and may be 0
+ * (api/v1alpha1/servicesplitter_types.go, validate). A service without pods is allowed
+ * (agent/consul/discoverychain/compile.go, getResolverNode).
  */
 const serviceSplitter: Dialect = {
-  kind: KIND,
+  kind: SERVICE_SPLITTER,
   limits: { sum: { total: 100, decimals: 2 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
-  rules,
+  rules: parseServiceSplitterRules,
   ...namedEntries('service', ({ text }) => text),
-  check,
-  status,
+  check: checkServiceSplitter,
+  status: verifyServiceSplitterStatus,
 };
 
-/** Routes go on to the splitter of their destination, but for those to a subset: agent/consul/discoverychain/compile.go. */
+/**
+ * A ServiceRouter's route passes through its destination's splitter, unless it targets a subset
+ * (agent/consul/discoverychain/compile.go).
+ */
 const serviceRouter: Unsplit = {
-  kind: { apiVersion: KIND.apiVersion, kind: 'ServiceRouter', plural: 'servicerouters', versions: KIND.versions },
+  kind: {
+    apiVersion: SERVICE_SPLITTER.apiVersion,
+    kind: 'ServiceRouter',
+    plural: 'servicerouters',
+    versions: SERVICE_SPLITTER.versions,
+  },
   leads: (object, { name }) =>
     listOf(fieldsOf(object['spec'])['routes'])
       .map((route) => fieldsOf(fieldsOf(route)['destination']))
-      .some((destination) => filled(destination['serviceSubset']) !== null && serviceOf(destination, object) === name),
+      .some(
+        (destination) =>
+          asNonEmptyString(destination['serviceSubset']) !== null && getSplitServiceName(destination, object) === name,
+      ),
 };
 
-/** Consul on Kubernetes: the callers' proxies split by the entries of a ServiceSplitter. The canary is a service of its own. */
+/**
+ * The router for Consul on Kubernetes. The callers' proxies split traffic according to a ServiceSplitter, and the
+ * canary is a separate Consul service.
+ */
 export const consul: TrafficRouter = weightedRouter({
   name: 'consul',
   title: 'Consul: ServiceSplitter',
   dialects: [serviceSplitter],
   unsplit: [serviceRouter],
-  // `Synced` has no generation, and there is no status for the proxies.
+  // Consul's `Synced` condition has no generation, and there is no status for the proxies.
   rung: 'V0',
-  // Changes are pushed to the controller, servers and proxies. No propagation time is published.
+  // Changes are pushed to the controller, the Consul servers and the proxies. No propagation time is published.
   settleMs: 10_000,
   writes: ['`spec.splits[].weight`', 'an entry of `spec.splits` for the canary'],
 });

@@ -19,24 +19,24 @@ import { weightedRouter } from './base/weighted/router.ts';
 import { hasStable } from './base/weighted/rules.ts';
 
 /**
- * An entry that can name another Service. Headers may hold the name of the Service that they are for
- * (internal/dag/httpproxy_processor.go at v1.33.8, CONTOUR_SERVICE_NAME): other pods are to get what stable's do, a host above
- * all.
+ * Replaces `%CONTOUR_SERVICE_NAME%` in a backend's headers with its Service's name, so that a copy for another Service
+ * sends the same headers as stable, above all Host (internal/dag/httpproxy_processor.go at v1.33.8).
  */
-const servedAs = (entry: Fields): Fields =>
+const expandServiceNamePlaceholder = (entry: Fields): Fields =>
   fieldsOf(JSON.parse(JSON.stringify(entry).replaceAll('%CONTOUR_SERVICE_NAME%', String(entry['name']))));
 
-const routesOf = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['routes']).map(fieldsOf);
-const servicesOf = (route: Fields): readonly Fields[] => listOf(route['services']).map(fieldsOf);
-const conditionsIn = (route: Fields): readonly Fields[] => listOf(route['conditions']).map(fieldsOf);
-const headersIn = (route: Fields): readonly Fields[] =>
-  conditionsIn(route).flatMap(({ header }) => (header === undefined ? [] : [fieldsOf(header)]));
+const listHttpProxyRoutes = (object: KubeObject): readonly Fields[] =>
+  listOf(fieldsOf(object['spec'])['routes']).map(fieldsOf);
+const listRouteServices = (route: Fields): readonly Fields[] => listOf(route['services']).map(fieldsOf);
+const listRouteConditions = (route: Fields): readonly Fields[] => listOf(route['conditions']).map(fieldsOf);
+const listHeaderConditions = (route: Fields): readonly Fields[] =>
+  listRouteConditions(route).flatMap(({ header }) => (header === undefined ? [] : [fieldsOf(header)]));
 
 /**
- * `regex` is there since Contour 1.26 (changelogs/CHANGELOG-v1.26.0.md): to one before, a condition with nothing else would
- * be none, and lead everybody to the preview.
+ * A cookie is matched with `contains` as well as `regex`, because Contour only supports `regex` since 1.26
+ * (changelogs/CHANGELOG-v1.26.0.md). An older version would ignore it, and send all users to the preview.
  */
-const conditionsFor = (cohort: Cohort): readonly Fields[] => {
+const buildCohortConditions = (cohort: Cohort): readonly Fields[] => {
   const { kind, name, value } = cohort;
   return kind === 'header'
     ? [{ header: { name, exact: value } }]
@@ -47,124 +47,151 @@ const conditionsFor = (cohort: Cohort): readonly Fields[] => {
 };
 
 /**
- * Routes have no name, so ours are identified by their condition and by an entry for their target Service, which stays
- * at weight 0.
+ * HTTPProxy routes have no name. A preview route is recognised by its cohort condition and by its backend for the
+ * preview Service, which stays in the route even at weight 0.
  */
-const isPreviewRoute = (route: unknown, to: string | null, cohort: Cohort | undefined): boolean => {
-  const has = (wanted: Fields): boolean =>
-    conditionsIn(fieldsOf(route)).some((one) => canonical(one) === canonical(wanted));
+const isPreviewRoute = (route: unknown, targetService: string | null, cohort: Cohort | undefined): boolean => {
+  const hasCondition = (expectedCondition: Fields): boolean =>
+    listRouteConditions(fieldsOf(route)).some((condition) => canonical(condition) === canonical(expectedCondition));
   return (
     cohort !== undefined &&
-    servicesOf(fieldsOf(route)).some(({ name }) => name === to) &&
-    conditionsFor(cohort).some(has)
+    listRouteServices(fieldsOf(route)).some(({ name }) => name === targetService) &&
+    buildCohortConditions(cohort).some(hasCondition)
   );
 };
 
-/** Services without any weight share alike. */
-const stableIn = (route: Fields, service: string): Fields | null => {
-  const split = servicesOf(route).filter(({ mirror }) => mirror !== true);
-  const isEven = split.every(({ weight }) => Number(weight ?? 0) === 0);
-  return split.find(({ name, weight }) => name === service && (isEven || Number(weight ?? 0) > 0)) ?? null;
+/** Finds stable's backend in a route if it gets traffic. If no backend has a weight, Contour splits traffic evenly. */
+const findActiveStableBackend = (route: Fields, service: string): Fields | null => {
+  const backends = listRouteServices(route).filter(({ mirror }) => mirror !== true);
+  const isEvenSplit = backends.every(({ weight }) => Number(weight ?? 0) === 0);
+  return backends.find(({ name, weight }) => name === service && (isEvenSplit || Number(weight ?? 0) > 0)) ?? null;
 };
 
-const routeFor = (route: Fields, entry: Fields, to: string, cohort: Cohort): Json =>
+const buildPreviewRoute = (route: Fields, entry: Fields, targetService: string, cohort: Cohort): Json =>
   copyOf({
     ...route,
-    conditions: [...conditionsIn(route), ...conditionsFor(cohort)],
+    conditions: [...listRouteConditions(route), ...buildCohortConditions(cohort)],
     services: [
-      { ...fieldsOf(servedAs(entry)), name: to, weight: 1 },
+      { ...fieldsOf(expandServiceNamePlaceholder(entry)), name: targetService, weight: 1 },
       { ...entry, weight: 0 },
-      ...servicesOf(route).filter(({ mirror }) => mirror === true),
+      ...listRouteServices(route).filter(({ mirror }) => mirror === true),
     ],
   });
 
-/** Routes of one path and method: the one with most headers comes first, then that with most query parameters. */
-const rankOf = (route: Fields): readonly [place: string, headers: number, parameters: number] => {
-  const isMethod = ({ name }: Fields): boolean => name === ':method';
-  const paths = conditionsIn(route).flatMap(({ prefix, exact, regex }) =>
-    [prefix, exact, regex].some((one) => textOf(one)) ? [[prefix, exact, regex].map((one) => textOf(one) ?? '')] : [],
+/**
+ * Among routes with the same path and method, Contour prefers the most header conditions, and then the most query
+ * parameters.
+ */
+const computeRoutePrecedence = (route: Fields): readonly [place: string, headers: number, parameters: number] => {
+  const isMethodHeader = ({ name }: Fields): boolean => name === ':method';
+  const paths = listRouteConditions(route).flatMap(({ prefix, exact, regex }) =>
+    [prefix, exact, regex].some((value) => textOf(value))
+      ? [[prefix, exact, regex].map((value) => textOf(value) ?? '')]
+      : [],
   );
   const path = paths.length === 0 ? [['/', '', '']] : paths;
-  const headers = headersIn(route);
+  const headers = listHeaderConditions(route);
   return [
-    canonical([path, headers.some(isMethod)]),
-    headers.filter((header) => !isMethod(header)).length,
-    conditionsIn(route).filter(({ queryParameter }) => queryParameter !== undefined).length,
+    canonical([path, headers.some(isMethodHeader)]),
+    headers.filter((header) => !isMethodHeader(header)).length,
+    listRouteConditions(route).filter(({ queryParameter }) => queryParameter !== undefined).length,
   ];
 };
 
-/** Whether a route that leads elsewhere comes before this one, and would not come before its copy. */
-const isPassed = (other: Fields, route: Fields, more: number): boolean => {
-  const [[place, headers, parameters], [own, count, all]] = [rankOf(other), rankOf(route)];
-  const isBefore = headers > count || (headers === count && parameters > all);
-  const staysBefore = headers > count + more || (headers === count + more && parameters > all);
-  return place === own && isBefore && !staysBefore;
+/** Returns true if a route to another backend takes precedence over this route, but not over its preview copy. */
+const wouldLoseToPreviewRoute = (otherRoute: Fields, route: Fields, addedHeaderCount: number): boolean => {
+  const [[otherPathKey, otherHeaders, otherParameters], [pathKey, headers, parameters]] = [
+    computeRoutePrecedence(otherRoute),
+    computeRoutePrecedence(route),
+  ];
+  const outranksRoute = otherHeaders > headers || (otherHeaders === headers && otherParameters > parameters);
+  const outranksPreview =
+    otherHeaders > headers + addedHeaderCount ||
+    (otherHeaders === headers + addedHeaderCount && otherParameters > parameters);
+  return otherPathKey === pathKey && outranksRoute && !outranksPreview;
 };
 
 /**
- * https://github.com/projectcontour/contour at v1.33.6 (internal/sorter/sorter.go, compareRoutesByMethodHeaderQueryParams): no
- * matter where in the list a route stands. A second HTTPProxy with the host would make both invalid.
+ * Preview routes are appended to the user's HTTPProxy, because a second HTTPProxy for the same host would make both
+ * invalid. A route's position in the list does not matter: https://github.com/projectcontour/contour at v1.33.6
+ * (internal/sorter/sorter.go, compareRoutesByMethodHeaderQueryParams).
  */
 const previewRules: PreviewRules = {
-  // Envoy may get a route before the cluster that it names, and answers 503 meanwhile (e2e/stack/README.md).
+  // Envoy may receive a route before the cluster that it references, and returns 503 in the meantime
+  // (e2e/stack/README.md).
   standsClosedFirst: true,
-  open: (object, service, to, cohort) => {
-    const routes = routesOf(object);
-    const found = routes.flatMap((route) => {
-      const entry = stableIn(route, service);
+  open: (object, service, targetService, cohort) => {
+    const routes = listHttpProxyRoutes(object);
+    const stableRoutes = routes.flatMap((route) => {
+      const entry = findActiveStableBackend(route, service);
       return entry === null ? [] : [{ route, entry }];
     });
-    const added = conditionsFor(cohort);
+    const cohortConditions = buildCohortConditions(cohort);
     const header = cohort.kind === 'header' ? cohort.name : 'Cookie';
-    const asks = ({ route }: { readonly route: Fields }): boolean =>
-      headersIn(route).some(({ name }) => textOf(name)?.toLowerCase() === header.toLowerCase());
-    if (found.length === 0) return problem(`no rule routes to Service ${service}`);
-    if (found.some(asks)) return problem(`its rules already match on the header ${header}`);
-    const passed = routes.findIndex(
-      (other) => stableIn(other, service) === null && found.some(({ route }) => isPassed(other, route, added.length)),
+    const matchesOnCohortHeader = ({ route }: { readonly route: Fields }): boolean =>
+      listHeaderConditions(route).some(({ name }) => textOf(name)?.toLowerCase() === header.toLowerCase());
+    if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
+    if (stableRoutes.some(matchesOnCohortHeader)) return problem(`its rules already match on the header ${header}`);
+    const conflictIndex = routes.findIndex(
+      (otherRoute) =>
+        findActiveStableBackend(otherRoute, service) === null &&
+        stableRoutes.some(({ route }) => wouldLoseToPreviewRoute(otherRoute, route, cohortConditions.length)),
     );
-    if (passed >= 0)
-      return problem(`spec.routes[${passed}] has an overlapping path and would lose requests that match both rules`);
-    return ok(found.map(({ route, entry }) => addAt('/spec/routes/-', routeFor(route, entry, to, cohort))));
+    if (conflictIndex >= 0)
+      return problem(
+        `spec.routes[${conflictIndex}] has an overlapping path and would lose requests that match both rules`,
+      );
+    return ok(
+      stableRoutes.map(({ route, entry }) =>
+        addAt('/spec/routes/-', buildPreviewRoute(route, entry, targetService, cohort)),
+      ),
+    );
   },
   address: (object, service) => {
-    const route = routesOf(object).find((one) => stableIn(one, service) !== null);
-    const paths = conditionsIn(route ?? {}).flatMap((condition) => firstText(condition, 'prefix', 'exact') ?? []);
+    const route = listHttpProxyRoutes(object).find((candidate) => findActiveStableBackend(candidate, service) !== null);
+    const paths = listRouteConditions(route ?? {}).flatMap(
+      (condition) => firstText(condition, 'prefix', 'exact') ?? [],
+    );
     return publicAddress(fieldsOf(fieldsOf(object['spec'])['virtualhost'])['fqdn'], paths[0]);
   },
   rules: (object, service, preview, cohort) =>
-    routesOf(object).flatMap((route, index) => {
+    listHttpProxyRoutes(object).flatMap((route, index) => {
       if (!isPreviewRoute(route, preview, cohort)) return [];
-      const at = `/spec/routes/${index}`;
+      const pointer = `/spec/routes/${index}`;
       const entries = [preview, service].flatMap((name) => {
-        const place = servicesOf(route).findIndex((one) => one['name'] === name && one['mirror'] !== true);
-        return place < 0 ? [] : [{ name, at: `${at}/services/${place}`, weight: servicesOf(route)[place]?.['weight'] }];
+        const position = listRouteServices(route).findIndex(
+          (backend) => backend['name'] === name && backend['mirror'] !== true,
+        );
+        return position < 0
+          ? []
+          : [{ name, at: `${pointer}/services/${position}`, weight: listRouteServices(route)[position]?.['weight'] }];
       });
       return [
         {
           service: entries.find(({ weight }) => Number(weight ?? 0) > 0)?.name ?? '',
           identity: entries.map((entry) => testOf(`${entry.at}/name`, entry.name)),
-          point: (to) => entries.map((entry) => addAt(`${entry.at}/weight`, entry.name === to ? 1 : 0)),
-          remove: [removeAt(at)],
+          point: (targetService) =>
+            entries.map((entry) => addAt(`${entry.at}/weight`, entry.name === targetService ? 1 : 0)),
+          remove: [removeAt(pointer)],
         },
       ];
     }),
   fields: () => ['spec.routes[]'],
 };
 
-// https://projectcontour.io/docs/1.33/config/api/
+// The HTTPProxy API reference: https://projectcontour.io/docs/1.33/config/api/
 
 const HTTP_PROXY = routeKind('projectcontour.io/v1', 'HTTPProxy', 'httpproxies');
 
-/** An HTTPProxy leads to Services of its own namespace only. */
-const describe =
-  (namespace: string, sides: Sides) =>
+/** An HTTPProxy can route only to Services in its own namespace. */
+const createBackendDescriber =
+  (namespace: string, serviceNames: Sides) =>
   (entry: Fields): Described | null => {
     const name = textOf(entry['name']);
     const port = countOf(entry['port']);
     if (name === null) return null;
     return {
-      role: roleOf({ name, namespace }, sides),
+      role: roleOf({ name, namespace }, serviceNames),
       name,
       pair: canonical([port, entry['protocol'] ?? null]),
       key: canonical([name, port]),
@@ -173,72 +200,95 @@ const describe =
   };
 
 /**
- * A mirror is no part of the split: its weight is how much of the requests it gets a copy of. Where all others have weight
- * 0 or none, each gets as much as the next (internal/envoy/v3/route.go, weightedClusters; listener.go, TCPProxy).
+ * Mirror backends are excluded from the split, because their weight is the share of requests to copy. If all other
+ * weights are 0 or omitted, Contour splits traffic evenly (internal/envoy/v3/route.go, weightedClusters; listener.go,
+ * TCPProxy).
  */
-const backendsIn = (list: unknown, at: string, namespace: string, sides: Sides): readonly Backend[] | null => {
-  const all = readEntries(list, at, describe(namespace, sides), { weight: 'weight', absent: () => 0 });
-  const split = all?.filter(({ fields }) => fields['mirror'] !== true) ?? null;
-  const isEven = split?.every(({ weight }) => weight === 0) === true;
-  return isEven ? (split?.map((backend) => ({ ...backend, weight: 1 })) ?? null) : split;
+const parseHttpProxyBackends = (
+  list: unknown,
+  pointer: string,
+  namespace: string,
+  serviceNames: Sides,
+): readonly Backend[] | null => {
+  const entries = readEntries(list, pointer, createBackendDescriber(namespace, serviceNames), {
+    weight: 'weight',
+    absent: () => 0,
+  });
+  const backends = entries?.filter(({ fields }) => fields['mirror'] !== true) ?? null;
+  const isEvenSplit = backends?.every(({ weight }) => weight === 0) === true;
+  return isEvenSplit ? (backends?.map((backend) => ({ ...backend, weight: 1 })) ?? null) : backends;
 };
 
-const OF_CONNECTIONS = 'spec.tcpproxy.services';
-const NO_LIST = 'is not a list of services with integer weights';
+const TCP_PROXY_SERVICES_PATH = 'spec.tcpproxy.services';
+const INVALID_SERVICES_REASON = 'is not a list of services with integer weights';
 
-const rules: Dialect['rules'] = (object, sides) => {
+const parseHttpProxyRules: Dialect['rules'] = (object, serviceNames) => {
   const { routes = [], tcpproxy } = fieldsOf(object['spec']);
   if (!Array.isArray(routes)) return problem('spec.routes is not a list');
-  const namespace = object.metadata.namespace ?? sides.namespace;
-  const found: Rule[] = [];
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
+  const routeRules: Rule[] = [];
   for (const [index, route] of routes.entries()) {
-    if (isPreviewRoute(route, cohortService(sides), sides.preview?.cohort)) continue;
+    if (isPreviewRoute(route, cohortService(serviceNames), serviceNames.preview?.cohort)) continue;
     const text = `spec.routes[${index}].services`;
     const services = isFields(route) ? (route['services'] ?? []) : null;
-    const backends = backendsIn(services, `/spec/routes/${index}/services`, namespace, sides);
-    if (backends === null) return problem(`${text} ${NO_LIST}`);
-    found.push({ index, text, signature: canonical(fieldsOf(route)['conditions'] ?? []), backends, form: null });
+    const backends = parseHttpProxyBackends(services, `/spec/routes/${index}/services`, namespace, serviceNames);
+    if (backends === null) return problem(`${text} ${INVALID_SERVICES_REASON}`);
+    routeRules.push({ index, text, signature: canonical(fieldsOf(route)['conditions'] ?? []), backends, form: null });
   }
-  if (!isFields(tcpproxy)) return ok(found);
-  const text = OF_CONNECTIONS;
-  const backends = backendsIn(tcpproxy['services'] ?? [], '/spec/tcpproxy/services', namespace, sides);
-  if (backends === null) return problem(`${text} ${NO_LIST}`);
-  return ok([...found, { index: routes.length, text, signature: 'tcpproxy', backends, form: null }]);
+  if (!isFields(tcpproxy)) return ok(routeRules);
+  const text = TCP_PROXY_SERVICES_PATH;
+  const backends = parseHttpProxyBackends(
+    tcpproxy['services'] ?? [],
+    '/spec/tcpproxy/services',
+    namespace,
+    serviceNames,
+  );
+  if (backends === null) return problem(`${text} ${INVALID_SERVICES_REASON}`);
+  return ok([...routeRules, { index: routes.length, text, signature: 'tcpproxy', backends, form: null }]);
 };
 
-const validOf = ({ object }: Pick<Route, 'object'>): Fields | null => conditionOf(object['status'], 'Valid');
+const findValidCondition = ({ object }: Pick<Route, 'object'>): Fields | null => conditionOf(object['status'], 'Valid');
 
-/** Contour's error details are in a list next to the message. */
-const errorsOf = (valid: Fields): string => {
-  const errors = listOf(valid['errors']).map((error) => textOf(fieldsOf(error)['message']));
-  return shortened([textOf(valid['message']), ...errors].filter((part) => part).join(': '));
+/** Contour puts error details in the condition's `errors` list, in addition to its message. */
+const formatConditionErrors = (validCondition: Fields): string => {
+  const errors = listOf(validCondition['errors']).map((error) => textOf(fieldsOf(error)['message']));
+  return shortened([textOf(validCondition['message']), ...errors].filter((part) => part).join(': '));
 };
 
-const isMissingService = (valid: Fields): boolean => {
-  const errors = listOf(valid['errors']).map(fieldsOf);
+const hasOnlyMissingServiceErrors = (validCondition: Fields): boolean => {
+  const errors = listOf(validCondition['errors']).map(fieldsOf);
   return errors.length > 0 && errors.every(({ reason }) => reason === 'ServiceUnresolvedReference');
 };
 
-/** The condition `Valid` names the generation that it is about (internal/status). */
-const status: NonNullable<Dialect['status']> = (route): Verification | null => {
-  const valid = validOf(route);
+/**
+ * Contour's `Valid` condition includes the generation that it refers to, so it can confirm a weight (internal/status).
+ */
+const verifyHttpProxyStatus: NonNullable<Dialect['status']> = (route): Verification | null => {
+  const validCondition = findValidCondition(route);
   const name = refText(route.ref);
-  if (valid === null || (countOf(valid['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0))
+  if (
+    validCondition === null ||
+    (countOf(validCondition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0)
+  )
     return { kind: 'pending', waitingFor: `Contour to accept ${name}` };
-  if (valid['status'] === 'True') return null;
-  // The rest of the route is served without the Service that is missing.
-  if (isMissingService(valid))
+  if (validCondition['status'] === 'True') return null;
+  // Contour serves the rest of the route without the missing Service.
+  if (hasOnlyMissingServiceErrors(validCondition))
     return {
       kind: 'pending',
-      waitingFor: `Contour to resolve the Services of ${name} (${errorsOf(valid)})`,
+      waitingFor: `Contour to resolve the Services of ${name} (${formatConditionErrors(validCondition)})`,
       taken: true,
     };
-  return { kind: 'refused', code: 'route-not-accepted', reason: `Contour rejected ${name}: ${errorsOf(valid)}` };
+  return {
+    kind: 'refused',
+    code: 'route-not-accepted',
+    reason: `Contour rejected ${name}: ${formatConditionErrors(validCondition)}`,
+  };
 };
 
-const acceptance = (route: Route, claimed: boolean): readonly Finding[] => {
-  const valid = validOf(route);
-  if (valid === null)
+const checkHttpProxyAccepted = (route: Route, isRolloutStarted: boolean): readonly Finding[] => {
+  const validCondition = findValidCondition(route);
+  if (validCondition === null)
     return [
       routeFinding(
         'route-not-accepted',
@@ -246,29 +296,33 @@ const acceptance = (route: Route, claimed: boolean): readonly Finding[] => {
         ' has no status from Contour. Check that Contour is running and that the ingress class matches',
       ),
     ];
-  if (valid['status'] === 'True' || (claimed && isMissingService(valid))) return [];
-  return [routeFinding('route-not-accepted', route, ` is not valid: ${errorsOf(valid)}`)];
+  if (validCondition['status'] === 'True' || (isRolloutStarted && hasOnlyMissingServiceErrors(validCondition)))
+    return [];
+  return [routeFinding('route-not-accepted', route, ` is not valid: ${formatConditionErrors(validCondition)}`)];
 };
 
-const STICKY = ['Cookie', 'RequestHash'];
+const STICKY_STRATEGIES = ['Cookie', 'RequestHash'];
 
-/** https://projectcontour.io/docs/1.33/config/request-routing/#load-balancing-strategy */
-const stickiness = (route: Route, rule: Rule): readonly Finding[] => {
+/**
+ * Reports a load balancing strategy that pins users to a pod:
+ * https://projectcontour.io/docs/1.33/config/request-routing/#load-balancing-strategy
+ */
+const checkSessionAffinity = (route: Route, rule: Rule): readonly Finding[] => {
   const { routes, tcpproxy } = fieldsOf(route.object['spec']);
-  const place = rule.signature === 'tcpproxy' ? tcpproxy : listOf(routes)[rule.index];
-  const strategy = textOf(fieldsOf(fieldsOf(place)['loadBalancerPolicy'])['strategy']);
-  if (strategy === null || !STICKY.includes(strategy)) return [];
+  const ruleFields = rule.signature === 'tcpproxy' ? tcpproxy : listOf(routes)[rule.index];
+  const strategy = textOf(fieldsOf(fieldsOf(ruleFields)['loadBalancerPolicy'])['strategy']);
+  if (strategy === null || !STICKY_STRATEGIES.includes(strategy)) return [];
   return [stickyFinding(route, `${rule.text}: loadBalancerPolicy ${strategy}`)];
 };
 
-const includeNames = (object: Route['object']): readonly string[] => {
+const listIncludedProxyNames = (object: Route['object']): readonly string[] => {
   const { includes, tcpproxy } = fieldsOf(object['spec']);
-  const all = [...listOf(includes), fieldsOf(tcpproxy)['include'], fieldsOf(tcpproxy)['includes']];
-  return all.flatMap((include) => textOf(fieldsOf(include)['name']) ?? []).slice(0, 5);
+  const includeEntries = [...listOf(includes), fieldsOf(tcpproxy)['include'], fieldsOf(tcpproxy)['includes']];
+  return includeEntries.flatMap((include) => textOf(fieldsOf(include)['name']) ?? []).slice(0, 5);
 };
 
-const delegation = (route: Route): readonly Finding[] => {
-  const names = includeNames(route.object);
+const checkRouteDelegation = (route: Route): readonly Finding[] => {
+  const names = listIncludedProxyNames(route.object);
   if (names.length === 0) return [];
   return [
     routeFinding(
@@ -280,38 +334,41 @@ const delegation = (route: Route): readonly Finding[] => {
   ];
 };
 
-const check: NonNullable<Dialect['check']> = (route, _sides, claimed) => {
-  const ours = route.rules.filter(hasStable);
+const checkHttpProxy: NonNullable<Dialect['check']> = (route, _sides, isRolloutStarted) => {
+  const stableRules = route.rules.filter(hasStable);
   return [
-    ...acceptance(route, claimed),
-    ...(claimed ? [] : ours.flatMap((rule) => stickiness(route, rule))),
-    ...(!claimed && ours.some(({ text }) => text === OF_CONNECTIONS) ? [splitsConnections(route)] : []),
-    ...(claimed || ours.length > 0 ? [] : delegation(route)),
+    ...checkHttpProxyAccepted(route, isRolloutStarted),
+    ...(isRolloutStarted ? [] : stableRules.flatMap((rule) => checkSessionAffinity(route, rule))),
+    ...(!isRolloutStarted && stableRules.some(({ text }) => text === TCP_PROXY_SERVICES_PATH)
+      ? [splitsConnections(route)]
+      : []),
+    ...(isRolloutStarted || stableRules.length > 0 ? [] : checkRouteDelegation(route)),
   ];
 };
 
-const insert: Dialect['insert'] = (_rule, stable, { canary }, { canaryService }) => [
-  addAfter(stable, copyOf(servedAs(stable.fields), { name: canaryService, weight: canary })),
+const insertCanaryBackend: Dialect['insert'] = (_rule, stable, { canary }, { canaryService }) => [
+  addAfter(stable, copyOf(expandServiceNamePlaceholder(stable.fields), { name: canaryService, weight: canary })),
 ];
 
-const dialect: Dialect = {
+const httpProxyAdapter: Dialect = {
   kind: HTTP_PROXY,
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
-  rules,
+  rules: parseHttpProxyRules,
   ...namedEntries('name', ({ text }) => text),
-  insert,
-  check,
-  status,
+  insert: insertCanaryBackend,
+  check: checkHttpProxy,
+  status: verifyHttpProxyStatus,
 };
 
-const router = weightedRouter({
+const contourWeightedRouter = weightedRouter({
   name: 'contour',
   title: 'Contour: HTTPProxy',
-  dialects: [dialect],
+  dialects: [httpProxyAdapter],
   rung: 'V1',
-  // From the patch to the first request at the new share: 10 ms on the stack. Envoys that lag behind get a second.
+  // On the e2e stack, the first request follows a new weight 10 ms after the patch. One second allows for Envoy proxies
+  // that lag behind.
   settleMs: 1000,
   writes: [
     '`spec.routes[].services[].weight` and `spec.tcpproxy.services[].weight`',
@@ -319,5 +376,5 @@ const router = weightedRouter({
   ],
 });
 
-/** Contour's own kind. */
-export const contour: TrafficRouter = withPreviewRules(router, previewRules);
+/** The router for Contour, which sets weights in HTTPProxies. */
+export const contour: TrafficRouter = withPreviewRules(contourWeightedRouter, previewRules);

@@ -16,117 +16,125 @@ import { cameLater, siblingRouter } from './base/sibling/router.ts';
 import { shortened } from './base/status.ts';
 import { copyOf } from './base/weighted/entries.ts';
 
-const specOf = (object: KubeObject): Fields => fieldsOf(object['spec']);
+const getSpec = (object: KubeObject): Fields => fieldsOf(object['spec']);
 
-/** `https://checkout.shop:443` in its parts (irbasemapping.py, normalize_service_name). */
+/**
+ * The parts of a Mapping's `service`, such as `https://checkout.shop:443` (irbasemapping.py, normalize_service_name).
+ */
 export interface Address {
   readonly scheme: string;
   readonly host: string;
   readonly port: string;
 }
 
-/** null: it is no address. */
-const addressOf = (mapping: Fields): Address | null => {
+/** Parses a Mapping's `service` field. Returns null if it is not a valid address. */
+const parseMappingServiceAddress = (mapping: Fields): Address | null => {
   const [, scheme = '', host = '', port = ''] =
     /^([a-z][a-z0-9+.-]*:\/\/)?([a-z0-9.-]+)(:\d{1,5})?$/i.exec(textOf(mapping['service']) ?? '') ?? [];
   return host === '' ? null : { scheme, host, port };
 };
 
-/** The same address at another Service of the namespace. */
-const addressFor = ({ scheme, host, port }: Address, service: string): string =>
+/** Formats the same address with its host replaced by another Service in the same namespace. */
+const formatAddressForService = ({ scheme, host, port }: Address, service: string): string =>
   `${scheme}${hostForService(host, service)}${port}`;
 
-/** An expression has to match the whole value: Envoy's safe_regex. */
-const withCondition = (spec: Fields, cohort: Cohort): Fields => {
-  const [member, name, value] =
+/**
+ * Adds the cohort's header or cookie match to a Mapping. A regex must match the whole header value, because Envoy uses
+ * safe_regex.
+ */
+const withCohortCondition = (spec: Fields, cohort: Cohort): Fields => {
+  const [field, name, value] =
     cohort.kind === 'header'
       ? ['headers', cohort.name, cohort.value]
       : ['regex_headers', 'Cookie', cookiePattern(cohort)];
-  return { ...spec, [member]: { ...fieldsOf(spec[member]), [name]: value } };
+  return { ...spec, [field]: { ...fieldsOf(spec[field]), [name]: value } };
 };
 
-const alreadyMatches = ({ headers, regex_headers }: Fields, name: string): boolean =>
+const hasHeaderCondition = ({ headers, regex_headers }: Fields, name: string): boolean =>
   [headers, regex_headers]
-    .flatMap((all) => Object.keys(fieldsOf(all)))
+    .flatMap((conditions) => Object.keys(fieldsOf(conditions)))
     .some((header) => header.toLowerCase() === name.toLowerCase());
 
-const lengthOf = (conditions: unknown, isPattern = false): number =>
+const sumConditionLengths = (conditions: unknown, isPattern = false): number =>
   Object.entries(fieldsOf(conditions)).reduce(
     (sum, [name, value]) => sum + name.length + (textOf(value) ?? '*').length + (isPattern ? 1 : 0),
     0,
   );
 
-const hostOf = ({ hostname, host }: Fields): string => textOf(hostname) ?? textOf(host) ?? '';
+const getMappingHost = ({ hostname, host }: Fields): string => textOf(hostname) ?? textOf(host) ?? '';
 
 /**
- * Of Mappings with one prefix, that with the longest texts in its headers comes first, and then that with the longest query
- * parameters; host and method are headers too. https://github.com/emissary-ingress/emissary at v4.1.0
+ * Among Mappings with the same prefix, Emissary prefers the longest header conditions, and then the longest query
+ * parameter conditions. Host and method count as headers. https://github.com/emissary-ingress/emissary at v4.1.0
  * (ir/irhttpmapping.py, _route_weight)
  */
-const rankOf = (spec: Fields): readonly [headers: number, parameters: number] => {
-  const [host, method] = [hostOf(spec), textOf(spec['method'])];
-  const exact = {
+const computeMappingPrecedence = (spec: Fields): readonly [headers: number, parameters: number] => {
+  const [host, method] = [getMappingHost(spec), textOf(spec['method'])];
+  const exactHeaders = {
     ...(host === '' ? {} : { ':authority': host }),
     ...(method === null ? {} : { ':method': method }),
     ...fieldsOf(spec['headers']),
   };
   return [
-    lengthOf(exact) + lengthOf(spec['regex_headers'], true),
-    lengthOf(spec['query_parameters']) + lengthOf(spec['regex_query_parameters'], true),
+    sumConditionLengths(exactHeaders) + sumConditionLengths(spec['regex_headers'], true),
+    sumConditionLengths(spec['query_parameters']) + sumConditionLengths(spec['regex_query_parameters'], true),
   ];
 };
 
-const isBefore = (one: Fields, other: Fields): boolean => {
-  const [a, b] = [rankOf(one), rankOf(other)];
+const hasHigherPrecedence = (spec: Fields, otherSpec: Fields): boolean => {
+  const [a, b] = [computeMappingPrecedence(spec), computeMappingPrecedence(otherSpec)];
   return a[0] > b[0] || (a[0] === b[0] && a[1] > b[1]);
 };
 
-const mayShareHost = (one: Fields, other: Fields): boolean => {
-  const hosts = [hostOf(one), hostOf(other)];
+const mayShareHost = (spec: Fields, otherSpec: Fields): boolean => {
+  const hosts = [getMappingHost(spec), getMappingHost(otherSpec)];
   return hosts[0] === hosts[1] || hosts.some((host) => host === '' || host.includes('*'));
 };
 
-/** https://www.getambassador.io/docs/emissary/latest/topics/using/headers/headers */
+/**
+ * The preview is a copy of the Mapping with an extra header condition:
+ * https://www.getambassador.io/docs/emissary/latest/topics/using/headers/headers
+ */
 const previewRoute: PreviewRoute = {
   isOf: ({ kind }) => kind === 'Mapping',
   copy: (object, _service, cohort) => {
-    const { weight: _weight, stats_name, ...spec } = specOf(object);
+    const { weight: _weight, stats_name, ...spec } = getSpec(object);
     const header = cohort.kind === 'header' ? cohort.name : 'Cookie';
-    if (alreadyMatches(spec, header)) return problem(`it already matches on the header ${header}`);
-    // Two clusters of one name would be counted as one.
+    if (hasHeaderCondition(spec, header)) return problem(`it already matches on the header ${header}`);
+    // The preview needs its own `stats_name`, because Envoy would merge the metrics of two clusters with the same name.
     const stats = typeof stats_name === 'string' ? { stats_name: `${stats_name}_preview` } : {};
-    const copy = copyOf({ ...withCondition(spec, cohort), ...stats });
+    const copy = copyOf({ ...withCohortCondition(spec, cohort), ...stats });
     return ok({ labels: copiedLabels(object), fields: { spec: copy } });
   },
   address: (object) => {
-    const spec = specOf(object);
+    const spec = getSpec(object);
     const isPattern = [spec['host_regex'], spec['prefix_regex']].includes(true);
-    return isPattern ? null : publicAddress(hostOf(spec), spec['prefix']);
+    return isPattern ? null : publicAddress(getMappingHost(spec), spec['prefix']);
   },
-  /** A Mapping that asks for something else than ours would lose the requests that have both. */
+  /** A Mapping with the same prefix and different conditions would lose the requests that also match the preview. */
   cannot: ({ object, siblings }, cohort) => {
-    const spec = specOf(object);
-    const copy = withCondition(spec, cohort);
-    const rival = siblings.find((one) => {
-      const other = specOf(one);
+    const spec = getSpec(object);
+    const copy = withCohortCondition(spec, cohort);
+    const conflictingMapping = siblings.find((sibling) => {
+      const otherSpec = getSpec(sibling);
       return (
-        other['prefix'] === spec['prefix'] &&
-        (countOf(other['precedence']) ?? 0) === (countOf(spec['precedence']) ?? 0) &&
-        other['shadow'] !== true &&
-        mayShareHost(spec, other) &&
-        isBefore(other, spec) &&
-        !isBefore(other, copy)
+        otherSpec['prefix'] === spec['prefix'] &&
+        (countOf(otherSpec['precedence']) ?? 0) === (countOf(spec['precedence']) ?? 0) &&
+        otherSpec['shadow'] !== true &&
+        mayShareHost(spec, otherSpec) &&
+        hasHigherPrecedence(otherSpec, spec) &&
+        !hasHigherPrecedence(otherSpec, copy)
       );
     });
-    return rival === undefined
+    return conflictingMapping === undefined
       ? null
-      : `Mapping ${rival.metadata.name} has the same prefix with its own conditions, and would lose requests that match both`;
+      : `Mapping ${conflictingMapping.metadata.name} has the same prefix with its own conditions, and would lose requests that match both`;
   },
   names: (copy) => {
-    const address = addressOf(specOf(copy));
+    const address = parseMappingServiceAddress(getSpec(copy));
     return address === null
       ? []
-      : [['/spec/service', address.host.split('.')[0] ?? '', (service) => addressFor(address, service)]];
+      : [['/spec/service', address.host.split('.')[0] ?? '', (service) => formatAddressForService(address, service)]];
   },
   status: ({ object }) => {
     const { state, reason } = fieldsOf(object['status']);
@@ -145,14 +153,14 @@ const MAPPING: RouteKind = {
   kind: 'Mapping',
   plural: 'mappings',
   aliases: ['mapping', 'mappings', 'emissary'],
-  // https://github.com/emissary-ingress/emissary/issues/719
+  // Mappings can also be defined in a Service annotation: https://github.com/emissary-ingress/emissary/issues/719
   elsewhere:
     "a Mapping in a Service's getambassador.io/config annotation is not supported. Move it to a Mapping object",
   versions: ['v3alpha1', 'v2'],
 };
 
-/** A Mapping's match fields, as written. */
-const MATCH = [
+/** The fields of a Mapping that determine which requests it matches. */
+const MATCH_FIELDS = [
   'hostname',
   'host',
   'host_regex',
@@ -168,14 +176,14 @@ const MATCH = [
   'precedence',
 ] as const;
 
-const matchOf = (spec: Fields): readonly unknown[] => MATCH.map((key) => spec[key] ?? null);
+const listMatchFieldValues = (spec: Fields): readonly unknown[] => MATCH_FIELDS.map((key) => spec[key] ?? null);
 
 /**
- * Emissary's normalised grouping key (irhttpmapping.py, _group_id). It ignores whether host and prefix are regexes.
- * Mappings without a host belong to the Hosts that select their labels.
+ * Computes the key by which Emissary groups Mappings (irhttpmapping.py, _group_id). It ignores whether host and prefix
+ * are regexes. Mappings without a host belong to the Hosts that select their labels.
  */
-const groupKey = (object: KubeObject): string => {
-  const spec = specOf(object);
+const computeMappingGroupKey = (object: KubeObject): string => {
+  const spec = getSpec(object);
   const host = textOf(spec['hostname']) ?? textOf(spec['host']);
   const labels = object.metadata.labels ?? {};
   return canonical([
@@ -189,62 +197,77 @@ const groupKey = (object: KubeObject): string => {
   ]);
 };
 
-/** Mirrors and redirects answer nobody. */
-const answers = ({ shadow, host_redirect }: Fields): boolean => shadow !== true && host_redirect !== true;
+/** Returns false for shadow and redirect Mappings, whose Service does not serve responses to users. */
+const isServingMapping = ({ shadow, host_redirect }: Fields): boolean => shadow !== true && host_redirect !== true;
 
-const placeText = ({ hostname, host, prefix }: Fields): string => {
+const formatHostAndPrefix = ({ hostname, host, prefix }: Fields): string => {
   return shortened(`${textOf(hostname) ?? textOf(host) ?? '*'}${textOf(prefix) ?? ''}`, 80);
 };
 
-const places: SiblingDialect['places'] = (object, namespace, service) => {
-  const spec = specOf(object);
-  const address = addressOf(spec);
+const findMappingLocations: SiblingDialect['places'] = (object, namespace, service) => {
+  const spec = getSpec(object);
+  const address = parseMappingServiceAddress(spec);
   if (textOf(spec['service']) === null || textOf(spec['prefix']) === null)
     return problem('spec.service or spec.prefix is missing');
-  const named = address === null ? null : serviceOfHost(address.host, object.metadata.namespace ?? namespace);
-  if (address === null || !answers(spec) || named?.name !== service || named.namespace !== namespace) return ok([]);
+  const serviceHost = address === null ? null : serviceOfHost(address.host, object.metadata.namespace ?? namespace);
+  if (
+    address === null ||
+    !isServingMapping(spec) ||
+    serviceHost?.name !== service ||
+    serviceHost.namespace !== namespace
+  )
+    return ok([]);
   return ok([
-    { text: placeText(spec), signature: canonical([matchOf(spec), address.scheme.toLowerCase(), address.port]) },
+    {
+      text: formatHostAndPrefix(spec),
+      signature: canonical([listMatchFieldValues(spec), address.scheme.toLowerCase(), address.port]),
+    },
   ]);
 };
 
 /**
- * Emissary adds the headers of all Mappings of a group to all of its requests, and this one names the Service of its Mapping: a
- * proxy of Linkerd that goes by it would send everybody to the canary. Written out, it outranks the default of the Module.
- * https://github.com/emissary-ingress/emissary at v4.1.0 (ir/irhttpmapping.py, add_linkerd_headers; ir/irhttpmappinggroup.py,
- * finalize)
+ * The canary Mapping must not add the Linkerd header, which names its Service. Emissary applies each Mapping's headers
+ * to the whole group, so a Linkerd proxy that routes by it would send all users to the canary. An explicit value
+ * overrides the Module's default. https://github.com/emissary-ingress/emissary at v4.1.0 (ir/irhttpmapping.py,
+ * add_linkerd_headers; ir/irhttpmappinggroup.py, finalize)
  */
-const OWN_HEADERS = { add_linkerd_headers: false };
+const NO_LINKERD_HEADERS = { add_linkerd_headers: false };
 
-const specFor = (object: KubeObject, canaryService: string): Json => {
-  const { weight: _weight, stats_name, ...spec } = specOf(object);
-  const address = addressOf(spec);
-  const service = address === null ? null : addressFor(address, canaryService);
-  // Two clusters of one name would be counted as one.
+const buildCanaryMappingSpec = (object: KubeObject, canaryService: string): Json => {
+  const { weight: _weight, stats_name, ...spec } = getSpec(object);
+  const address = parseMappingServiceAddress(spec);
+  const service = address === null ? null : formatAddressForService(address, canaryService);
+  // The canary needs its own `stats_name`, because Envoy would merge the metrics of two clusters with the same name.
   const stats = typeof stats_name === 'string' ? { stats_name: `${stats_name}_canary` } : {};
-  return JSON.parse(JSON.stringify({ ...spec, ...stats, ...OWN_HEADERS, service }));
+  return JSON.parse(JSON.stringify({ ...spec, ...stats, ...NO_LINKERD_HEADERS, service }));
 };
 
-const WEIGHT_AT = '/spec/weight';
+const WEIGHT_POINTER = '/spec/weight';
 
-const weightFindings = (main: Main): readonly Finding[] =>
-  specOf(main.object)['weight'] === undefined
+const checkStableMappingUnweighted = (userRoute: Main): readonly Finding[] =>
+  getSpec(userRoute.object)['weight'] === undefined
     ? []
     : [
         routeFinding(
           'emissary-mapping-group',
-          main,
+          userRoute,
           " has a weight. Stable's Mapping must be unweighted to get the remaining traffic",
           'Remove `spec.weight` and the other Mappings for this prefix.',
         ),
       ];
 
-/** What the canary's pods get in another way than stable's, and the copy cannot have otherwise. */
-/** They ask Kubernetes: ir/irserviceresolver.py, `IRServiceResolverFactory`. */
+/**
+ * Emissary's built-in resolvers, which look up Services in Kubernetes (ir/irserviceresolver.py,
+ * `IRServiceResolverFactory`).
+ */
 const BUILT_IN_RESOLVERS = ['endpoint', 'kubernetes-endpoint', 'kubernetes-service'];
 
-const servingFindings = (main: Main): readonly Finding[] => {
-  const { resolver, auto_host_rewrite, add_linkerd_headers, load_balancer } = specOf(main.object);
+/**
+ * Reports Mapping settings under which the canary would be reached differently from stable, and that its copy cannot
+ * correct.
+ */
+const checkMappingBackendSettings = (userRoute: Main): readonly Finding[] => {
+  const { resolver, auto_host_rewrite, add_linkerd_headers, load_balancer } = getSpec(userRoute.object);
   const policy = textOf(fieldsOf(load_balancer)['policy']) ?? '';
   return [
     ...(BUILT_IN_RESOLVERS.includes(textOf(resolver) ?? 'endpoint')
@@ -252,17 +275,18 @@ const servingFindings = (main: Main): readonly Finding[] => {
       : [
           routeFinding(
             'emissary-resolver',
-            main,
+            userRoute,
             ' uses a custom resolver. A ConsulResolver cannot resolve the canary Service',
             'If it is a ConsulResolver, use `route: replicas`.',
           ),
         ]),
-    // envoy/v3/v3route.py: the name by which the pods were found.
+    // With `auto_host_rewrite`, the Host header becomes the name under which the pods were resolved
+    // (envoy/v3/v3route.py).
     ...(auto_host_rewrite === true
       ? [
           routeFinding(
             'emissary-host-rewrite',
-            main,
+            userRoute,
             " has `auto_host_rewrite`, so requests to the canary get the canary Service's name as their Host header",
             'If the application reads the Host header, use `host_rewrite`, which applies to both versions.',
           ),
@@ -272,106 +296,122 @@ const servingFindings = (main: Main): readonly Finding[] => {
       ? [
           routeFinding(
             'mesh-destination-header',
-            main,
+            userRoute,
             ' has `add_linkerd_headers`, so a Linkerd proxy in ingress mode sends every request to stable',
             "Inject Emissary's Linkerd proxy without `ingress` mode, or the canary gets no requests.",
           ),
         ]
       : []),
-    ...(['ring_hash', 'maglev'].includes(policy) ? [stickyFinding(main, `load_balancer ${policy}`)] : []),
+    ...(['ring_hash', 'maglev'].includes(policy) ? [stickyFinding(userRoute, `load_balancer ${policy}`)] : []),
   ];
 };
 
-const shapeFindings = (main: Main): readonly Finding[] => {
-  const { state, reason } = fieldsOf(main.object['status']);
+const checkMappingStatusAndSettings = (userRoute: Main): readonly Finding[] => {
+  const { state, reason } = fieldsOf(userRoute.object['status']);
   return [
     ...(state === 'Inactive'
       ? [
           routeFinding(
             'route-not-accepted',
-            main,
+            userRoute,
             ` is inactive${textOf(reason) ? `: ${String(reason).slice(0, 200)}` : ''}`,
           ),
         ]
       : []),
-    ...servingFindings(main),
+    ...checkMappingBackendSettings(userRoute),
   ];
 };
 
-/** Weights of a group that add up to more than 100 make Emissary drop all of it (irbasemappinggroup.py). */
-const groupFindings = (main: Main): readonly Finding[] => {
-  const group = groupKey(main.object);
-  const rival = main.siblings.find((one) => groupKey(one) === group && specOf(one)['shadow'] !== true);
-  return rival === undefined
+/**
+ * Rejects a second Mapping in stable's group. If a group's weights add up to more than 100, Emissary drops the whole
+ * group (irbasemappinggroup.py).
+ */
+const checkMappingGroupConflict = (userRoute: Main): readonly Finding[] => {
+  const group = computeMappingGroupKey(userRoute.object);
+  const conflictingMapping = userRoute.siblings.find(
+    (sibling) => computeMappingGroupKey(sibling) === group && getSpec(sibling)['shadow'] !== true,
+  );
+  return conflictingMapping === undefined
     ? []
     : [
         routeFinding(
           'emissary-mapping-group',
-          main,
-          ` shares ${placeText(specOf(main.object))} with Mapping ${rival.metadata.name}, so stable would not get all remaining traffic`,
+          userRoute,
+          ` shares ${formatHostAndPrefix(getSpec(userRoute.object))} with Mapping ${conflictingMapping.metadata.name}, so stable would not get all remaining traffic`,
           'Keep one Mapping for the Service. The rollout creates the canary Mapping.',
         ),
       ];
 };
 
 /**
- * https://www.getambassador.io/docs/emissary/latest/topics/using/canary: a Mapping with a weight takes so many percent of its
- * group, the one without gets the rest. Weight 0 is a runtime fraction of 0, which no request is in (v3route.py).
+ * A Mapping with a weight gets that percentage of its group's traffic, and the Mapping without one gets the rest:
+ * https://www.getambassador.io/docs/emissary/latest/topics/using/canary (canary releases). Weight 0 becomes a runtime
+ * fraction of 0, which matches no request (v3route.py).
  */
-const dialect: SiblingDialect = {
+const mappingAdapter: SiblingDialect = {
   kind: MAPPING,
   parts: 100,
   nameLimit: 253,
   readsSiblings: true,
-  places,
-  backends: (object) => [textOf(specOf(object)['service']) ?? ''],
-  leads: (object) => (specOf(object)['weight'] === 0 ? false : null),
-  // Hosts select Mappings by their labels.
+  places: findMappingLocations,
+  backends: (object) => [textOf(getSpec(object)['service']) ?? ''],
+  leads: (object) => (getSpec(object)['weight'] === 0 ? false : null),
+  // The labels are copied because Emissary's Hosts select Mappings by label.
   copy: (object, { canaryService }) => ({
     labels: copiedLabels(object),
-    fields: { spec: specFor(object, canaryService) },
+    fields: { spec: buildCanaryMappingSpec(object, canaryService) },
   }),
-  // One of several installations, by https://www.getambassador.io/docs/emissary/latest/topics/running/running#ambassador_id
+  // `ambassador_id` selects one of several Emissary installations:
+  // https://www.getambassador.io/docs/emissary/latest/topics/running/running#ambassador_id
   ties: (object) => [
     {
       text: 'spec.ambassador_id',
       pointer: '/spec/ambassador_id',
-      value: (specOf(object)['ambassador_id'] ?? null) as Json,
+      value: (getSpec(object)['ambassador_id'] ?? null) as Json,
     },
   ],
-  weightAt: WEIGHT_AT,
+  weightAt: WEIGHT_POINTER,
   none: 0,
-  write: (share) => [[WEIGHT_AT, share / 100]],
+  write: (share) => [[WEIGHT_POINTER, share / 100]],
   read: (object) => {
-    const weight = countOf(specOf(object)['weight']);
+    const weight = countOf(getSpec(object)['weight']);
     return weight === null ? null : weight * 100;
   },
   field: 'spec.weight',
-  check: (main, _target, claimed) => {
-    const ofGroup = [...weightFindings(main), ...groupFindings(main)];
-    return claimed ? cameLater(ofGroup) : [...ofGroup, ...shapeFindings(main)];
+  check: (userRoute, _target, isRolloutStarted) => {
+    const groupFindings = [...checkStableMappingUnweighted(userRoute), ...checkMappingGroupConflict(userRoute)];
+    return isRolloutStarted
+      ? cameLater(groupFindings)
+      : [...groupFindings, ...checkMappingStatusAndSettings(userRoute)];
   },
 };
 
-/** https://www.getambassador.io/docs/emissary/latest/topics/using/tcpmappings */
+/**
+ * A TCPMapping can route to the Service, but the rollout does not split it:
+ * https://www.getambassador.io/docs/emissary/latest/topics/using/tcpmappings
+ */
 const tcpMapping: Unsplit = {
   kind: { apiVersion: MAPPING.apiVersion, kind: 'TCPMapping', plural: 'tcpmappings', versions: MAPPING.versions },
   leads: (object, { namespace, name }) => {
-    const spec = specOf(object);
-    const named = serviceOfHost(addressOf(spec)?.host ?? '', object.metadata.namespace ?? namespace);
-    return spec['weight'] !== 0 && named?.name === name && named.namespace === namespace;
+    const spec = getSpec(object);
+    const serviceHost = serviceOfHost(
+      parseMappingServiceAddress(spec)?.host ?? '',
+      object.metadata.namespace ?? namespace,
+    );
+    return spec['weight'] !== 0 && serviceHost?.name === name && serviceHost.namespace === namespace;
   },
 };
 
-const router = siblingRouter({
+const emissarySiblingRouter = siblingRouter({
   name: 'emissary',
   title: 'Emissary-ingress: Mapping',
-  dialect,
+  dialect: mappingAdapter,
   unsplit: [tcpMapping],
-  // Snapshots are taken every few seconds; Argo Rollouts waits 5 s between weight 0 and the removal (ambassador.go).
+  // Emissary takes a configuration snapshot every few seconds. Argo Rollouts waits 5s between setting weight 0 and
+  // deleting the Mapping (ambassador.go).
   settleMs: 10_000,
   writes: ["a copy of stable's Mapping (`checkout-canary`)", 'its `spec.weight`'],
 });
 
-/** Emissary-ingress, which was Ambassador: a second Mapping with a weight. */
-export const emissary: TrafficRouter = withPreview(router, [previewRoute]);
+/** The router for Emissary-ingress (formerly Ambassador), which adds a second Mapping with a weight. */
+export const emissary: TrafficRouter = withPreview(emissarySiblingRouter, [previewRoute]);

@@ -9,32 +9,36 @@ import type { Backend, Rule, Sides } from '../base/weighted/dialect.ts';
 import { type Described, NONE_IF_ABSENT, readEntries, roleOf } from '../base/weighted/entries.ts';
 
 /**
- * Annotations of the AWS Load Balancer Controller. Go reads their JSON with members in any case.
+ * The annotation prefix of the AWS Load Balancer Controller. The controller is written in Go, so it reads JSON keys
+ * case-insensitively.
  * https://kubernetes-sigs.github.io/aws-load-balancer-controller/latest/guide/ingress/annotations/#actions
  * https://github.com/kubernetes-sigs/aws-load-balancer-controller/blob/main/pkg/ingress/config_types.go
  */
 export const PREFIX = 'alb.ingress.kubernetes.io/';
 export const ACTIONS = `${PREFIX}actions.`;
 const USE_ANNOTATION = 'use-annotation';
-/** The text is saved with the state of the rollout; five target groups need less than a tenth of this. */
-const TEXT_LIMIT = 10_000;
-const QUOTED_LIMIT = 100;
+/**
+ * Limits the size of an action annotation, because its text is saved in the rollout state. Five target groups need less
+ * than a tenth of this.
+ */
+const MAX_ACTION_LENGTH = 10_000;
+const MAX_QUOTED_LENGTH = 100;
 
-/** A backend of a path, or the default one. */
+/** The backend of an Ingress path, or the Ingress's default backend. */
 export interface Use {
-  /** `spec.rules[0].http.paths[1]` */
+  /** The backend's location for messages, such as `spec.rules[0].http.paths[1]`. */
   readonly text: string;
   readonly service: string;
-  /** As the Ingress writes it; null: neither number nor name. */
+  /** The port name or number as it is written in the Ingress, or null if it has neither. */
   readonly port: number | string | null;
-  /** Whether the port says that an annotation of the Service's name has the action. */
+  /** True if the port is `use-annotation`, which means that the Service name refers to an action annotation. */
   readonly isAction: boolean;
   readonly signature: string;
-  /** undefined: it is the default backend. */
+  /** The Ingress path of this backend. Undefined for the default backend. */
   readonly path: PathEntry | undefined;
 }
 
-const useOf = (
+const parseIngressBackend = (
   text: string,
   backend: IngressBackend | undefined,
   match: readonly unknown[],
@@ -46,24 +50,24 @@ const useOf = (
   return [{ text, service, port: name ?? number ?? null, isAction: name === USE_ANNOTATION, signature, path }];
 };
 
-/** Begins the names of the actions that lead to a preview. */
+/** The name prefix of the ALB actions that route preview requests. */
 export const PREVIEW = 'canary-rollout-preview-';
 
-/** Every backend that the user gave an Ingress, in order. */
+/** Lists the backends of an Ingress in order, except those that the rollout added for previews. */
 export const usesOf = (object: KubeObject): readonly Use[] =>
   [
-    ...pathsOf(object).flatMap((one) =>
-      useOf(one.text, one.fields.backend, [one.host, one.fields.path, one.fields.pathType], one),
+    ...pathsOf(object).flatMap((path) =>
+      parseIngressBackend(path.text, path.fields.backend, [path.host, path.fields.path, path.fields.pathType], path),
     ),
-    ...useOf('spec.defaultBackend', specOf(object).defaultBackend, []),
+    ...parseIngressBackend('spec.defaultBackend', specOf(object).defaultBackend, []),
   ].filter(({ service }) => !service.startsWith(PREVIEW));
 
-/** The names of the actions that the Ingress uses, each once. */
+/** Lists the names of the ALB actions that the Ingress uses, without duplicates. */
 export const actionNames = (object: KubeObject): readonly string[] => [
   ...new Set(usesOf(object).flatMap(({ isAction, service }) => (isAction ? [service] : []))),
 ];
 
-/** The member's own spelling. null: there is none. */
+/** Returns the key as it is spelled in the object, ignoring case. Returns null if there is no such key. */
 export const spellingOf = (fields: Fields, name: string): string | null =>
   Object.keys(fields).find((key) => key.toLowerCase() === name.toLowerCase()) ?? null;
 
@@ -72,67 +76,78 @@ export const memberOf = (fields: Fields, name: string): unknown => {
   return key === null ? undefined : fields[key];
 };
 
-/** Go takes the last of two spellings of a member for some, and both for others. */
-const isSpeltTwice = (value: unknown): boolean => {
-  if (Array.isArray(value)) return value.some(isSpeltTwice);
+/**
+ * Detects JSON keys that differ only in case. Go keeps the last of them for some fields, and merges them for others.
+ */
+const hasCaseInsensitiveDuplicateKey = (value: unknown): boolean => {
+  if (Array.isArray(value)) return value.some(hasCaseInsensitiveDuplicateKey);
   if (!isFields(value)) return false;
   const keys = Object.keys(value).map((key) => key.toLowerCase());
-  return new Set(keys).size < keys.length || Object.values(value).some(isSpeltTwice);
+  return new Set(keys).size < keys.length || Object.values(value).some(hasCaseInsensitiveDuplicateKey);
 };
 
-const SHORT = { serviceName: '', servicePort: '', targetGroupARN: '', targetGroupName: '', weight: '' };
-const normalised = (entry: unknown): unknown =>
+const TARGET_GROUP_FIELDS = { serviceName: '', servicePort: '', targetGroupARN: '', targetGroupName: '', weight: '' };
+const normaliseTargetGroupKeys = (entry: unknown): unknown =>
   isFields(entry)
     ? Object.fromEntries(
-        Object.keys(SHORT).flatMap((name) => {
+        Object.keys(TARGET_GROUP_FIELDS).flatMap((name) => {
           const value = memberOf(entry, name);
           return value === undefined ? [] : [[name, value]];
         }),
       )
     : entry;
 
-/** `app` of `arn:aws:elasticloadbalancing:…:targetgroup/app/73e2d6bc24d8a067`. */
-const nameOfArn = (arn: string): string => arn.split('/')[1]?.slice(0, QUOTED_LIMIT) ?? 'a target group';
+/**
+ * Extracts the target group's name from its ARN, such as `app` from
+ * `arn:aws:elasticloadbalancing:…:targetgroup/app/73e2d6bc24d8a067`.
+ */
+const parseTargetGroupName = (arn: string): string =>
+  arn.split('/')[1]?.slice(0, MAX_QUOTED_LENGTH) ?? 'a target group';
 
-const describe =
-  (namespace: string, sides: Sides) =>
+const createTargetGroupDescriber =
+  (namespace: string, serviceNames: Sides) =>
   (entry: Fields): Described | null => {
     const { serviceName, servicePort, targetGroupARN, targetGroupName } = entry;
     const service = textOf(serviceName);
     const group = textOf(targetGroupARN) ?? textOf(targetGroupName);
     if (service === null && group === null) return null;
     return {
-      role: roleOf(service === null ? null : { name: service, namespace }, sides),
-      name: service ?? nameOfArn(group ?? ''),
-      // `80` and `"80"` are the same port.
+      role: roleOf(service === null ? null : { name: service, namespace }, serviceNames),
+      name: service ?? parseTargetGroupName(group ?? ''),
+      // The port is compared as a string, because `80` and `"80"` are the same port.
       pair: String(servicePort),
       key: canonical([service, group, servicePort === undefined ? null : String(servicePort)]),
-      // The whole text is tested where it is written.
+      // No identity tests are needed, because the patch tests the annotation's whole text.
       identity: [],
     };
   };
 
-/** The pointer prefix for operations on a decoded action, before it is serialised. */
+/** Returns the JSON Pointer prefix for operations on a parsed action annotation, before it is serialised again. */
 export const pointerOf = (key: string): string => `${DECODED}/${pointerPart(key)}`;
 
-const backendsIn = (
-  forward: Fields,
-  at: string,
+const parseTargetGroups = (
+  forwardConfig: Fields,
+  pointer: string,
   describeEntry: (entry: Fields) => Described | null,
 ): readonly Backend[] | null => {
-  const name = spellingOf(forward, 'targetGroups');
-  const list = name === null ? null : forward[name];
+  const name = spellingOf(forwardConfig, 'targetGroups');
+  const list = name === null ? null : forwardConfig[name];
   if (name === null || !Array.isArray(list)) return null;
-  const read = readEntries(list.map(normalised), `${at}/${pointerPart(name)}`, describeEntry, NONE_IF_ABSENT);
+  const backends = readEntries(
+    list.map(normaliseTargetGroupKeys),
+    `${pointer}/${pointerPart(name)}`,
+    describeEntry,
+    NONE_IF_ABSENT,
+  );
   return (
-    read?.map((backend, index) => {
+    backends?.map((backend, index) => {
       const fields = fieldsOf(list[index]);
       return { ...backend, fields, weightAt: `${backend.at}/${pointerPart(spellingOf(fields, 'weight') ?? 'weight')}` };
     }) ?? null
   );
 };
 
-/** An action annotation's key and original text, for restoring it. */
+/** The key and original text of an ALB action annotation, which are saved to restore it. */
 export interface Form {
   readonly key: string;
   readonly text: string;
@@ -143,27 +158,34 @@ export const formOf = (form: Json): Form | null => {
   return typeof key === 'string' && typeof text === 'string' ? { key, text } : null;
 };
 
-/** The rule that an action is; null when it forwards to no list of target groups. The problem names the annotation. */
+/**
+ * Parses an ALB action annotation into a route rule. The rule is null if the action does not forward to a list of
+ * target groups. Error messages name the annotation.
+ */
 export const actionRule = (
   object: KubeObject,
   name: string,
   index: number,
-  sides: Sides,
+  serviceNames: Sides,
 ): Result<Rule | null, string> => {
   const key = `${ACTIONS}${name}`;
   const text = object.metadata.annotations?.[key];
-  // Without it the controller answers 503, and other paths work.
+  // If the action annotation is missing, the controller returns 503 for that path, and the other paths still work.
   if (text === undefined) return ok(null);
-  const title = `annotation actions.${name.slice(0, QUOTED_LIMIT)}`;
-  if (text.length > TEXT_LIMIT) return problem(`${title} is longer than ${TEXT_LIMIT} characters`);
+  const title = `annotation actions.${name.slice(0, MAX_QUOTED_LENGTH)}`;
+  if (text.length > MAX_ACTION_LENGTH) return problem(`${title} is longer than ${MAX_ACTION_LENGTH} characters`);
   const action = decodedFrom(object, key);
   if (action === null) return problem(`${title} is not a JSON object`);
-  if (isSpeltTwice(action)) return problem(`${title} has a duplicate key that differs only in case`);
+  if (hasCaseInsensitiveDuplicateKey(action)) return problem(`${title} has a duplicate key that differs only in case`);
   const forwardKey = spellingOf(action, 'forwardConfig');
   if (memberOf(action, 'type') !== 'forward' || forwardKey === null) return ok(null);
-  const namespace = object.metadata.namespace ?? sides.namespace;
-  const at = `${pointerOf(key)}/${pointerPart(forwardKey)}`;
-  const backends = backendsIn(fieldsOf(action[forwardKey]), at, describe(namespace, sides));
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
+  const pointer = `${pointerOf(key)}/${pointerPart(forwardKey)}`;
+  const backends = parseTargetGroups(
+    fieldsOf(action[forwardKey]),
+    pointer,
+    createTargetGroupDescriber(namespace, serviceNames),
+  );
   if (backends === null)
     return problem(`${title}: forwardConfig.targetGroups is not a list of target groups with integer weights`);
   return ok({ index, text: title, signature: canonical(['action', name]), backends, form: { key, text } });

@@ -41,48 +41,59 @@ import { checkActions, losingAuth, portFindings, singleGroupFindings, targetType
 import { carriedBy, carry, removeCarried } from './service-annotations.ts';
 
 /**
- * Texts that a rule may compare a request with, and signs `*` and `?` in them. One more, and the controller changes nothing for
- * the whole load balancer. https://docs.aws.amazon.com/elasticloadbalancing/latest/application/load-balancer-limits.html
+ * The AWS limit on both the match values and the wildcards (`*` and `?`) in one listener rule. If a rule exceeds it,
+ * the controller stops updating the whole load balancer:
+ * https://docs.aws.amazon.com/elasticloadbalancing/latest/application/load-balancer-limits.html
  */
-const LIMIT = 5;
+const MAX_MATCH_EVALUATIONS = 5;
 
-/** The patterns that the controller derives from a path (model_build_listener_rules.go, buildPathPatterns). */
-const patternsOf = ({ path: text = '', pathType }: PathEntry['fields']): readonly string[] => {
+/**
+ * Builds the path patterns that the AWS Load Balancer Controller derives from an Ingress path
+ * (model_build_listener_rules.go, buildPathPatterns).
+ */
+const buildAlbPathPatterns = ({ path: text = '', pathType }: PathEntry['fields']): readonly string[] => {
   if (text === '') return [];
   if (pathType !== 'Prefix') return [text];
-  const bare = text.replace(/\/$/, '');
-  return bare === '' ? ['/*'] : [bare, `${bare}/*`];
+  const trimmedPath = text.replace(/\/$/, '');
+  return trimmedPath === '' ? ['/*'] : [trimmedPath, `${trimmedPath}/*`];
 };
 
-const textsIn = (condition: Fields): readonly string[] =>
+const listConditionValues = (condition: Fields): readonly string[] =>
   Object.values(condition)
     .filter(isFields)
     .flatMap((config) => Object.values(config))
     .flatMap(listOf)
     .map((value) => textOf(value) ?? JSON.stringify(fieldsOf(value)));
 
-/** The larger of the two counts for one rule. */
-const evaluationsOf = ({ host, fields }: PathEntry, conditions: readonly Fields[]): number => {
-  const texts = [...(host ? [host] : []), ...patternsOf(fields), ...conditions.flatMap(textsIn)];
-  return Math.max(texts.length, texts.join('').replace(/[^*?]/g, '').length);
+/** Counts a listener rule's match values and its wildcards, and returns the larger count. */
+const countMatchEvaluations = ({ host, fields }: PathEntry, conditions: readonly Fields[]): number => {
+  const matchValues = [
+    ...(host ? [host] : []),
+    ...buildAlbPathPatterns(fields),
+    ...conditions.flatMap(listConditionValues),
+  ];
+  return Math.max(matchValues.length, matchValues.join('').replace(/[^*?]/g, '').length);
 };
 
-const CONDITIONS = `${PREFIX}conditions.`;
-const TRANSFORMS = `${PREFIX}transforms.`;
-
-/** With the longest word before it, the name of an annotation has 63 characters at most. */
-const NAME_LIMIT = 48;
-
-const baseOf = (service: string): string => fitName(`${PREVIEW}${service}`, NAME_LIMIT);
-const isPreviewOf = (name: string, service: string): boolean =>
-  name.startsWith(`${baseOf(service)}-`) && /^\d+$/.test(name.slice(baseOf(service).length + 1));
+const CONDITIONS_PREFIX = `${PREFIX}conditions.`;
+const TRANSFORMS_PREFIX = `${PREFIX}transforms.`;
 
 /**
- * Header value patterns; `*` is a wildcard. A cookie can be alone, first or after others. A condition allows three
- * values, so two are needed.
+ * Limits the length of an action's name, so that an annotation name with the longest prefix stays within 63 characters.
  */
-const headersFor = ({ kind, name, value }: Cohort): readonly Fields[] => {
-  const [header, texts] =
+const MAX_ACTION_NAME_LENGTH = 48;
+
+const buildPreviewActionBaseName = (service: string): string => fitName(`${PREVIEW}${service}`, MAX_ACTION_NAME_LENGTH);
+const isPreviewActionName = (name: string, service: string): boolean =>
+  name.startsWith(`${buildPreviewActionBaseName(service)}-`) &&
+  /^\d+$/.test(name.slice(buildPreviewActionBaseName(service).length + 1));
+
+/**
+ * Builds the ALB header conditions that match a cohort, with `*` as a wildcard. A cookie takes four patterns, depending
+ * on its position in the header. A condition allows only three values, so a cookie needs two conditions.
+ */
+const buildCohortHeaderConditions = ({ kind, name, value }: Cohort): readonly Fields[] => {
+  const [header, matchValues] =
     kind === 'header'
       ? [name, [[value]]]
       : [
@@ -92,140 +103,185 @@ const headersFor = ({ kind, name, value }: Cohort): readonly Fields[] => {
             [`*; ${name}=${value}`, `*; ${name}=${value};*`],
           ],
         ];
-  return texts.map((values) => ({ field: 'http-header', httpHeaderConfig: { httpHeaderName: header, values } }));
+  return matchValues.map((values) => ({ field: 'http-header', httpHeaderConfig: { httpHeaderName: header, values } }));
 };
 
-const conditionsOf = (object: KubeObject, name: string): readonly Fields[] | null =>
-  listFrom(object, `${CONDITIONS}${name}`)?.map(fieldsOf) ?? null;
+const readActionConditions = (object: KubeObject, name: string): readonly Fields[] | null =>
+  listFrom(object, `${CONDITIONS_PREFIX}${name}`)?.map(fieldsOf) ?? null;
 
-const alreadyMatches = (conditions: readonly Fields[], header: string): boolean =>
+const hasHeaderCondition = (conditions: readonly Fields[], header: string): boolean =>
   conditions.some((condition) => {
     const name = textOf(memberOf(fieldsOf(memberOf(condition, 'httpHeaderConfig')), 'httpHeaderName'));
     return name?.toLowerCase() === header.toLowerCase();
   });
 
-const actionTo = (serviceName: string, servicePort: unknown): string =>
+const buildForwardActionJson = (serviceName: string, servicePort: unknown): string =>
   JSON.stringify({ type: 'forward', forwardConfig: { targetGroups: [{ serviceName, servicePort, weight: 1 }] } });
 
-/** Stable's port in the action; null: the action sends it nothing. */
-const portOf = (object: KubeObject, name: string, service: string): unknown => {
+/** Returns the port on which the action forwards to stable, or null if the action sends stable no traffic. */
+const findStablePortInAction = (object: KubeObject, name: string, service: string): unknown => {
   const rule = actionRule(object, name, 0, previewSides(object, service, ''));
   const entry = rule.ok ? rule.value?.backends.find(({ role, weight }) => role === 'stable' && weight > 0) : undefined;
   return entry === undefined ? null : (memberOf(entry.fields, 'servicePort') ?? null);
 };
 
-interface Found {
+interface StablePath {
   readonly use: Use;
   readonly path: PathEntry;
   readonly port: unknown;
   readonly conditions: readonly Fields[];
 }
 
-/** The paths whose action forwards to stable. Fails if one of them has no room for another condition. */
-const placesIn = (object: KubeObject, service: string, cohort: Cohort): Result<readonly Found[], string> => {
-  const found: Found[] = [];
-  for (const use of usesOf(object)) {
-    const port = use.isAction ? portOf(object, use.service, service) : null;
+/**
+ * Lists the Ingress paths whose action forwards to stable. Fails if one of them cannot take the preview's extra
+ * condition.
+ */
+const listPathsForPreview = (
+  object: KubeObject,
+  service: string,
+  cohort: Cohort,
+): Result<readonly StablePath[], string> => {
+  const stablePaths: StablePath[] = [];
+  for (const backend of usesOf(object)) {
+    const port = backend.isAction ? findStablePortInAction(object, backend.service, service) : null;
     if (port === null) continue;
-    const { path } = use;
-    const conditions = conditionsOf(object, use.service);
-    if (path === undefined) return problem(`${use.text} cannot have conditions. Use a path instead`);
-    if (conditions === null) return problem(`the annotation ${CONDITIONS}${use.service} is not a list`);
-    const [header] = headersFor(cohort);
+    const { path } = backend;
+    const conditions = readActionConditions(object, backend.service);
+    if (path === undefined) return problem(`${backend.text} cannot have conditions. Use a path instead`);
+    if (conditions === null) return problem(`the annotation ${CONDITIONS_PREFIX}${backend.service} is not a list`);
+    const [header] = buildCohortHeaderConditions(cohort);
     const name = String(fieldsOf(header?.['httpHeaderConfig'])['httpHeaderName']);
-    if (alreadyMatches(conditions, name)) return problem(`${use.text} already matches on the header ${name}`);
-    const all = headersFor(cohort).map((one) => evaluationsOf(path, [...conditions, one]));
-    if (all.some((count) => count > LIMIT))
-      return problem(`${use.text} is at the AWS limit for conditions. One more would block all further changes`);
-    found.push({ use, path, port, conditions });
+    if (hasHeaderCondition(conditions, name)) return problem(`${backend.text} already matches on the header ${name}`);
+    const evaluationCounts = buildCohortHeaderConditions(cohort).map((condition) =>
+      countMatchEvaluations(path, [...conditions, condition]),
+    );
+    if (evaluationCounts.some((count) => count > MAX_MATCH_EVALUATIONS))
+      return problem(`${backend.text} is at the AWS limit for conditions. One more would block all further changes`);
+    stablePaths.push({ use: backend, path, port, conditions });
   }
-  return found.length === 0 ? problem(`no action forwards to Service ${service}`) : ok(found);
+  return stablePaths.length === 0 ? problem(`no action forwards to Service ${service}`) : ok(stablePaths);
 };
 
-const annotationsFor = (object: KubeObject, found: Found, name: string, to: string, header: Fields) => {
-  const transforms = object.metadata.annotations?.[`${TRANSFORMS}${found.use.service}`];
+const buildPreviewAnnotationOperations = (
+  object: KubeObject,
+  stablePath: StablePath,
+  name: string,
+  targetService: string,
+  header: Fields,
+) => {
+  const transforms = object.metadata.annotations?.[`${TRANSFORMS_PREFIX}${stablePath.use.service}`];
   return [
-    addAt(annotationPath(`${ACTIONS}${name}`), actionTo(to, found.port)),
-    addAt(annotationPath(`${CONDITIONS}${name}`), JSON.stringify([...found.conditions, header])),
-    ...(transforms === undefined ? [] : [addAt(annotationPath(`${TRANSFORMS}${name}`), transforms)]),
+    addAt(annotationPath(`${ACTIONS}${name}`), buildForwardActionJson(targetService, stablePath.port)),
+    addAt(annotationPath(`${CONDITIONS_PREFIX}${name}`), JSON.stringify([...stablePath.conditions, header])),
+    ...(transforms === undefined ? [] : [addAt(annotationPath(`${TRANSFORMS_PREFIX}${name}`), transforms)]),
   ];
 };
 
-const pathFor = (path: Fields, name: string): Json =>
+const withActionBackend = (path: Fields, name: string): Json =>
   copyOf({ ...path, backend: { service: { name, port: { name: 'use-annotation' } } } });
 
-/** The paths of ours, from the last on. */
-const pathsRule = (object: KubeObject, service: string): readonly PreviewRule[] => {
-  const all = pathsOf(object).filter((path) => isPreviewOf(path.service ?? '', service));
-  if (all.length === 0) return [];
-  const identity = all.map((path) => testOf(`${path.at}/backend/service/name`, path.service ?? ''));
-  return [{ service: null, identity, point: () => [], remove: [...all].reverse().map(({ at }) => removeAt(at)) }];
+/**
+ * Represents all preview paths of the Ingress as one preview rule. They are removed starting from the last, so that the
+ * indexes stay valid.
+ */
+const readPreviewPathsAsRule = (object: KubeObject, service: string): readonly PreviewRule[] => {
+  const previewPaths = pathsOf(object).filter((path) => isPreviewActionName(path.service ?? '', service));
+  if (previewPaths.length === 0) return [];
+  const identity = previewPaths.map((path) => testOf(`${path.at}/backend/service/name`, path.service ?? ''));
+  return [
+    { service: null, identity, point: () => [], remove: [...previewPaths].reverse().map(({ at }) => removeAt(at)) },
+  ];
 };
 
 /**
- * Paths of one type and length stay in their order, and each is a rule of the load balancer, of which the first that matches
- * counts: https://github.com/kubernetes-sigs/aws-load-balancer-controller at v3.5.0
- * (pkg/ingress/model_build_listener_rules.go, sortIngressPaths). An Ingress of its own would have to be of the same group, and
- * come before all others in it.
+ * Previews are extra paths in the user's Ingress. Paths of the same type and length keep their order, and the load
+ * balancer uses the first rule that matches: https://github.com/kubernetes-sigs/aws-load-balancer-controller at v3.5.0
+ * (pkg/ingress/model_build_listener_rules.go, sortIngressPaths). A separate Ingress would have to be in the same
+ * IngressGroup, and be ordered before all others in it.
  */
 const previewRules: PreviewRules = {
-  open: (object, service, to, cohort) => {
-    const found = placesIn(object, service, cohort);
-    if (!found.ok) return found;
-    const headers = headersFor(cohort);
-    const names = [...new Set(found.value.map(({ use }) => use.service))];
-    const nameOf = ({ use }: Found, half: number): string =>
-      `${baseOf(service)}-${names.indexOf(use.service) * headers.length + half}`;
-    const annotations = found.value.flatMap((one) =>
-      headers.flatMap((header, half) => annotationsFor(object, one, nameOf(one, half), to, header)),
+  open: (object, service, targetService, cohort) => {
+    const stablePaths = listPathsForPreview(object, service, cohort);
+    if (!stablePaths.ok) return stablePaths;
+    const headers = buildCohortHeaderConditions(cohort);
+    const names = [...new Set(stablePaths.value.map(({ use }) => use.service))];
+    const buildPreviewActionName = ({ use }: StablePath, conditionIndex: number): string =>
+      `${buildPreviewActionBaseName(service)}-${names.indexOf(use.service) * headers.length + conditionIndex}`;
+    const annotations = stablePaths.value.flatMap((stablePath) =>
+      headers.flatMap((header, conditionIndex) =>
+        buildPreviewAnnotationOperations(
+          object,
+          stablePath,
+          buildPreviewActionName(stablePath, conditionIndex),
+          targetService,
+          header,
+        ),
+      ),
     );
-    // From the last on, so that no index moves before it is used.
-    const paths = [...found.value]
+    // Paths are inserted starting from the last, so that no index moves before it is used.
+    const paths = [...stablePaths.value]
       .reverse()
-      .flatMap((one) =>
-        headers.map((_header, half) => addAt(one.path.at, pathFor(one.path.fields, nameOf(one, half)))),
+      .flatMap((stablePath) =>
+        headers.map((_header, conditionIndex) =>
+          addAt(
+            stablePath.path.at,
+            withActionBackend(stablePath.path.fields, buildPreviewActionName(stablePath, conditionIndex)),
+          ),
+        ),
       );
     return ok([...annotations, ...paths]);
   },
   address: (object, service) => {
-    const use = usesOf(object).find((one) => one.isAction && portOf(object, one.service, service) !== null);
-    return use?.path === undefined ? null : publicAddress(use.path.host, use.path.fields.path);
+    const backend = usesOf(object).find(
+      (candidate) => candidate.isAction && findStablePortInAction(object, candidate.service, service) !== null,
+    );
+    return backend?.path === undefined ? null : publicAddress(backend.path.host, backend.path.fields.path);
   },
   rules: (object, service) => {
     const keys = Object.keys(object.metadata.annotations ?? {});
-    const actions = keys.filter((key) => key.startsWith(ACTIONS) && isPreviewOf(key.slice(ACTIONS.length), service));
+    const actions = keys.filter(
+      (key) => key.startsWith(ACTIONS) && isPreviewActionName(key.slice(ACTIONS.length), service),
+    );
     return [
-      ...pathsRule(object, service),
+      ...readPreviewPathsAsRule(object, service),
       ...actions.map((key): PreviewRule => {
         const name = key.slice(ACTIONS.length);
         const config = fieldsOf(decodedFrom(object, key)?.['forwardConfig']);
         const entry = listOf(config['targetGroups'])
           .map(fieldsOf)
           .find(({ weight }) => weight !== 0);
-        const own = [ACTIONS, CONDITIONS, TRANSFORMS].map((prefix) => `${prefix}${name}`);
-        // Without its conditions the path would take everybody: it can only be closed then.
-        const isBound = keys.includes(`${CONDITIONS}${name}`);
+        const annotationKeys = [ACTIONS, CONDITIONS_PREFIX, TRANSFORMS_PREFIX].map((prefix) => `${prefix}${name}`);
+        // Without its conditions annotation, the preview path would match all requests, so it may then only be pointed
+        // at stable.
+        const hasConditions = keys.includes(`${CONDITIONS_PREFIX}${name}`);
         return {
-          service: isBound ? (textOf(entry?.['serviceName']) ?? '') : '',
+          service: hasConditions ? (textOf(entry?.['serviceName']) ?? '') : '',
           identity: [],
-          point: (to) =>
-            isBound || to === service ? [addAt(annotationPath(key), actionTo(to, entry?.['servicePort']))] : [],
-          remove: own.filter((one) => keys.includes(one)).map((one) => removeAt(annotationPath(one))),
+          point: (targetService) =>
+            hasConditions || targetService === service
+              ? [addAt(annotationPath(key), buildForwardActionJson(targetService, entry?.['servicePort']))]
+              : [],
+          remove: annotationKeys
+            .filter((annotationKey) => keys.includes(annotationKey))
+            .map((annotationKey) => removeAt(annotationPath(annotationKey))),
         };
       }),
     ];
   },
   fields: (object, service) => {
-    const names = actionNames(object).filter((name) => portOf(object, name, service) !== null);
+    const names = actionNames(object).filter((name) => findStablePortInAction(object, name, service) !== null);
     return [
       'spec.rules[].http.paths[]',
-      ...names.map((_name, index) => `metadata.annotations[${ACTIONS}${baseOf(service)}-${index}]`),
+      ...names.map((_name, index) => `metadata.annotations[${ACTIONS}${buildPreviewActionBaseName(service)}-${index}]`),
     ];
   },
 };
 
-/** A path that leads to stable without an action: there is no place for a weight, and `check` refuses it. */
-const pathRule = ({ text, signature, service }: Use, index: number): Rule => ({
+/**
+ * Represents a path that routes directly to stable, without an action annotation. Such a path cannot hold a weight, so
+ * the pre-flight check rejects it.
+ */
+const toDirectBackendRule = ({ text, signature, service }: Use, index: number): Rule => ({
   index,
   text,
   signature,
@@ -246,69 +302,79 @@ const pathRule = ({ text, signature, service }: Use, index: number): Rule => ({
   form: null,
 });
 
-const rules = (object: KubeObject, sides: Sides): Result<readonly Rule[], string> => {
-  const found: Rule[] = [];
-  const uses = usesOf(object);
+const parseAlbIngressRules = (object: KubeObject, serviceNames: Sides): Result<readonly Rule[], string> => {
+  const actionRules: Rule[] = [];
+  const backends = usesOf(object);
   for (const name of actionNames(object)) {
-    const rule = actionRule(object, name, found.length, sides);
+    const rule = actionRule(object, name, actionRules.length, serviceNames);
     if (!rule.ok) return rule;
-    if (rule.value !== null) found.push(rule.value);
+    if (rule.value !== null) actionRules.push(rule.value);
   }
-  const inNamespace = (object.metadata.namespace ?? sides.namespace) === sides.namespace;
-  const direct = uses.filter(({ isAction, service }) => !isAction && inNamespace && service === sides.service);
-  return ok([...found, ...direct.map((use, index) => pathRule(use, found.length + index))]);
+  const inNamespace = (object.metadata.namespace ?? serviceNames.namespace) === serviceNames.namespace;
+  const directBackends = backends.filter(
+    ({ isAction, service }) => !isAction && inNamespace && service === serviceNames.service,
+  );
+  return ok([
+    ...actionRules,
+    ...directBackends.map((backend, index) => toDirectBackendRule(backend, actionRules.length + index)),
+  ]);
 };
 
-const isOf = (object: KubeObject): boolean =>
+const isAlbIngress = (object: KubeObject): boolean =>
   hasClass(object, 'alb') || Object.keys(object.metadata.annotations ?? {}).some((key) => key.startsWith(ACTIONS));
 
-/** The text as it was, if the annotation is what it was but for the canary's entries and the weights. */
-const close: NonNullable<Dialect['close']> = (rule, record, object) => {
-  const now = formOf(rule.form);
-  const before = formOf(record.form);
-  if (now === null || before?.key !== now.key) return null;
+/** Restores the action annotation's exact original text, if it differs only in the canary backends and the weights. */
+const restoreActionAnnotation: NonNullable<Dialect['close']> = (rule, record, object) => {
+  const currentAnnotation = formOf(rule.form);
+  const originalAnnotation = formOf(record.form);
+  if (currentAnnotation === null || originalAnnotation?.key !== currentAnnotation.key) return null;
   const stables = rule.backends.filter(({ role }) => role === 'stable');
   const weights = rule.backends.flatMap((backend) => {
-    const known =
+    const originalWeight =
       backend.role === 'stable'
         ? record.stable[stables.indexOf(backend)]
         : record.foreign.find(({ key }) => key === backend.key);
-    return known === undefined ? [] : weightBack(backend, known);
+    return originalWeight === undefined ? [] : weightBack(backend, originalWeight);
   });
   const canaries = rule.backends.filter(({ role }) => role === 'canary');
   const changes = [...weights, ...[...canaries].reverse().map(({ at }) => removeAt(at))];
-  return textBack(object, { key: now.key, root: pointerOf(now.key), before: before.text }, changes);
+  return textBack(
+    object,
+    { key: currentAnnotation.key, root: pointerOf(currentAnnotation.key), before: originalAnnotation.text },
+    changes,
+  );
 };
 
-/** Each action is the text of an annotation of its own. */
-const encode = (
-  { object, rules: all }: Route,
+/** Writes the operations for each ALB action back into the text of that action's own annotation. */
+const encodeActionOperations = (
+  { object, rules: actionRules }: Route,
   operations: readonly Operation[],
-  exact: boolean,
+  shouldTestOldText: boolean,
 ): readonly Operation[] => {
-  const outside = operations.filter(({ path }) => !path.startsWith(`${DECODED}/`));
-  const written = all.flatMap(({ form }) => {
+  const objectOperations = operations.filter(({ path }) => !path.startsWith(`${DECODED}/`));
+  const annotationOperations = actionRules.flatMap(({ form }) => {
     const key = formOf(form)?.key;
     if (key === undefined) return [];
-    const at = `${pointerOf(key)}/`;
-    const own = operations
-      .filter(({ path }) => path.startsWith(at))
-      .map((operation) => ({ ...operation, path: `${DECODED}/${operation.path.slice(at.length)}` }));
-    return encodeAnnotation(object, key, own, exact);
+    const actionPointer = `${pointerOf(key)}/`;
+    const actionOperations = operations
+      .filter(({ path }) => path.startsWith(actionPointer))
+      .map((operation) => ({ ...operation, path: `${DECODED}/${operation.path.slice(actionPointer.length)}` }));
+    return encodeAnnotation(object, key, actionOperations, shouldTestOldText);
   });
-  return [...outside, ...written];
+  return [...objectOperations, ...annotationOperations];
 };
 
-/** `service`: stable's, as it is seen; null: it was not read. */
-const dialectWith = (service: KubeObject | null): Dialect => ({
+/** Creates the route adapter for ALB Ingresses. `service` is stable's Service, or null if it was not read. */
+const createAlbRouteAdapter = (service: KubeObject | null): Dialect => ({
   kind: ingressKind('alb'),
-  // Weights: 0 to 999. A tenth of a percent would need a total of 1000.
+  // ALB weights range from 0 to 999, so only whole percentages are possible. Tenths of a percent would need a total of
+  // 1000.
   // https://docs.aws.amazon.com/elasticloadbalancing/latest/application/rule-action-types.html#forward-actions
   limits: { relative: { largest: 999, parts: 100 }, maxBackends: 5 },
   zeroWeightEntry: true,
   noneIfAbsent: true,
-  rules,
-  isOf,
+  rules: parseAlbIngressRules,
+  isOf: isAlbIngress,
   insert: (_rule, stable, { canary }, { canaryService }) => {
     const name = spellingOf(stable.fields, 'serviceName');
     if (name === null) return [];
@@ -316,14 +382,14 @@ const dialectWith = (service: KubeObject | null): Dialect => ({
     return [addAfter(stable, copyOf(stable.fields, { [name]: canaryService, [weight]: canary }))];
   },
   remove: removeEntry,
-  close,
+  close: restoreActionAnnotation,
   rename: ({ at, fields }, { service }) => {
     const name = spellingOf(fields, 'serviceName');
     return service === null || name === null ? [] : [addAt(`${at}/${name}`, service)];
   },
-  define: (route, sides) => carry(route, service, sides),
+  define: (route, serviceNames) => carry(route, service, serviceNames),
   undefine: removeCarried,
-  encode,
+  encode: encodeActionOperations,
   check: checkActions,
   fields: ({ form }: Rule) => {
     const key = formOf(form)?.key;
@@ -331,69 +397,75 @@ const dialectWith = (service: KubeObject | null): Dialect => ({
   },
 });
 
-const serviceIn = (cache: ObjectCache, { namespace, service }: Target): KubeObject | null =>
+const findStableService = (cache: ObjectCache, { namespace, service }: Target): KubeObject | null =>
   service === null ? null : objectIn(cache, objectRef(SERVICE, namespace, service));
 
-/** Before the first write: what the controller reads from the Service as well. */
-const checkService = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const service = serviceIn(cache, target);
+/**
+ * Before the first write, checks the settings that the AWS Load Balancer Controller also reads from stable's Service.
+ */
+const checkIngressAgainstService = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const service = findStableService(cache, target);
   if (service === null) return [];
-  const started = existingRoutes(cache, target).filter((route) => !isClaimed(route, target));
+  const unclaimedRoutes = existingRoutes(cache, target).filter((route) => !isClaimed(route, target));
   return [
-    ...started.flatMap((route) => targetTypeFindings(route, service)),
-    ...started.flatMap(({ ref, object }) => {
-      const read = dialectWith(service).rules(object, target);
-      return read.ok ? portFindings({ ref, rules: read.value }, service) : [];
+    ...unclaimedRoutes.flatMap((route) => targetTypeFindings(route, service)),
+    ...unclaimedRoutes.flatMap(({ ref, object }) => {
+      const parsedRules = createAlbRouteAdapter(service).rules(object, target);
+      return parsedRules.ok ? portFindings({ ref, rules: parsedRules.value }, service) : [];
     }),
-    ...started.flatMap((route) => singleGroupFindings(route, service, target)),
+    ...unclaimedRoutes.flatMap((route) => singleGroupFindings(route, service, target)),
   ];
 };
 
-const routerWith = (service: KubeObject | null): TrafficRouter =>
+const createAlbWeightedRouter = (service: KubeObject | null): TrafficRouter =>
   weightedRouter({
     name: 'alb',
     title: 'AWS Load Balancer Controller: Ingress with an action annotation',
-    dialects: [dialectWith(service)],
-    // An Ingress has no status of its rules, and the controller's Events name no generation.
+    dialects: [createAlbRouteAdapter(service)],
+    // An Ingress has no status for its rules, and the controller's Events do not name a generation.
     rung: 'V0',
-    // The controller calls AWS, which then programs every node of the load balancer; users report up to minutes.
+    // The controller calls AWS, which then programs every node of the load balancer. Users report delays of up to
+    // several minutes.
     // https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/3588
     settleMs: 120_000,
     reads: ({ namespace, service: name }) => (name === null ? [] : [objectRef(SERVICE, namespace, name)]),
-    checkRelated: checkService,
+    checkRelated: checkIngressAgainstService,
     writes: [
       'the JSON of the annotations `alb.ingress.kubernetes.io/actions.<name>` that forward to the Service',
       'during the rollout, the `auth-…` and `target-control-port.…` annotations that apply only to the stable Service',
     ],
   });
 
-const router: TrafficRouter = {
-  ...routerWith(null),
+const albWeightedRouter: TrafficRouter = {
+  ...createAlbWeightedRouter(null),
   plan: (cache, target, ...rest) => {
-    const service = serviceIn(cache, target);
-    // Somebody may have given the Service a login since the check.
-    const losing = existingRoutes(cache, target).find(
+    const service = findStableService(cache, target);
+    // Authentication annotations may have been added to the Service since the pre-flight check.
+    const routeLosingAuth = existingRoutes(cache, target).find(
       ({ object }) => service !== null && losingAuth(object, service, target).length > 0,
     );
-    if (losing !== undefined)
+    if (routeLosingAuth !== undefined)
       return problem(
-        `${refText(losing.ref)}: a second target group would change the authentication configured on Service ${target.service}`,
+        `${refText(routeLosingAuth.ref)}: a second target group would change the authentication configured on Service ${target.service}`,
       );
-    return routerWith(service).plan(cache, target, ...rest);
+    return createAlbWeightedRouter(service).plan(cache, target, ...rest);
   },
   fields: (cache, target) => {
-    const service = serviceIn(cache, target);
-    const all = routerWith(service).fields(cache, target);
-    const carried = target.routes.flatMap((ref) => {
+    const service = findStableService(cache, target);
+    const weightFields = createAlbWeightedRouter(service).fields(cache, target);
+    const fieldsByRoute = target.routes.flatMap((ref) => {
       const object = objectIn(cache, ref);
       const keys = object === null ? [] : Object.keys(carriedBy(object, service, target));
       return [
-        [refKey(ref), [...(all[refKey(ref)] ?? []), ...keys.map((key) => `metadata.annotations[${key}]`)]] as const,
+        [
+          refKey(ref),
+          [...(weightFields[refKey(ref)] ?? []), ...keys.map((key) => `metadata.annotations[${key}]`)],
+        ] as const,
       ];
     });
-    return { ...all, ...Object.fromEntries(carried) };
+    return { ...weightFields, ...Object.fromEntries(fieldsByRoute) };
   },
 };
 
-/** The AWS Load Balancer Controller's Ingress: weights in the JSON of an action's annotation. */
-export const alb: TrafficRouter = withPreviewRules(router, previewRules);
+/** The router for the AWS Load Balancer Controller. It sets weights in the JSON of an Ingress's action annotations. */
+export const alb: TrafficRouter = withPreviewRules(albWeightedRouter, previewRules);

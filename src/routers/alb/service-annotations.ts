@@ -8,15 +8,15 @@ import { ofRole } from '../base/weighted/rules.ts';
 import { ACTIONS, actionRule, memberOf, PREFIX, type Use, usesOf } from './actions.ts';
 
 /**
- * Annotations that the Ingress needs while it has the canary target group, because the controller reads them from the
- * stable Service only for a single target group, or by stable's name. They are written in the same patch as the
- * backend. https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445 (3.5), pkg/ingress
+ * The Ingress needs some extra annotations while it has the canary target group. The controller reads them from the
+ * stable Service only for a single target group, or looks them up by stable's name. They are written in the same patch
+ * as the canary backend. https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445 (3.5), pkg/ingress
  */
 export type Annotations = Readonly<Record<string, string>>;
 
 export const annotationsOf = ({ metadata }: KubeObject): Annotations => metadata.annotations ?? {};
 
-/** Annotations of the login, with what the controller takes where one is absent (auth_config_builder.go). */
+/** The ALB authentication annotations, each with the controller's default value (auth_config_builder.go). */
 const AUTH_DEFAULTS: Annotations = {
   'auth-type': 'none',
   'auth-idp-cognito': '',
@@ -27,100 +27,149 @@ const AUTH_DEFAULTS: Annotations = {
   'auth-session-timeout': '604800',
 };
 
-/** The effective authentication settings; null if none. The first source with an annotation wins. */
+/**
+ * Returns the effective ALB authentication settings, or null if authentication is off. The first source that has an
+ * annotation wins.
+ */
 export const authConfigOf = (...sources: readonly Annotations[]): string | null => {
   const values = Object.entries(AUTH_DEFAULTS).map(
-    ([name, absent]) => sources.map((one) => one[`${PREFIX}${name}`]).find((value) => value !== undefined) ?? absent,
+    ([name, defaultValue]) =>
+      sources.map((annotations) => annotations[`${PREFIX}${name}`]).find((value) => value !== undefined) ??
+      defaultValue,
   );
   return values[0] === AUTH_DEFAULTS['auth-type'] ? null : canonical(values);
 };
 
-/** The old way from HTTP to HTTPS: on a listener with logins, the controller leaves such a rule out (rule_optimizer.go). */
-const isToHttps = (object: KubeObject, name: string): boolean => {
+/**
+ * Detects the legacy HTTP-to-HTTPS redirect action. On a listener with authentication, the controller omits such a rule
+ * (rule_optimizer.go).
+ */
+const isHttpsRedirectAction = (object: KubeObject, name: string): boolean => {
   const action = decodedFrom(object, `${ACTIONS}${name}`) ?? {};
   const config = fieldsOf(memberOf(action, 'redirectConfig'));
-  const changes = ['host', 'path', 'query'].some((member) => memberOf(config, member) !== undefined);
-  return memberOf(action, 'type') === 'redirect' && memberOf(config, 'protocol') === 'HTTPS' && !changes;
+  const changesUrl = ['host', 'path', 'query'].some((member) => memberOf(config, member) !== undefined);
+  return memberOf(action, 'type') === 'redirect' && memberOf(config, 'protocol') === 'HTTPS' && !changesUrl;
 };
 
-/** Whether annotations on the Ingress that say what stable's Service says change no login of this path. */
-const keepsAuth = (object: KubeObject, { isAction, service }: Use, sides: Sides): boolean => {
-  if (!isAction) return service === sides.service;
-  if (isToHttps(object, service)) return true;
-  const rule = actionRule(object, service, 0, sides);
+/**
+ * Returns true if copying the stable Service's auth annotations to the Ingress would not change this path's
+ * authentication.
+ */
+const isPathAuthUnaffected = (object: KubeObject, { isAction, service }: Use, serviceNames: Sides): boolean => {
+  if (!isAction) return service === serviceNames.service;
+  if (isHttpsRedirectAction(object, service)) return true;
+  const rule = actionRule(object, service, 0, serviceNames);
   if (!rule.ok || rule.value === null) return false;
   return ofRole(rule.value, 'stable').length === 1 && ofRole(rule.value, 'foreign').length === 0;
 };
 
 /**
- * The Service's annotations of the login that the Ingress lacks. null: it cannot have them, for it has others, or paths that
- * would get the login by it.
+ * Returns the Service's auth annotations that the Ingress lacks. Returns null if they cannot be copied, because the
+ * Ingress has different values or they would change the authentication of other paths.
  */
-export const carriedAuth = (ingress: KubeObject, service: KubeObject, sides: Sides): Annotations | null => {
-  const [own, above] = [annotationsOf(ingress), annotationsOf(service)];
-  if (authConfigOf(above, own) === authConfigOf(own)) return {};
-  const lacking = Object.keys(AUTH_DEFAULTS)
+export const carriedAuth = (ingress: KubeObject, service: KubeObject, serviceNames: Sides): Annotations | null => {
+  const [ingressAnnotations, serviceAnnotations] = [annotationsOf(ingress), annotationsOf(service)];
+  if (authConfigOf(serviceAnnotations, ingressAnnotations) === authConfigOf(ingressAnnotations)) return {};
+  const missingAnnotations = Object.keys(AUTH_DEFAULTS)
     .map((name) => `${PREFIX}${name}`)
     .flatMap((key) => {
-      const value = above[key];
-      return value === undefined || value === own[key] ? [] : [[key, value] as const];
+      const value = serviceAnnotations[key];
+      return value === undefined || value === ingressAnnotations[key] ? [] : [[key, value] as const];
     });
-  const isFree = lacking.every(([key]) => own[key] === undefined);
-  return isFree && usesOf(ingress).every((use) => keepsAuth(ingress, use, sides)) ? Object.fromEntries(lacking) : null;
+  const hasNoConflict = missingAnnotations.every(([key]) => ingressAnnotations[key] === undefined);
+  return hasNoConflict && usesOf(ingress).every((backend) => isPathAuthUnaffected(ingress, backend, serviceNames))
+    ? Object.fromEntries(missingAnnotations)
+    : null;
 };
 
 /**
- * The target control port of a sidecar agent is keyed by the Service's name (model_build_target_group.go,
- * buildTargetGroupTargetControlPort).
+ * Copies the target control port annotations for the canary, because a sidecar agent's port is keyed by the Service's
+ * name (model_build_target_group.go, buildTargetGroupTargetControlPort).
  */
-const carriedPorts = (ingress: KubeObject, service: KubeObject, { canaryService }: Sides): Annotations => {
-  const [start, copy] = [service.metadata.name, canaryService].map((name) => `${PREFIX}target-control-port.${name}.`);
-  const all = { ...annotationsOf(ingress), ...annotationsOf(service) };
+const buildControlPortAnnotations = (
+  ingress: KubeObject,
+  service: KubeObject,
+  { canaryService }: Sides,
+): Annotations => {
+  const [stablePrefix, canaryPrefix] = [service.metadata.name, canaryService].map(
+    (name) => `${PREFIX}target-control-port.${name}.`,
+  );
+  const mergedAnnotations = { ...annotationsOf(ingress), ...annotationsOf(service) };
   return Object.fromEntries(
-    Object.entries(all).flatMap(([key, value]) => {
-      const name = key.startsWith(`${start}`) ? `${copy}${key.slice(`${start}`.length)}` : null;
-      return name === null || all[name] !== undefined ? [] : [[name, value]];
+    Object.entries(mergedAnnotations).flatMap(([key, value]) => {
+      const name = key.startsWith(`${stablePrefix}`) ? `${canaryPrefix}${key.slice(`${stablePrefix}`.length)}` : null;
+      return name === null || mergedAnnotations[name] !== undefined ? [] : [[name, value]];
     }),
   );
 };
 
-/** On the Ingress, for the end: what it says for the canary's sake. Weights that somebody puts back do not take it away. */
-const CARRIED = `${MARK_PREFIX}carried`;
+/**
+ * An Ingress annotation that records which annotations were copied for the canary, so that cleanup can remove them. It
+ * survives an outside edit that resets the weights.
+ */
+const COPIED_ANNOTATIONS_KEY = `${MARK_PREFIX}carried`;
 
-const rememberedOn = (object: KubeObject): Annotations | null => {
-  const all = decodedFrom(object, CARRIED);
-  if (all === null) return null;
-  const texts = Object.entries(all).flatMap(([key, value]) => {
+const readCopiedAnnotationsRecord = (object: KubeObject): Annotations | null => {
+  const record = decodedFrom(object, COPIED_ANNOTATIONS_KEY);
+  if (record === null) return null;
+  const entries = Object.entries(record).flatMap(([key, value]) => {
     const text = textOf(value);
     return key.startsWith(PREFIX) && text !== null ? [[key, text]] : [];
   });
-  return Object.fromEntries(texts);
+  return Object.fromEntries(entries);
 };
 
-/** The copied annotations that are still unmodified. */
-const stillCarried = (object: KubeObject): Annotations => {
-  const own = annotationsOf(object);
-  return Object.fromEntries(Object.entries(rememberedOn(object) ?? {}).filter(([key, value]) => own[key] === value));
+/** Returns the annotations that were copied to the Ingress and have not been edited since. */
+const listUnmodifiedCopiedAnnotations = (object: KubeObject): Annotations => {
+  const ingressAnnotations = annotationsOf(object);
+  return Object.fromEntries(
+    Object.entries(readCopiedAnnotationsRecord(object) ?? {}).filter(
+      ([key, value]) => ingressAnnotations[key] === value,
+    ),
+  );
 };
 
-/** The annotations that the Ingress has, or will get, for the canary backend. */
-export const carriedBy = (ingress: KubeObject, service: KubeObject | null, sides: Sides): Annotations => ({
-  ...stillCarried(ingress),
-  ...(service === null ? {} : { ...carriedAuth(ingress, service, sides), ...carriedPorts(ingress, service, sides) }),
+/** Returns the annotations that the Ingress has, or will get, for the canary backend. */
+export const carriedBy = (ingress: KubeObject, service: KubeObject | null, serviceNames: Sides): Annotations => ({
+  ...listUnmodifiedCopiedAnnotations(ingress),
+  ...(service === null
+    ? {}
+    : {
+        ...carriedAuth(ingress, service, serviceNames),
+        ...buildControlPortAnnotations(ingress, service, serviceNames),
+      }),
 });
 
-/** For `define`: adds the annotations with the first backend, and re-adds any that were removed. */
-export const carry = ({ object, rules }: Route, service: KubeObject | null, sides: Sides): readonly Operation[] => {
-  const isIn = rules.some((rule) => ofRole(rule, 'canary').length > 0);
-  const all = isIn ? (rememberedOn(object) ?? {}) : carriedBy(object, service, sides);
-  const own = annotationsOf(object);
-  const missing = Object.entries(all).filter(([key]) => own[key] === undefined);
-  if (missing.length === 0) return [];
-  return [...missing, [CARRIED, canonical(all)] as const].map(([key, value]) => addAt(annotationPath(key), value));
+/**
+ * Builds the operations that add the canary's annotations together with its first backend, and that re-add any that
+ * were removed since.
+ */
+export const carry = (
+  { object, rules }: Route,
+  service: KubeObject | null,
+  serviceNames: Sides,
+): readonly Operation[] => {
+  const hasCanaryBackend = rules.some((rule) => ofRole(rule, 'canary').length > 0);
+  const requiredAnnotations = hasCanaryBackend
+    ? (readCopiedAnnotationsRecord(object) ?? {})
+    : carriedBy(object, service, serviceNames);
+  const ingressAnnotations = annotationsOf(object);
+  const missingAnnotations = Object.entries(requiredAnnotations).filter(
+    ([key]) => ingressAnnotations[key] === undefined,
+  );
+  if (missingAnnotations.length === 0) return [];
+  return [...missingAnnotations, [COPIED_ANNOTATIONS_KEY, canonical(requiredAnnotations)] as const].map(
+    ([key, value]) => addAt(annotationPath(key), value),
+  );
 };
 
-/** For `undefine`: annotations that were edited since are left alone. */
+/**
+ * Builds the operations that remove the copied annotations from the Ingress. Annotations that were edited since are
+ * left alone.
+ */
 export const removeCarried = ({ object }: Route): readonly Operation[] => {
-  if (annotationsOf(object)[CARRIED] === undefined) return [];
-  return [...Object.keys(stillCarried(object)), CARRIED].map((key) => removeAt(annotationPath(key)));
+  if (annotationsOf(object)[COPIED_ANNOTATIONS_KEY] === undefined) return [];
+  return [...Object.keys(listUnmodifiedCopiedAnnotations(object)), COPIED_ANNOTATIONS_KEY].map((key) =>
+    removeAt(annotationPath(key)),
+  );
 };

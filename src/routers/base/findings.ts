@@ -1,4 +1,4 @@
-// Findings that all routers share.
+// Builds the pre-flight findings that all routers share.
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { type Finding, finding } from '../../findings/finding.ts';
 import { guardOf, MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
@@ -8,44 +8,44 @@ import type { Target } from '../../rollout/model/plan.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
 import { someOf } from '../../util/nearest.ts';
 
-interface Found {
+interface RouteObject {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
 }
 
-/** A finding whose message begins with the route's name; `text` goes on from there. */
+/** Creates a finding whose message is the route's name followed by `text`. */
 export const routeFinding = (
   rule: RuleId,
-  { ref }: Pick<Found, 'ref'>,
+  { ref }: Pick<RouteObject, 'ref'>,
   text: string,
   advice: string | null = null,
-  more: Parameters<typeof finding>[4] = {},
-): Finding => finding(rule, refText(ref), `${refText(ref)}${text}`, advice, more);
+  options: Parameters<typeof finding>[4] = {},
+): Finding => finding(rule, refText(ref), `${refText(ref)}${text}`, advice, options);
 
-/** `backends`: where it leads instead. */
+/** Reports a route that has no backend for stable's Service. `backends` names the backends that it has instead. */
 export const leadsElsewhere = (
-  route: Pick<Found, 'ref'>,
+  route: Pick<RouteObject, 'ref'>,
   service: string | null,
   backends: readonly string[],
 ): Finding => {
   const names = [...new Set(backends)]
     .filter((name) => name !== '')
     .map((name) => (name === service ? `another ${name}` : name));
-  const key = /^(?:HTTP|GRPC)Route$/.test(route.ref.kind) ? 'the `backendRefs`' : 'the backends';
-  const fields = key === 'the backends' ? 'kind and namespace' : '`kind`, `group` and `namespace`';
-  const ifRight = backends.some((name) => name === service)
+  const backendsLabel = /^(?:HTTP|GRPC)Route$/.test(route.ref.kind) ? 'the `backendRefs`' : 'the backends';
+  const fields = backendsLabel === 'the backends' ? 'kind and namespace' : '`kind`, `group` and `namespace`';
+  const advice = backends.some((name) => name === service)
     ? `check the ${fields} of its backend ${service}, which only shares the Service's name`
-    : `add Service ${service} to ${key} of a rule`;
+    : `add Service ${service} to ${backendsLabel} of a rule`;
   return routeFinding(
     'route-no-stable-backend',
     route,
     ` has no rule that routes to Service ${service}. It ${names.length === 0 ? 'has no backends' : `routes to ${someOf(names)}`}`,
-    `If this is the right route, ${ifRight}. Otherwise omit \`route\` to auto-detect it.`,
+    `If this is the right route, ${advice}. Otherwise omit \`route\` to auto-detect it.`,
   );
 };
 
-/** For a route that works on connections instead of requests. */
-export const splitsConnections = (route: Pick<Found, 'ref'>): Finding =>
+/** Reports a route that splits connections instead of requests. */
+export const splitsConnections = (route: Pick<RouteObject, 'ref'>): Finding =>
   routeFinding(
     'route-splits-connections',
     route,
@@ -53,8 +53,11 @@ export const splitsConnections = (route: Pick<Found, 'ref'>): Finding =>
     'Set `drain` to the longest connection lifetime. Canary pods are kept for that long.',
   );
 
-/** The controller that manages the route, from annotations and owner references. */
-const ownerOf = ({ object }: Pick<Found, 'object'>): string | null => {
+/**
+ * Describes the controller that manages the route, according to its annotations and owner references. Returns null if
+ * there is none.
+ */
+const describeRouteOwner = ({ object }: Pick<RouteObject, 'object'>): string | null => {
   if (object.metadata.annotations?.['argo-rollouts.argoproj.io/managed-by-rollouts'] !== undefined)
     return 'Argo Rollouts (annotation managed-by-rollouts)';
   const owner = object.metadata.ownerReferences?.find(
@@ -64,25 +67,28 @@ const ownerOf = ({ object }: Pick<Found, 'object'>): string | null => {
   return owner === undefined ? null : `its owner, ${owner.kind} ${owner.name}`;
 };
 
-const tokenKeysOf = ({ object }: Pick<Found, 'object'>): readonly string[] =>
+const listFencingTokenKeys = ({ object }: Pick<RouteObject, 'object'>): readonly string[] =>
   Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(MARK_PREFIX));
 
-const ownKeys = (target: Target): readonly string[] => {
+const listRolloutTokenKeys = (target: Target): readonly string[] => {
   const { holder, wayBack } = guardOf(target.namespace, target.deployment, '', '');
   return [holder.key, wayBack.key];
 };
 
-/** Whether this rollout has claimed the route: entries of the canary are its own then. */
-export const isClaimed = (route: Pick<Found, 'object'>, target: Target): boolean =>
-  tokenKeysOf(route).some((key) => ownKeys(target).includes(key));
+/**
+ * Returns true if the route carries this rollout's fencing token, which means that its canary backends belong to this
+ * rollout.
+ */
+export const isClaimed = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
+  listFencingTokenKeys(route).some((key) => listRolloutTokenKeys(target).includes(key));
 
-/** Whether another rollout of this action has claimed it. */
-export const isShared = (route: Pick<Found, 'object'>, target: Target): boolean =>
-  tokenKeysOf(route).some((key) => !ownKeys(target).includes(key));
+/** Returns true if the route carries the fencing token of another Deployment's rollout. */
+export const isShared = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
+  listFencingTokenKeys(route).some((key) => !listRolloutTokenKeys(target).includes(key));
 
-/** Checks that apply to every route: managed by another controller, or being deleted. */
-export const objectFindings = (route: Found): readonly Finding[] => {
-  const owner = ownerOf(route);
+/** Reports a route that is managed by another controller or is being deleted. */
+export const objectFindings = (route: RouteObject): readonly Finding[] => {
+  const owner = describeRouteOwner(route);
   return [
     ...(owner === null ? [] : [routeFinding('route-owned-by-controller', route, ` is managed by ${owner}`)]),
     ...(route.object.metadata.deletionTimestamp === undefined
@@ -91,20 +97,23 @@ export const objectFindings = (route: Found): readonly Finding[] => {
   ];
 };
 
-/** `what` chooses a pod for each user, and the weights choose the Service before that. */
-export const stickyFinding = (route: { readonly ref: ObjectRef }, what: string): Finding =>
+/**
+ * Reports session affinity that pins users to a pod but not to a version, because the weights choose the Service first.
+ * `setting` names the affinity setting.
+ */
+export const stickyFinding = (route: { readonly ref: ObjectRef }, setting: string): Finding =>
   routeFinding(
     'route-pod-affinity',
     route,
-    `: ${what} pins a user to a pod but not to a version. While traffic is split, each request can go to either version`,
+    `: ${setting} pins a user to a pod but not to a version. While traffic is split, each request can go to either version`,
     'Keep session state where both versions can read it.',
   );
 
-/** `why` is a clause about the route. */
-export const cannotPreview = (ref: ObjectRef, why: string, cohort: Cohort): Finding =>
+/** Reports a route that cannot send preview requests to the canary. `reason` is a clause about the route. */
+export const cannotPreview = (ref: ObjectRef, reason: string, cohort: Cohort): Finding =>
   finding(
     'preview-route-unsupported',
     refText(ref),
-    `${refText(ref)} cannot route requests with ${cohortText(cohort)} to the canary: ${why}`,
+    `${refText(ref)} cannot route requests with ${cohortText(cohort)} to the canary: ${reason}`,
     'Use another header or cookie, or remove `preview` or `match`.',
   );

@@ -10,13 +10,13 @@ import type { ServiceHost } from '../../kube/objects/service-host.ts';
 import type { RouteKind, UnsplitKind } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 
-/** A kind without weights, with how it names the Services that it leads to. */
+/** A kind that cannot split traffic, with a function that detects whether one of its objects routes to a Service. */
 export interface Unsplit {
   readonly kind: UnsplitKind;
   readonly leads: (object: KubeObject, service: ServiceHost) => boolean;
 }
 
-/** `aliases`: the words for it in `route`. */
+/** Creates a route kind. `aliases` are the names that users may write for it in the `route` input. */
 export const routeKind = (
   apiVersion: string,
   kind: string,
@@ -24,7 +24,7 @@ export const routeKind = (
   aliases: readonly string[] = [kind.toLowerCase(), plural],
 ): RouteKind => ({ apiVersion, kind, plural, aliases, versions: apiVersion.split('/').slice(1) });
 
-/** The routes of the target that exist. */
+/** Lists the rollout's routes that exist in the cache, each with its object. */
 export const existingRoutes = (
   cache: ObjectCache,
   { routes }: Pick<Target, 'routes'>,
@@ -37,7 +37,7 @@ export const existingRoutes = (
 export const isOfKind = (object: KubeObject, kind: UnsplitKind): boolean =>
   object.kind === kind.kind && groupOf(object) === groupOf(kind);
 
-/** The object as a target names it, in the version that it was read in. */
+/** Builds a reference to a route object, in the API version in which it was read. */
 export const refIn = (object: KubeObject, { kind, plural }: RouteKind, namespace: string): ObjectRef => ({
   apiVersion: object.apiVersion,
   kind,
@@ -46,12 +46,12 @@ export const refIn = (object: KubeObject, { kind, plural }: RouteKind, namespace
   name: object.metadata.name,
 });
 
-/** Get and patch on each kind, and list to find the routes. */
+/** Returns the RBAC permissions for route kinds: get and patch to set weights, and list to auto-detect routes. */
 export const kindPermissions = (kinds: readonly RouteKind[]): readonly Permission[] =>
   kinds.flatMap((type) => {
-    const at = { group: groupOf(type), resource: type.plural };
+    const resource = { group: groupOf(type), resource: type.plural };
     return [
-      { ...at, verbs: ['get', 'patch'], why: 'set traffic weights' },
-      { ...at, verbs: ['list'], why: 'auto-detect the route when `route` is not set' },
+      { ...resource, verbs: ['get', 'patch'], why: 'set traffic weights' },
+      { ...resource, verbs: ['list'], why: 'auto-detect the route when `route` is not set' },
     ];
   });

@@ -1,19 +1,25 @@
 import type { Verification } from '../../rollout/model/traffic.ts';
 import { type Fields, textOf } from '../../util/shape.ts';
 
-const QUOTED_LIMIT = 200;
+const MAX_QUOTED_LENGTH = 200;
 
-/** Controllers quote what others wrote, so that what they say is cut. */
-export const shortened = (text: string, limit: number = QUOTED_LIMIT): string =>
+/** Truncates text from the cluster. A controller's messages can quote user input of any length. */
+export const shortened = (text: string, limit: number = MAX_QUOTED_LENGTH): string =>
   text.length > limit ? `${text.slice(0, limit - 1)}…` : text;
 
-/** `NoMatchingListener: no listener matches`: what a controller says in a condition, or in a status without any. */
+/**
+ * Formats the reason and message of a controller's condition or status, such as `NoMatchingListener: no listener
+ * matches`.
+ */
 export const complaint = ({ reason, message }: Fields): string =>
   shortened([textOf(reason), textOf(message)].filter((part) => part).join(': '));
 
-/** A pending route takes precedence over routes that are already confirmed. */
-export const leastSure = (verdicts: readonly Verification[]): Verification | undefined =>
-  verdicts.find(({ kind }) => kind === 'refused') ??
-  verdicts.find((verdict) => verdict.kind === 'pending' && verdict.taken !== true) ??
-  verdicts.find(({ kind }) => kind === 'pending') ??
-  verdicts[0];
+/**
+ * Selects the least certain of several routes' verifications. A rejected route comes first, then a pending one, and
+ * then a confirmed one.
+ */
+export const leastSure = (verifications: readonly Verification[]): Verification | undefined =>
+  verifications.find(({ kind }) => kind === 'refused') ??
+  verifications.find((verification) => verification.kind === 'pending' && verification.taken !== true) ??
+  verifications.find(({ kind }) => kind === 'pending') ??
+  verifications[0];

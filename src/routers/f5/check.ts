@@ -1,4 +1,5 @@
-// Checks an F5 route, including what NGINX does differently, for stable too, once an `action` is rewritten as `splits`.
+// Checks F5 VirtualServer routes. Many checks cover the ways in which NGINX behaves differently, for stable too, once
+// an `action` is rewritten as `splits`.
 import type { Finding } from '../../findings/finding.ts';
 import { refText } from '../../kube/objects/objects.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
@@ -11,21 +12,24 @@ import { hasStable, ofRole } from '../base/weighted/rules.ts';
 import { canaryCookie, canaryUpstream, upstreamsOf, usedUpstreams } from './upstreams.ts';
 
 /**
- * A route whose one action the rollout writes as splits. The controller gives NGINX two locations for it then: that of the
- * path has nothing but a jump to that of the split, with all settings. With `matches` or splits a route is written so already.
- * Tried with NGINX 1.22. https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5): internal/configs/virtualserver.go
- * (generateDefaultSplitsConfig), version2/nginx.virtualserver.tmpl (InternalRedirectLocations)
+ * A route whose single `action` the rollout rewrites as `splits`. The controller then generates two NGINX locations:
+ * the path's location only jumps to the split's location, which has all settings. A route with `matches` or `splits` is
+ * already generated that way.
+ *
+ * Tested with NGINX 1.22. https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
+ * internal/configs/virtualserver.go (generateDefaultSplitsConfig), version2/nginx.virtualserver.tmpl
+ * (InternalRedirectLocations)
  */
-interface Opened {
+interface ConvertedRule {
   readonly rule: Rule;
   readonly path: string;
   readonly fields: Fields;
-  /** Stable's. */
+  /** The upstream that routes to stable. */
   readonly upstream: Fields;
 }
 
-const openedRules = (route: Route, ours: readonly Rule[]): readonly Opened[] =>
-  ours.flatMap((rule) =>
+const listRulesConvertedToSplits = (route: Route, stableRules: readonly Rule[]): readonly ConvertedRule[] =>
+  stableRules.flatMap((rule) =>
     ofRole(rule, 'stable').flatMap(({ fields, pair }) => {
       const path = textOf(fields['path']);
       if (path === null || fields['splits'] !== undefined || listOf(fields['matches']).length > 0) return [];
@@ -34,56 +38,64 @@ const openedRules = (route: Route, ours: readonly Rule[]): readonly Opened[] =>
     }),
   );
 
-const rewritePathOf = (action: unknown): string | null => textOf(fieldsOf(fieldsOf(action)['proxy'])['rewritePath']);
+const getActionRewritePath = (action: unknown): string | null =>
+  textOf(fieldsOf(fieldsOf(action)['proxy'])['rewritePath']);
 
-/** Characters that a path may have, and that mean something else in a regular expression. */
-const NOT_LITERAL = /[$()*+?[\]^|]/;
+/** Matches characters that are valid in a path but have a special meaning in a regular expression. */
+const REGEX_METACHARACTERS = /[$()*+?[\]^|]/;
 
-type Outcome = 'followed' | 'fails' | 'partly' | 'encoded' | 'alike';
+type RewriteOutcome = 'followed' | 'fails' | 'partly' | 'encoded' | 'alike';
 
 /**
- * What becomes of a path whose action rewrites it, when the action is written as splits. The action itself is left to
- * `proxy_pass`, which takes the place of the path and keeps the rest. In splits the path as it was sent is rewritten by a
- * regular expression, and encoded once more; where that does not match, NGINX goes round until it answers 500. It is made of
- * the route's path: with the modifier of an exact or `^~` one, and with `^` before a regular expression. `grpc_pass` rewrites
- * nothing. Tried with NGINX 1.22. https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
+ * Predicts how a `rewritePath` behaves once its action is rewritten as `splits`.
+ *
+ * A plain action uses `proxy_pass`, which replaces the route's path and keeps the rest. `grpc_pass` does not rewrite at
+ * all. With splits, a regex rewrites the raw request path, which is then encoded again. If the regex does not match,
+ * NGINX loops until it returns 500. The regex is built from the route's path, including an `=` or `^~` modifier, and a
+ * regex path gets a leading `^`.
+ *
+ * Tested with NGINX 1.22. https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
  * internal/configs/virtualserver.go (generateRewrites, generateProxyPassRewrite)
  */
-const outcomeOf = (path: string, to: string, { type }: Fields): Outcome => {
-  const isRegular = path.startsWith('~');
-  if (!isRegular && type === 'grpc') return 'followed';
-  if (!isRegular) return /^(=|\^~)/.test(path) || NOT_LITERAL.test(path) ? 'fails' : 'encoded';
+const predictRewriteWithSplits = (path: string, rewritePath: string, { type }: Fields): RewriteOutcome => {
+  const isRegexPath = path.startsWith('~');
+  if (!isRegexPath && type === 'grpc') return 'followed';
+  if (!isRegexPath) return /^(=|\^~)/.test(path) || REGEX_METACHARACTERS.test(path) ? 'fails' : 'encoded';
   if (!/^~\*?\s*(\(\?\w+\))?(\^|\.\*)/.test(path)) return 'partly';
-  return to.includes('$') ? 'encoded' : 'alike';
+  return rewritePath.includes('$') ? 'encoded' : 'alike';
 };
 
-const INSTEAD = 'Serve the original path in the application and remove rewritePath, or use `route: replicas`';
+const REWRITE_ALTERNATIVE_ADVICE =
+  'Serve the original path in the application and remove rewritePath, or use `route: replicas`';
 
-const TEXTS: Readonly<Record<Exclude<Outcome, 'alike'>, readonly [text: string, advice: string]>> = {
+const REWRITE_MESSAGES: Readonly<Record<Exclude<RewriteOutcome, 'alike'>, readonly [text: string, advice: string]>> = {
   followed: [
     'has a rewritePath that the controller ignores for gRPC. With splits it would apply, to stable too',
     'Remove the rewritePath. It currently has no effect.',
   ],
   fails: [
     'has a rewritePath, and its path starts with = or ^~ or contains a regex character. With splits, the controller returns 500 for all of its requests, on stable too',
-    `Replace \`= /pay\` with \`~ ^/pay$\` and \`^~ /pay\` with \`/pay\`, unless another regex path matches the same requests. ${INSTEAD}.`,
+    `Replace \`= /pay\` with \`~ ^/pay$\` and \`^~ /pay\` with \`/pay\`, unless another regex path matches the same requests. ${REWRITE_ALTERNATIVE_ADVICE}.`,
   ],
   partly: [
     'has a rewritePath and a regex path that does not start with ^. With splits, the controller returns 500 when the match starts mid-path, on stable too',
-    `Start the regex with ^ or .*, whichever you intend. ${INSTEAD}.`,
+    `Start the regex with ^ or .*, whichever you intend. ${REWRITE_ALTERNATIVE_ADVICE}.`,
   ],
   encoded: [
     'has a rewritePath. With splits, the controller double-encodes percent-encoded paths (`/a%20b` arrives as `/a%2520b`), on stable too. Other paths are not affected',
-    INSTEAD,
+    REWRITE_ALTERNATIVE_ADVICE,
   ],
 };
 
-/** Outcomes that affect only some requests. */
-const CAN_BE_ALLOWED: readonly Outcome[] = ['partly', 'encoded'];
+/** The `rewritePath` problems that users can override with `allow`, because they affect only some requests. */
+const ALLOWABLE_REWRITE_OUTCOMES: readonly RewriteOutcome[] = ['partly', 'encoded'];
 
-/** As an action, a path is checked by other rules than in a split: https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#actionproxy */
-const quoting = (route: Route, rule: Rule): readonly Finding[] =>
-  ofRole(rule, 'stable').some(({ fields: { action } }) => /["\\]/.test(rewritePathOf(action) ?? ''))
+/**
+ * The controller validates a `rewritePath` differently in a split than in a plain action:
+ * https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#actionproxy
+ */
+const checkRewritePathQuotes = (route: Route, rule: Rule): readonly Finding[] =>
+  ofRole(rule, 'stable').some(({ fields: { action } }) => /["\\]/.test(getActionRewritePath(action) ?? ''))
     ? [
         routeFinding(
           'f5-rewrite-path',
@@ -94,88 +106,112 @@ const quoting = (route: Route, rule: Rule): readonly Finding[] =>
       ]
     : [];
 
-const rewriting = (route: Route, { rule, path, fields, upstream }: Opened): readonly Finding[] => {
-  const to = rewritePathOf(fields['action']);
-  const outcome = to ? outcomeOf(path, to, upstream) : 'alike';
+const checkRewritePathWithSplits = (
+  route: Route,
+  { rule, path, fields, upstream }: ConvertedRule,
+): readonly Finding[] => {
+  const rewritePath = getActionRewritePath(fields['action']);
+  const outcome = rewritePath ? predictRewriteWithSplits(path, rewritePath, upstream) : 'alike';
   if (outcome !== 'alike') {
-    const [text, advice] = TEXTS[outcome];
-    const more = CAN_BE_ALLOWED.includes(outcome) ? { allow: 'rewritePath' } : {};
-    return [routeFinding('f5-rewrite-path', route, `: ${rule.text} ${text}`, advice, more)];
+    const [text, advice] = REWRITE_MESSAGES[outcome];
+    const options = ALLOWABLE_REWRITE_OUTCOMES.includes(outcome) ? { allow: 'rewritePath' } : {};
+    return [routeFinding('f5-rewrite-path', route, `: ${rule.text} ${text}`, advice, options)];
   }
-  if (!to || !path.startsWith('~*')) return [];
+  if (!rewritePath || !path.startsWith('~*')) return [];
   const text = `: ${rule.text} has a rewritePath and a case-insensitive path. With splits, requests in a different case get a 500 instead of reaching the application unrewritten`;
   return [routeFinding('f5-rewrite-path', route, text, null, { severity: 'warning' })];
 };
 
-interface Expression {
-  /** The literal prefix of every path that it matches. */
+interface RegexPathPrefix {
+  /** The literal prefix of every path that the regex matches. */
   readonly start: string;
-  /** Whether all paths match that begin so. */
+  /** True if the regex matches every path that has this prefix. */
   readonly all: boolean;
 }
 
-/** Inspects a regex path without running it, because it is untrusted. null: the path is not a regex. */
-const expressionOf = (path: string): Expression | null => {
-  const [, any, text = ''] = /^~(\*?)\s*(.*)$/.exec(path) ?? [];
-  if (any === undefined) return null;
+/**
+ * Extracts the literal prefix of a regex path without running the regex, because it is untrusted. Returns null if the
+ * path is not a regex.
+ */
+const parseRegexPathPrefix = (path: string): RegexPathPrefix | null => {
+  const [, caseModifier, text = ''] = /^~(\*?)\s*(.*)$/.exec(path) ?? [];
+  if (caseModifier === undefined) return null;
   const [, literal, rest = ''] = /^\^((?:[\w/%~@:,=&!'-]|\\[./-])*)(.*)$/.exec(text) ?? [];
   if (literal === undefined) return { start: '', all: false };
   const start = (/^[*?{]/.test(rest) ? literal.replace(/\\?.$/, '') : literal).replaceAll('\\', '').toLowerCase();
   return { start, all: /^(\(?\.\*\)?\$?)?$/.test(rest) };
 };
 
-/** Whether the controller keeps the route's position. Routes with `matches` or splits are written first. */
-const isPlain = ({ action, matches, splits }: Fields): boolean =>
+/**
+ * Returns true for a route with a single action, which keeps its position in the NGINX configuration. Routes with
+ * `matches` or `splits` are written first.
+ */
+const isSingleActionRoute = ({ action, matches, splits }: Fields): boolean =>
   action !== undefined && splits === undefined && listOf(matches).length === 0;
 
-const placeOf = ({ rule }: Opened): number => Number(/\[(\d+)\]/.exec(rule.text)?.[1] ?? 0);
+const getRouteIndex = ({ rule }: ConvertedRule): number => Number(/\[(\d+)\]/.exec(rule.text)?.[1] ?? 0);
 
 /**
- * Of regular expressions, NGINX takes the first that matches. Routes with splits are written before all that have one action,
- * so that ours would overtake others. https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
- * internal/configs/version2/nginx.virtualserver.tmpl (InternalRedirectLocations, Locations)
+ * NGINX uses the first regex location that matches. The controller writes routes with splits before those with a single
+ * action, so a converted route could take an earlier route's requests. https://github.com/nginx/kubernetes-ingress at
+ * 0eb3072 (5.5): internal/configs/version2/nginx.virtualserver.tmpl (InternalRedirectLocations, Locations)
  */
-const taken = (route: Route, one: Opened, opened: readonly Opened[]): readonly Finding[] => {
-  const own = expressionOf(one.path);
-  if (own === null) return [];
+const checkRegexPathOrder = (
+  route: Route,
+  convertedRule: ConvertedRule,
+  convertedRules: readonly ConvertedRule[],
+): readonly Finding[] => {
+  const pathPrefix = parseRegexPathPrefix(convertedRule.path);
+  if (pathPrefix === null) return [];
   const { routes, subroutes } = fieldsOf(route.object['spec']);
-  const moved = new Set(opened.map(placeOf));
-  const earlier = listOf(routes ?? subroutes)
-    .slice(0, placeOf(one))
+  const convertedIndexes = new Set(convertedRules.map(getRouteIndex));
+  const earlierRoutes = listOf(routes ?? subroutes)
+    .slice(0, getRouteIndex(convertedRule))
     .map(fieldsOf);
-  return earlier.flatMap((other, index): readonly Finding[] => {
-    const path = textOf(other['path']) ?? '';
-    const theirs = moved.has(index) || !isPlain(other) ? null : expressionOf(path);
-    if (theirs === null || !(theirs.start.startsWith(own.start) || own.start.startsWith(theirs.start))) return [];
-    const isSure = own.all && theirs.start.startsWith(own.start);
-    const where = one.rule.text.replace(/\d+/, `${index}`);
-    const text = `: ${where} is a regex path listed before ${one.rule.text}. With splits, the later rule takes precedence and gets ${isSure ? 'all of its requests' : 'the requests that match both'}`;
+  return earlierRoutes.flatMap((otherRoute, index): readonly Finding[] => {
+    const path = textOf(otherRoute['path']) ?? '';
+    const otherPrefix =
+      convertedIndexes.has(index) || !isSingleActionRoute(otherRoute) ? null : parseRegexPathPrefix(path);
+    if (
+      otherPrefix === null ||
+      !(otherPrefix.start.startsWith(pathPrefix.start) || pathPrefix.start.startsWith(otherPrefix.start))
+    )
+      return [];
+    const takesAllRequests = pathPrefix.all && otherPrefix.start.startsWith(pathPrefix.start);
+    const where = convertedRule.rule.text.replace(/\d+/, `${index}`);
+    const text = `: ${where} is a regex path listed before ${convertedRule.rule.text}. With splits, the later rule takes precedence and gets ${takesAllRequests ? 'all of its requests' : 'the requests that match both'}`;
     const advice = 'Use a prefix for the earlier path. `^~ /pay/cards` takes precedence in any position.';
-    return [routeFinding('f5-regex-order', route, text, advice, { severity: isSure ? 'error' : 'warning' })];
+    return [routeFinding('f5-regex-order', route, text, advice, { severity: takesAllRequests ? 'error' : 'warning' })];
   });
 };
 
-const UNITS: Readonly<Record<string, number>> = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
-const DEFAULT_BODY = 2 ** 20;
+const BYTES_PER_UNIT: Readonly<Record<string, number>> = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
+const DEFAULT_MAX_BODY_BYTES = 2 ** 20;
 
-/** `64m`, in bytes; `0` is no limit. null: it is no size. */
-const bytesOf = (size: string): number | null => {
+/** Parses an NGINX size such as `64m` into bytes. `0` means unlimited. Returns null if the text is not a size. */
+const parseNginxSize = (size: string): number | null => {
   const [, count, unit = ''] = /^(\d{1,9})([kmg]?)$/i.exec(size) ?? [];
-  return count === undefined ? null : (Number(count) || Number.POSITIVE_INFINITY) * (UNITS[unit.toLowerCase()] ?? 1);
+  return count === undefined
+    ? null
+    : (Number(count) || Number.POSITIVE_INFINITY) * (BYTES_PER_UNIT[unit.toLowerCase()] ?? 1);
 };
 
-/** NGINX compares the length with the limit of the first location. https://github.com/nginx/kubernetes-ingress/issues/7937 */
-const bodyLimit = (route: Route, { rule, upstream }: Opened): readonly Finding[] => {
+/**
+ * NGINX checks a request's body size against the first location, which does not have the upstream's limit once the
+ * route uses splits. https://github.com/nginx/kubernetes-ingress/issues/7937
+ */
+const checkBodySizeLimit = (route: Route, { rule, upstream }: ConvertedRule): readonly Finding[] => {
   const size = textOf(upstream['client-max-body-size']) ?? '';
-  const ofServer = textOf(fieldsOf(route.object['spec'])['server-snippets']) ?? '';
-  if ((bytesOf(size) ?? 0) <= DEFAULT_BODY || ofServer.includes('client_max_body_size')) return [];
+  const serverSnippets = textOf(fieldsOf(route.object['spec'])['server-snippets']) ?? '';
+  if ((parseNginxSize(size) ?? 0) <= DEFAULT_MAX_BODY_BYTES || serverSnippets.includes('client_max_body_size'))
+    return [];
   const text = `: ${rule.text} accepts request bodies of ${size === '0' ? 'any size' : `up to ${size}`} through its upstream's client-max-body-size. With splits, the server limit (default 1m) applies first and larger requests get a 413, on stable too`;
   const advice = `Add \`server-snippets: client_max_body_size ${size};\` to the VirtualServer spec (the controller needs \`-enable-snippets\`), or use \`route: replicas\`.`;
   return [routeFinding('f5-body-size', route, text, advice, { allow: 'client-max-body-size' })];
 };
 
-/** `$uri` is the path of the split's location then. */
-const hashing = (route: Route, { rule, upstream }: Opened): readonly Finding[] =>
+/** With splits, `$uri` is the internal path of the split's location, so hashing it sends all requests to one pod. */
+const checkUriHashBalancing = (route: Route, { rule, upstream }: ConvertedRule): readonly Finding[] =>
   /^\s*hash\s.*\$\{?(document_)?uri\b/.test(textOf(upstream['lb-method']) ?? '')
     ? [
         routeFinding(
@@ -188,11 +224,11 @@ const hashing = (route: Route, { rule, upstream }: Opened): readonly Finding[] =
       ]
     : [];
 
-/** Directives that depend on the path, or are invalid in a split's location. */
-const ABOUT_PATHS = /\$\{?(document_)?uri\b|(^|[\s;{}])(rewrite|location|try_files|alias|root)\s/;
+/** Matches NGINX directives that depend on the request path, or that are invalid in a split's location. */
+const PATH_DEPENDENT_DIRECTIVES = /\$\{?(document_)?uri\b|(^|[\s;{}])(rewrite|location|try_files|alias|root)\s/;
 
-const snippets = (route: Route, { rule, fields }: Opened): readonly Finding[] =>
-  ABOUT_PATHS.test((textOf(fields['location-snippets']) ?? '').replace(/#.*/g, ''))
+const checkLocationSnippets = (route: Route, { rule, fields }: ConvertedRule): readonly Finding[] =>
+  PATH_DEPENDENT_DIRECTIVES.test((textOf(fields['location-snippets']) ?? '').replace(/#.*/g, ''))
     ? [
         routeFinding(
           'f5-location-snippets',
@@ -204,31 +240,35 @@ const snippets = (route: Route, { rule, fields }: Opened): readonly Finding[] =>
       ]
     : [];
 
-/** NGINX redirects `/pay` to a location `/pay/` only where that leads to an upstream itself (ngx_http_proxy_module, proxy_pass: auto_redirect). */
-const slash = (route: Route, { rule, path }: Opened): readonly Finding[] => {
-  const [, bare] = /^(?:\^~\s*)?(\/.*[^/])\/$/.exec(path) ?? [];
+/**
+ * NGINX redirects `/pay` to the location `/pay/` only if that location proxies to an upstream itself, which it does not
+ * with splits (ngx_http_proxy_module, proxy_pass: auto_redirect).
+ */
+const checkTrailingSlashRedirect = (route: Route, { rule, path }: ConvertedRule): readonly Finding[] => {
+  const [, trimmedPath] = /^(?:\^~\s*)?(\/.*[^/])\/$/.exec(path) ?? [];
   const { routes, subroutes } = fieldsOf(route.object['spec']);
-  const paths = [...listOf(routes), ...listOf(subroutes)].map((one) => textOf(fieldsOf(one)['path']) ?? '');
-  if (bare === undefined || paths.some((other) => other.replace(/^(=|\^~)\s*/, '') === bare)) return [];
+  const paths = [...listOf(routes), ...listOf(subroutes)].map((entry) => textOf(fieldsOf(entry)['path']) ?? '');
+  if (trimmedPath === undefined || paths.some((otherPath) => otherPath.replace(/^(=|\^~)\s*/, '') === trimmedPath))
+    return [];
   return [
     routeFinding(
       'f5-trailing-slash',
       route,
-      `: ${rule.text} has the path ${bare}/. With splits, NGINX no longer redirects ${bare} to it`,
+      `: ${rule.text} has the path ${trimmedPath}/. With splits, NGINX no longer redirects ${trimmedPath} to it`,
       [
         'If clients rely on the redirect, add this route to the VirtualServer:',
-        `- path: = ${bare}`,
-        `  action: { redirect: { url: "\${scheme}://\${host}${bare}/", code: 301 } }`,
+        `- path: = ${trimmedPath}`,
+        `  action: { redirect: { url: "\${scheme}://\${host}${trimmedPath}/", code: 301 } }`,
       ].join('\n'),
     ),
   ];
 };
 
 /**
- * A regex path is quoted for an action but not for splits (generateDefaultSplitsConfig takes the path without
- * generatePath). NGINX ends a token at a brace, a semicolon or a space.
+ * The controller quotes a regex path for an action, but not for splits (generateDefaultSplitsConfig takes the path
+ * without generatePath). NGINX ends an unquoted token at a brace, a semicolon or a space.
  */
-const unquoted = (route: Route, { rule, path }: Opened): readonly Finding[] =>
+const checkUnquotedRegexPath = (route: Route, { rule, path }: ConvertedRule): readonly Finding[] =>
   /[{};\s"']/.test(/^~\*?\s*(.*)$/s.exec(path)?.[1] ?? '')
     ? [
         routeFinding(
@@ -240,43 +280,46 @@ const unquoted = (route: Route, { rule, path }: Opened): readonly Finding[] =>
       ]
     : [];
 
-/** Side effects of splits on stable's traffic. */
-const openedFindings = (route: Route, ours: readonly Rule[]): readonly Finding[] => {
-  const opened = openedRules(route, ours);
-  return opened.flatMap((one) => [
-    ...unquoted(route, one),
-    ...rewriting(route, one),
-    ...bodyLimit(route, one),
-    ...hashing(route, one),
-    ...snippets(route, one),
-    ...slash(route, one),
-    ...taken(route, one, opened),
+/** Checks how rewriting an `action` as `splits` would affect stable's traffic. */
+const checkSideEffectsOfSplits = (route: Route, stableRules: readonly Rule[]): readonly Finding[] => {
+  const convertedRules = listRulesConvertedToSplits(route, stableRules);
+  return convertedRules.flatMap((convertedRule) => [
+    ...checkUnquotedRegexPath(route, convertedRule),
+    ...checkRewritePathWithSplits(route, convertedRule),
+    ...checkBodySizeLimit(route, convertedRule),
+    ...checkUriHashBalancing(route, convertedRule),
+    ...checkLocationSnippets(route, convertedRule),
+    ...checkTrailingSlashRedirect(route, convertedRule),
+    ...checkRegexPathOrder(route, convertedRule, convertedRules),
   ]);
 };
 
-/** `Valid`, `Warning` or `Invalid`, with what the controller says of it, cut: it quotes what others wrote. */
-const stateOf = ({ object }: Pick<Route, 'object'>) => {
+/**
+ * Reads the route's state (`Valid`, `Warning` or `Invalid`) and the controller's message. The message is truncated,
+ * because it can quote user input.
+ */
+const readControllerState = ({ object }: Pick<Route, 'object'>) => {
   const status = fieldsOf(object['status']);
   return { state: textOf(status['state']), reason: textOf(status['reason']), text: complaint(status) };
 };
 
-/** The state names no generation: it can refuse, but it cannot confirm. */
+/** A VirtualServer's `status.state` has no generation, so it can reject a weight but not confirm it. */
 export const status: NonNullable<Dialect['status']> = (route): Verification | null => {
-  const { state, text } = stateOf(route);
+  const { state, text } = readControllerState(route);
   return state === 'Invalid'
     ? { kind: 'refused', code: 'route-not-accepted', reason: `the controller rejected ${refText(route.ref)}: ${text}` }
     : null;
 };
 
-const acceptance = (route: Route, claimed: boolean): readonly Finding[] => {
-  const { state, reason, text } = stateOf(route);
+const checkVirtualServerAccepted = (route: Route, isRolloutStarted: boolean): readonly Finding[] => {
+  const { state, reason, text } = readControllerState(route);
   const lacksHost = reason === 'NoVirtualServerFound';
   if (state === 'Invalid' || lacksHost) return [routeFinding('route-not-accepted', route, ` is not served: ${text}`)];
-  if (state !== 'Warning' || claimed) return [];
+  if (state !== 'Warning' || isRolloutStarted) return [];
   return [routeFinding('f5-controller-warning', route, ` has a controller warning: ${text}`)];
 };
 
-const upstreamFindings = (route: Route): readonly Finding[] => {
+const checkStableUpstreams = (route: Route): readonly Finding[] => {
   const names = new Set(upstreamsOf(route.object).map(({ name }) => textOf(name)));
   return usedUpstreams(route).flatMap((upstream): readonly Finding[] => {
     const name = textOf(upstream['name']) ?? '';
@@ -311,20 +354,23 @@ const upstreamFindings = (route: Route): readonly Finding[] => {
   });
 };
 
-/** https://github.com/nginx/kubernetes-ingress/issues/10826 */
-const dynamicReload = (route: Route, ours: readonly Rule[]): readonly Finding[] =>
-  ours.length < 2
+/**
+ * With `-weight-changes-dynamic-reload`, NGINX Plus may apply a weight to the wrong rule if several rules are split:
+ * https://github.com/nginx/kubernetes-ingress/issues/10826
+ */
+const checkDynamicWeightReload = (route: Route, stableRules: readonly Rule[]): readonly Finding[] =>
+  stableRules.length < 2
     ? []
     : [
         routeFinding(
           'f5-dynamic-reload',
           route,
-          `: ${ours.length} of its rules route to the Service. With \`-weight-changes-dynamic-reload\`, NGINX Plus may apply a weight to the wrong rule`,
+          `: ${stableRules.length} of its rules route to the Service. With \`-weight-changes-dynamic-reload\`, NGINX Plus may apply a weight to the wrong rule`,
           'Run the controller without that flag (nginx/kubernetes-ingress issue 10826).',
         ),
       ];
 
-const severalEntries = (route: Route, rule: Rule): readonly Finding[] =>
+const checkDuplicateStableSplits = (route: Route, rule: Rule): readonly Finding[] =>
   ofRole(rule, 'stable').length < 2
     ? []
     : [
@@ -336,11 +382,13 @@ const severalEntries = (route: Route, rule: Rule): readonly Finding[] =>
         ),
       ];
 
-/** A write that the controller refuses takes the whole host off: what could lead to one is refused here. */
-/** `route` is `NAME` or `NAMESPACE/NAME` of a VirtualServerRoute. */
-const delegation = (route: Route): readonly Finding[] => {
+/**
+ * Reports a VirtualServer that only delegates to VirtualServerRoutes. Its `route` fields name them as `NAME` or
+ * `NAMESPACE/NAME`.
+ */
+const checkRouteDelegation = (route: Route): readonly Finding[] => {
   const names = listOf(fieldsOf(route.object['spec'])['routes']).flatMap(
-    (one) => textOf(fieldsOf(one)['route'])?.split('/').at(-1) ?? [],
+    (entry) => textOf(fieldsOf(entry)['route'])?.split('/').at(-1) ?? [],
   );
   if (names.length === 0) return [];
   return [
@@ -353,18 +401,25 @@ const delegation = (route: Route): readonly Finding[] => {
   ];
 };
 
-export const check: NonNullable<Dialect['check']> = (route, _sides, claimed) => {
-  const ours = route.rules.filter(hasStable);
+/**
+ * Rejects any route for which the controller might reject the rollout's write, because that takes the whole host
+ * offline.
+ */
+export const check: NonNullable<Dialect['check']> = (route, _sides, isRolloutStarted) => {
+  const stableRules = route.rules.filter(hasStable);
   return [
-    ...acceptance(route, claimed),
-    ...(claimed
+    ...checkVirtualServerAccepted(route, isRolloutStarted),
+    ...(isRolloutStarted
       ? []
       : [
-          ...(ours.length === 0 ? delegation(route) : []),
-          ...upstreamFindings(route),
-          ...dynamicReload(route, ours),
-          ...openedFindings(route, ours),
-          ...ours.flatMap((rule) => [...quoting(route, rule), ...severalEntries(route, rule)]),
+          ...(stableRules.length === 0 ? checkRouteDelegation(route) : []),
+          ...checkStableUpstreams(route),
+          ...checkDynamicWeightReload(route, stableRules),
+          ...checkSideEffectsOfSplits(route, stableRules),
+          ...stableRules.flatMap((rule) => [
+            ...checkRewritePathQuotes(route, rule),
+            ...checkDuplicateStableSplits(route, rule),
+          ]),
         ]),
   ];
 };

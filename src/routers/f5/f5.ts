@@ -29,260 +29,344 @@ import {
   withUpstream,
 } from './upstreams.ts';
 
-/** Matches have no name, so ours are identified by their upstream. */
-const isPreviewMatch = (match: unknown, previews: ReadonlySet<string>): boolean =>
-  previews.has(upstreamAt(fieldsOf(fieldsOf(match)['action']))?.name ?? '');
+/** VirtualServer matches have no name, so a preview match is recognised by its upstream. */
+const isPreviewMatch = (match: unknown, previewUpstreamNames: ReadonlySet<string>): boolean =>
+  previewUpstreamNames.has(upstreamAt(fieldsOf(fieldsOf(match)['action']))?.name ?? '');
 
-/** pkg/apis/configuration/validation/virtualserver.go (cookieNameFmt): the controller takes the host off otherwise. */
-const COOKIE = /^[_A-Za-z0-9]+$/;
+/**
+ * Matches the cookie names that the F5 controller accepts. Any other name takes the host offline
+ * (pkg/apis/configuration/validation/virtualserver.go, cookieNameFmt).
+ */
+const VALID_COOKIE_NAME = /^[_A-Za-z0-9]+$/;
 
-const cannotMatch = ({ kind, name }: Cohort): string | null => {
+const describeUnsupportedCohort = ({ kind, name }: Cohort): string | null => {
   if (kind === 'cookie')
-    return COOKIE.test(name) ? null : 'the controller accepts only letters, digits and `_` in cookie names';
+    return VALID_COOKIE_NAME.test(name) ? null : 'the controller accepts only letters, digits and `_` in cookie names';
+  // NGINX ignores headers with underscores by default:
   // https://nginx.org/en/docs/http/ngx_http_core_module.html#underscores_in_headers
   return name.includes('_') ? 'NGINX ignores headers with `_` in their name' : null;
 };
 
-const conditionOf = ({ kind, name, value }: Cohort): Fields => ({ [kind]: name, value });
+const toMatchCondition = ({ kind, name, value }: Cohort): Fields => ({ [kind]: name, value });
 
-const listIn = ({ kind }: KubeObject): string => (kind === 'VirtualServerRoute' ? 'subroutes' : 'routes');
-const routesOf = (object: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(object['spec'])[listIn(object)]).map(fieldsOf);
+const getRoutesFieldName = ({ kind }: KubeObject): string => (kind === 'VirtualServerRoute' ? 'subroutes' : 'routes');
+const listVirtualServerRoutes = (object: KubeObject): readonly Fields[] =>
+  listOf(fieldsOf(object['spec'])[getRoutesFieldName(object)]).map(fieldsOf);
 
-/** The action that leads requests of this place to stable, at the upstream of the preview; null: none does. */
-const previewAction = (place: Fields, sort: ReturnType<typeof sorting>): Json => {
-  const splits = listOf(place['splits']).map(fieldsOf);
-  const entries = splits.length > 0 ? splits : [{ action: place['action'], weight: 1 }];
+/**
+ * Copies the action that routes to stable, and points the copy at the preview upstream. Returns null if the route or
+ * match sends stable no traffic.
+ */
+const buildPreviewAction = (routeOrMatch: Fields, classifyUpstream: ReturnType<typeof sorting>): Json => {
+  const splits = listOf(routeOrMatch['splits']).map(fieldsOf);
+  const entries = splits.length > 0 ? splits : [{ action: routeOrMatch['action'], weight: 1 }];
   for (const { action, weight } of entries) {
     const upstream = upstreamAt(fieldsOf(action));
-    if (upstream !== null && weight !== 0 && sort(upstream.name).role === 'stable')
+    if (upstream !== null && weight !== 0 && classifyUpstream(upstream.name).role === 'stable')
       return withUpstream(action, previewUpstream(upstream.name));
   }
   return null;
 };
 
-/** One before each match that leads to stable, and one after all for what none of them takes. */
-const matchesFor = (route: Fields, at: string, sort: ReturnType<typeof sorting>, cohort: Cohort) => {
+/**
+ * Adds a preview match ahead of each match that routes to stable. A final one covers the requests that fall through to
+ * the route's own action.
+ */
+const buildPreviewMatchOperations = (
+  route: Fields,
+  pointer: string,
+  classifyUpstream: ReturnType<typeof sorting>,
+  cohort: Cohort,
+) => {
   const matches = listOf(route['matches']).map(fieldsOf);
-  const condition = conditionOf(cohort);
-  const rest = previewAction(route, sort);
-  const before = matches.flatMap((match, index) => {
-    const action = previewAction(match, sort);
+  const condition = toMatchCondition(cohort);
+  const defaultAction = buildPreviewAction(route, classifyUpstream);
+  const insertOperations = matches.flatMap((match, index) => {
+    const action = buildPreviewAction(match, classifyUpstream);
     const conditions = [...listOf(match['conditions']), condition];
-    return action === null ? [] : [addAt(`${at}/matches/${index}`, copyOf({ conditions, action }))];
+    return action === null ? [] : [addAt(`${pointer}/matches/${index}`, copyOf({ conditions, action }))];
   });
-  const last = copyOf({ conditions: [condition], action: rest });
-  const end =
-    rest === null ? [] : [matches.length === 0 ? addAt(`${at}/matches`, [last]) : addAt(`${at}/matches/-`, last)];
-  return [...end, ...before.reverse()];
+  const defaultMatch = copyOf({ conditions: [condition], action: defaultAction });
+  const appendOperations =
+    defaultAction === null
+      ? []
+      : [
+          matches.length === 0
+            ? addAt(`${pointer}/matches`, [defaultMatch])
+            : addAt(`${pointer}/matches/-`, defaultMatch),
+        ];
+  return [...appendOperations, ...insertOperations.reverse()];
 };
 
-const alreadyMatches = (route: Fields, { kind, name }: Cohort): boolean =>
+const hasCohortCondition = (route: Fields, { kind, name }: Cohort): boolean =>
   listOf(route['matches'])
     .flatMap((match) => listOf(fieldsOf(match)['conditions']))
     .some((condition) => textOf(fieldsOf(condition)[kind])?.toLowerCase() === name.toLowerCase());
 
-/** Treats one route's matches as a unit, so that a route that had none has none afterwards. */
-const ruleOf = (route: Fields, at: string, previews: ReadonlySet<string>): PreviewRule | null => {
+/**
+ * Represents all preview matches of a route as one preview rule, so that cleanup removes the `matches` field if the
+ * route did not have one.
+ */
+const readPreviewMatchesAsRule = (
+  route: Fields,
+  pointer: string,
+  previewUpstreamNames: ReadonlySet<string>,
+): PreviewRule | null => {
   const matches = listOf(route['matches']).map(fieldsOf);
-  const ours = matches.flatMap((match, index) => (isPreviewMatch(match, previews) ? [{ match, index }] : []));
-  if (ours.length === 0) return null;
-  const identity = ours.flatMap(({ match, index }) => {
+  const previewMatches = matches.flatMap((match, index) =>
+    isPreviewMatch(match, previewUpstreamNames) ? [{ match, index }] : [],
+  );
+  if (previewMatches.length === 0) return null;
+  const identity = previewMatches.flatMap(({ match, index }) => {
     const upstream = upstreamAt(fieldsOf(match['action']));
-    return upstream === null ? [] : [testOf(`${at}/matches/${index}${upstream.at}`, upstream.name)];
+    return upstream === null ? [] : [testOf(`${pointer}/matches/${index}${upstream.at}`, upstream.name)];
   });
-  const each = [...ours].reverse().map(({ index }) => removeAt(`${at}/matches/${index}`));
-  const remove = ours.length === matches.length ? [removeAt(`${at}/matches`)] : each;
+  const removeOperations = [...previewMatches].reverse().map(({ index }) => removeAt(`${pointer}/matches/${index}`));
+  const remove = previewMatches.length === matches.length ? [removeAt(`${pointer}/matches`)] : removeOperations;
   return { service: null, identity, point: () => [], remove };
 };
 
 /**
- * The first match counts, and then what the route says itself: https://github.com/nginx/kubernetes-ingress at v5.5.4
- * (internal/configs/virtualserver.go, generateMatchesConfig). A second VirtualServer with the host is refused. All matches of
- * ours lead to upstreams of their own, whose Service opens and closes them.
+ * Previews are extra matches in the user's route, because the controller rejects a second VirtualServer for the same
+ * host. The first match wins, and the route's own action is the fallback: https://github.com/nginx/kubernetes-ingress
+ * at v5.5.4 (internal/configs/virtualserver.go, generateMatchesConfig).
+ *
+ * Preview matches use their own upstreams. Changing those upstreams' Service turns the preview on or off.
  */
 const previewRules: PreviewRules = {
-  open: (object, service, to, cohort) => {
-    const sides = previewSides(object, service, to);
-    const [taken] = previewUpstreams(object, sides);
-    const why = cannotMatch(cohort);
-    const routes = routesOf(object);
-    if (why !== null) return problem(why);
-    if (taken !== undefined) return problem(`spec.upstreams already defines ${taken}`);
-    const sort = sorting(object, sides);
-    const leads = (route: Fields): boolean =>
-      [route, ...listOf(route['matches']).map(fieldsOf)].some((place) => previewAction(place, sort) !== null);
-    if (routes.some((route) => leads(route) && alreadyMatches(route, cohort)))
+  open: (object, service, targetService, cohort) => {
+    const serviceNames = previewSides(object, service, targetService);
+    const [conflictingUpstream] = previewUpstreams(object, serviceNames);
+    const reason = describeUnsupportedCohort(cohort);
+    const routes = listVirtualServerRoutes(object);
+    if (reason !== null) return problem(reason);
+    if (conflictingUpstream !== undefined) return problem(`spec.upstreams already defines ${conflictingUpstream}`);
+    const classifyUpstream = sorting(object, serviceNames);
+    const routesToStable = (route: Fields): boolean =>
+      [route, ...listOf(route['matches']).map(fieldsOf)].some(
+        (routeOrMatch) => buildPreviewAction(routeOrMatch, classifyUpstream) !== null,
+      );
+    if (routes.some((route) => routesToStable(route) && hasCohortCondition(route, cohort)))
       return problem(`its matches already use the ${cohort.kind} ${cohort.name}`);
     const matches = routes.flatMap((route, index) =>
-      matchesFor(route, `/spec/${listIn(object)}/${index}`, sort, cohort),
+      buildPreviewMatchOperations(route, `/spec/${getRoutesFieldName(object)}/${index}`, classifyUpstream, cohort),
     );
     if (matches.length === 0) return problem(`no rule routes to Service ${service}`);
-    const used = JSON.stringify(matches);
+    const matchesJson = JSON.stringify(matches);
     const upstreams = upstreamsOf(object).flatMap((upstream): readonly Operation[] => {
       const name = previewUpstream(nameOf(upstream) ?? '');
-      return sort(nameOf(upstream) ?? '').role === 'stable' && used.includes(`"${name}"`)
-        ? [addAt('/spec/upstreams/-', copied(upstream, name, to, 'preview'))]
+      return classifyUpstream(nameOf(upstream) ?? '').role === 'stable' && matchesJson.includes(`"${name}"`)
+        ? [addAt('/spec/upstreams/-', copied(upstream, name, targetService, 'preview'))]
         : [];
     });
     return ok([...upstreams, ...matches]);
   },
   address: (object, service) => {
-    const sort = sorting(object, previewSides(object, service, ''));
-    const route = routesOf(object).find((one) => previewAction(one, sort) !== null);
+    const classifyUpstream = sorting(object, previewSides(object, service, ''));
+    const route = listVirtualServerRoutes(object).find(
+      (candidate) => buildPreviewAction(candidate, classifyUpstream) !== null,
+    );
     return publicAddress(fieldsOf(object['spec'])['host'], (textOf(route?.['path']) ?? '').replace(/^=\s*/, ''));
   },
   rules: (object, service, preview) => {
-    const sides = previewSides(object, service, preview);
-    const previews = previewUpstreams(object, sides);
-    const matches = routesOf(object).flatMap(
-      (route, index) => ruleOf(route, `/spec/${listIn(object)}/${index}`, previews) ?? [],
+    const serviceNames = previewSides(object, service, preview);
+    const previewUpstreamNames = previewUpstreams(object, serviceNames);
+    const matches = listVirtualServerRoutes(object).flatMap(
+      (route, index) =>
+        readPreviewMatchesAsRule(route, `/spec/${getRoutesFieldName(object)}/${index}`, previewUpstreamNames) ?? [],
     );
     const upstreams = upstreamsOf(object).flatMap((upstream, index): readonly PreviewRule[] => {
       const name = nameOf(upstream) ?? '';
-      const at = `/spec/upstreams/${index}`;
-      const now = [preview, service].find((one) => leadsTo(upstream, sides.namespace, one, sides));
-      if (!previews.has(name)) return [];
+      const pointer = `/spec/upstreams/${index}`;
+      const currentService = [preview, service].find((serviceName) =>
+        leadsTo(upstream, serviceNames.namespace, serviceName, serviceNames),
+      );
+      if (!previewUpstreamNames.has(name)) return [];
       return [
         {
-          service: now ?? '',
-          identity: [testOf(`${at}/name`, name)],
-          point: (to) => [addAt(`${at}/service`, serviceFor(upstream, to))],
-          remove: [removeAt(at)],
+          service: currentService ?? '',
+          identity: [testOf(`${pointer}/name`, name)],
+          point: (targetService) => [addAt(`${pointer}/service`, serviceFor(upstream, targetService))],
+          remove: [removeAt(pointer)],
         },
       ];
     });
     return [...matches, ...upstreams];
   },
   fields: (object, service) => {
-    const sort = sorting(object, previewSides(object, service, ''));
-    const names = upstreamsOf(object).flatMap((one) => nameOf(one) ?? []);
-    const stable = names.filter((name) => sort(name).role === 'stable');
-    return [`spec.${listIn(object)}[].matches`, ...stable.map((name) => `spec.upstreams[${previewUpstream(name)}]`)];
+    const classifyUpstream = sorting(object, previewSides(object, service, ''));
+    const names = upstreamsOf(object).flatMap((upstream) => nameOf(upstream) ?? []);
+    const stable = names.filter((name) => classifyUpstream(name).role === 'stable');
+    return [
+      `spec.${getRoutesFieldName(object)}[].matches`,
+      ...stable.map((name) => `spec.upstreams[${previewUpstream(name)}]`),
+    ];
   },
 };
 
-/** The saved form of a rule with one action and no splits. */
+/** The saved `form` of a rule that has a single action and no splits. */
 const ACTION = 'action';
 const SPLITS = 'splits';
-const ALL = 100;
+const TOTAL_WEIGHT = 100;
 
-const describe =
-  (sort: (name: string) => Sorted) =>
+const createSplitDescriber =
+  (classifyUpstream: (name: string) => Sorted) =>
   (entry: Fields): Described | null => {
     const action = entry['action'];
     if (!isFields(action)) return null;
     const upstream = upstreamAt(action);
     if (upstream === null)
       return { role: 'foreign', name: 'a direct response', pair: '', key: canonical(action), identity: [] };
-    const { role, pair } = sort(upstream.name);
+    const { role, pair } = classifyUpstream(upstream.name);
     return { role, name: upstream.name, pair, key: upstream.name, identity: [upstream.at] };
   };
 
-/** One place: `splits` with at least two entries, or an `action` that has it all. null: neither can be read. */
-const backendsAt = (place: Fields, at: string, sort: (name: string) => Sorted): readonly Backend[] | null => {
-  const { splits, action } = place;
+/**
+ * Parses the backends of a route or match: either its `splits`, or an `action` that gets all traffic. Returns null if
+ * they are malformed.
+ */
+const parseSplitsOrAction = (
+  routeOrMatch: Fields,
+  pointer: string,
+  classifyUpstream: (name: string) => Sorted,
+): readonly Backend[] | null => {
+  const { splits, action } = routeOrMatch;
   if (Array.isArray(splits) && splits.length > 0)
-    return readEntries(splits, `${at}/splits`, describe(sort), { weight: 'weight', absent: () => 0 });
+    return readEntries(splits, `${pointer}/splits`, createSplitDescriber(classifyUpstream), {
+      weight: 'weight',
+      absent: () => 0,
+    });
   if (!isFields(action)) return action === undefined ? [] : null;
-  const described = describe(sort)({ action });
-  if (described === null) return null;
-  const { role, name, pair, key } = described;
-  const identity = identityTests(place, at, described.identity);
-  return [{ role, name, pair, at, weightAt: `${at}/weight`, weight: ALL, written: null, key, identity, fields: place }];
+  const description = createSplitDescriber(classifyUpstream)({ action });
+  if (description === null) return null;
+  const { role, name, pair, key } = description;
+  const identity = identityTests(routeOrMatch, pointer, description.identity);
+  return [
+    {
+      role,
+      name,
+      pair,
+      at: pointer,
+      weightAt: `${pointer}/weight`,
+      weight: TOTAL_WEIGHT,
+      written: null,
+      key,
+      identity,
+      fields: routeOrMatch,
+    },
+  ];
 };
 
-/** A route and its matches: where no match holds, the route's own action or splits count. */
-const placesOf = (route: Fields, text: string, at: string, previews: ReadonlySet<string>) => [
-  { fields: route, text, at, signature: canonical([route['path']]) },
+/**
+ * Lists a route and its matches, each of which can split traffic. The route's own action or splits apply if no match
+ * does.
+ */
+const listRouteAndMatches = (
+  route: Fields,
+  text: string,
+  pointer: string,
+  previewUpstreamNames: ReadonlySet<string>,
+) => [
+  { fields: route, text, at: pointer, signature: canonical([route['path']]) },
   ...listOf(route['matches']).flatMap((match, index) =>
-    isPreviewMatch(match, previews)
+    isPreviewMatch(match, previewUpstreamNames)
       ? []
       : [
           {
             fields: fieldsOf(match),
             text: `${text}.matches[${index}]`,
-            at: `${at}/matches/${index}`,
+            at: `${pointer}/matches/${index}`,
             signature: canonical([route['path'], fieldsOf(match)['conditions']]),
           },
         ],
   ),
 ];
 
-const rulesIn = (object: KubeObject, list: 'routes' | 'subroutes', sides: Sides): Result<readonly Rule[], string> => {
+const parseVirtualServerRules = (
+  object: KubeObject,
+  list: 'routes' | 'subroutes',
+  serviceNames: Sides,
+): Result<readonly Rule[], string> => {
   const routes = fieldsOf(object['spec'])[list] ?? [];
   if (!Array.isArray(routes) || !routes.every(isFields)) return problem(`spec.${list} is not a list of routes`);
-  const sort = sorting(object, sides);
-  const previews = previewUpstreams(object, sides);
-  const places = routes.flatMap((route, index) =>
-    placesOf(route, `spec.${list}[${index}]`, `/spec/${list}/${index}`, previews),
+  const classifyUpstream = sorting(object, serviceNames);
+  const previewUpstreamNames = previewUpstreams(object, serviceNames);
+  const routesAndMatches = routes.flatMap((route, index) =>
+    listRouteAndMatches(route, `spec.${list}[${index}]`, `/spec/${list}/${index}`, previewUpstreamNames),
   );
-  return readRules(places, ({ fields, text, at, signature }, index) => {
-    const backends = backendsAt(fields, at, sort);
+  return readRules(routesAndMatches, ({ fields, text, at, signature }, index) => {
+    const backends = parseSplitsOrAction(fields, at, classifyUpstream);
     if (backends === null) return `${text} has no action and no splits with integer weights`;
     return { index, text, signature, backends, form: Array.isArray(fields['splits']) ? SPLITS : ACTION };
   });
 };
 
-const insert: Dialect['insert'] = (rule, stable, weights) => {
+const insertCanarySplit: Dialect['insert'] = (rule, stable, weights) => {
   const action = copyOf(fieldsOf(stable.fields[ACTION]));
   const entry = { weight: weights.canary, action: withUpstream(action, canaryUpstream(stable.pair)) };
   if (rule.form === SPLITS) return [addAfter(stable, entry)];
   return [removeAt(`${stable.at}/action`), addAt(`${stable.at}/splits`, [{ weight: weights.stable, action }, entry])];
 };
 
-/** The place of a rule, from one of its splits. */
-const placeOf = ({ at }: Backend): string => at.replace(/\/splits\/\d+$/, '');
+/** Returns the JSON Pointer to the route or match that contains this split. */
+const getSplitParentPointer = ({ at }: Backend): string => at.replace(/\/splits\/\d+$/, '');
 
 /**
- * Takes the canary's splits out. A list of one is refused by the controller, which takes the host off then: what is left
- * alone becomes the action.
+ * Builds the operations that remove the canary's splits. A single remaining split becomes a plain `action`, because the
+ * controller rejects a list of one and takes the host offline.
  */
-const withoutCanary = (rule: Rule): ReturnType<Dialect['remove']> => {
+const removeCanarySplits = (rule: Rule): ReturnType<Dialect['remove']> => {
   const canaries = ofRole(rule, 'canary');
   const [first, ...others] = rule.backends.filter(({ role }) => role !== 'canary');
   const [canary] = canaries;
   if (canary === undefined || first === undefined) return [];
   if (others.length > 0) return [...canaries].reverse().map(({ at }) => removeAt(at));
-  const place = placeOf(canary);
-  return [removeAt(`${place}/splits`), addAt(`${place}/action`, copyOf(fieldsOf(first.fields[ACTION])))];
+  const parentPointer = getSplitParentPointer(canary);
+  return [
+    removeAt(`${parentPointer}/splits`),
+    addAt(`${parentPointer}/action`, copyOf(fieldsOf(first.fields[ACTION]))),
+  ];
 };
 
-/** Stable gets the combined weight of stable and canary, so the sum stays 100 despite other edits. */
-const close: NonNullable<Dialect['close']> = (rule) => {
+/** Removes the canary's splits and gives stable their weight, so that the total stays 100 despite other edits. */
+const restoreStableOnlyRule: NonNullable<Dialect['close']> = (rule) => {
   const [stable, ...others] = ofRole(rule, 'stable');
-  const rest = rule.backends.filter(({ role }) => role === 'foreign');
+  const foreignBackends = rule.backends.filter(({ role }) => role === 'foreign');
   const canaries = ofRole(rule, 'canary');
   if (canaries.length === 0) return [];
-  if (stable === undefined || others.length + rest.length === 0) return withoutCanary(rule);
+  if (stable === undefined || others.length + foreignBackends.length === 0) return removeCanarySplits(rule);
   const total = canaries.reduce((sum, { weight }) => sum + weight, stable.weight);
-  return [addAt(stable.weightAt, total), ...withoutCanary(rule)];
+  return [addAt(stable.weightAt, total), ...removeCanarySplits(rule)];
 };
 
-const fieldsIn: Dialect['fields'] = (rule) =>
+const listWrittenRuleFields: Dialect['fields'] = (rule) =>
   ofRole(rule, 'stable').flatMap(({ fields, pair }) => {
-    const copy = canaryUpstream(pair);
-    const member = upstreamAt(fieldsOf(fields[ACTION]))?.at.slice(1).replaceAll('/', '.') ?? '';
-    const written =
+    const canaryName = canaryUpstream(pair);
+    const upstreamField = upstreamAt(fieldsOf(fields[ACTION]))?.at.slice(1).replaceAll('/', '.') ?? '';
+    const ruleFields =
       rule.form === ACTION
         ? [`${rule.text}.action`, `${rule.text}.splits`]
-        : [`${rule.text}.splits[${member}=${copy}]`, `${rule.text}.splits[${member}=${pair}].weight`];
-    return [...written, `spec.upstreams[${copy}]`];
+        : [
+            `${rule.text}.splits[${upstreamField}=${canaryName}]`,
+            `${rule.text}.splits[${upstreamField}=${pair}].weight`,
+          ];
+    return [...ruleFields, `spec.upstreams[${canaryName}]`];
   });
 
 /**
- * Weights are 0 to 100 and add up to 100 in every write, in at least two splits; the controller takes the whole host off
- * otherwise. https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#split
+ * Every write must leave at least two splits, with weights from 0 to 100 that add up to 100. Otherwise the F5
+ * controller takes the whole host offline.
+ * https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#split
  */
-const splitsDialect = (kind: RouteKind, list: 'routes' | 'subroutes'): Dialect => ({
+const createSplitsAdapter = (kind: RouteKind, list: 'routes' | 'subroutes'): Dialect => ({
   kind,
-  limits: { sum: { total: ALL, decimals: 0 }, maxBackends: null },
+  limits: { sum: { total: TOTAL_WEIGHT, decimals: 0 }, maxBackends: null },
   zeroWeightEntry: true,
-  rules: (object, sides) => rulesIn(object, list, sides),
+  rules: (object, serviceNames) => parseVirtualServerRules(object, list, serviceNames),
   opens: ({ form }) => form === ACTION,
-  insert,
-  remove: (rule, backend) => (backend === ofRole(rule, 'canary')[0] ? withoutCanary(rule) : []),
-  close,
+  insert: insertCanarySplit,
+  remove: (rule, backend) => (backend === ofRole(rule, 'canary')[0] ? removeCanarySplits(rule) : []),
+  close: restoreStableOnlyRule,
   rename: ({ at, pair, fields }) => {
     const upstream = upstreamAt(fieldsOf(fields[ACTION]));
     return upstream === null ? [] : [addAt(`${at}${upstream.at}`, pair)];
@@ -291,10 +375,10 @@ const splitsDialect = (kind: RouteKind, list: 'routes' | 'subroutes'): Dialect =
   undefine,
   check,
   status,
-  fields: fieldsIn,
+  fields: listWrittenRuleFields,
 });
 
-const kindOf = (kind: string, plural: string): RouteKind => ({
+const createF5RouteKind = (kind: string, plural: string): RouteKind => ({
   apiVersion: 'k8s.nginx.org/v1',
   kind,
   plural,
@@ -302,7 +386,10 @@ const kindOf = (kind: string, plural: string): RouteKind => ({
   versions: ['v1'],
 });
 
-/** https://docs.nginx.com/nginx-ingress-controller/configuration/transportserver-resource/ (one action, without splits) */
+/**
+ * A TransportServer has a single action and cannot split traffic:
+ * https://docs.nginx.com/nginx-ingress-controller/configuration/transportserver-resource/
+ */
 const transportServer: Unsplit = {
   kind: {
     apiVersion: 'k8s.nginx.org/v1',
@@ -316,17 +403,17 @@ const transportServer: Unsplit = {
   },
 };
 
-const router = weightedRouter({
+const f5WeightedRouter = weightedRouter({
   name: 'f5',
   title: 'F5 NGINX Ingress Controller: VirtualServer and VirtualServerRoute',
   dialects: [
-    splitsDialect(kindOf('VirtualServer', 'virtualservers'), 'routes'),
-    splitsDialect(kindOf('VirtualServerRoute', 'virtualserverroutes'), 'subroutes'),
+    createSplitsAdapter(createF5RouteKind('VirtualServer', 'virtualservers'), 'routes'),
+    createSplitsAdapter(createF5RouteKind('VirtualServerRoute', 'virtualserverroutes'), 'subroutes'),
   ],
   unsplit: [transportServer],
-  // `status.state` names no generation.
+  // A VirtualServer's `status.state` has no generation, so it cannot confirm a weight.
   rung: 'V0',
-  // NGINX is reloaded, which takes seconds where there are many hosts; no figure is published.
+  // A weight change reloads NGINX, which takes seconds if there are many hosts. No official figure is published.
   settleMs: 15_000,
   writes: [
     '`spec.routes[].splits[].weight` (`subroutes` in a VirtualServerRoute), also of `matches`; a rule with one action becomes two splits, and back',
@@ -334,5 +421,5 @@ const router = weightedRouter({
   ],
 });
 
-/** NGINX Ingress Controller of F5, by its own kinds. */
-export const f5: TrafficRouter = withPreviewRules(router, previewRules);
+/** The router for the F5 NGINX Ingress Controller, which sets weights in VirtualServers and VirtualServerRoutes. */
+export const f5: TrafficRouter = withPreviewRules(f5WeightedRouter, previewRules);

@@ -7,15 +7,18 @@ import type { Dialect, Role, Route, Sides } from '../base/weighted/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { ofRole } from '../base/weighted/rules.ts';
 
-/** An action's upstream reference; null for a redirect or a direct response. */
+/**
+ * Returns the name of an action's upstream and the JSON Pointer to it. Returns null for a redirect or a direct
+ * response.
+ */
 export const upstreamAt = (action: Fields): { readonly at: string; readonly name: string } | null => {
   const pass = textOf(action['pass']);
-  const proxied = textOf(fieldsOf(action['proxy'])['upstream']);
+  const proxyUpstream = textOf(fieldsOf(action['proxy'])['upstream']);
   if (pass !== null) return { at: '/action/pass', name: pass };
-  return proxied === null ? null : { at: '/action/proxy/upstream', name: proxied };
+  return proxyUpstream === null ? null : { at: '/action/proxy/upstream', name: proxyUpstream };
 };
 
-/** The same action at another upstream. */
+/** Returns a copy of the action that routes to another upstream. */
 export const withUpstream = (action: unknown, name: string): Json => {
   const fields = fieldsOf(action);
   return textOf(fields['pass']) === null
@@ -23,89 +26,106 @@ export const withUpstream = (action: unknown, name: string): Json => {
     : copyOf(fields, { pass: name });
 };
 
-/** An upstream's name is a DNS label; https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#upstream */
-const NAME_LIMIT = 63;
+/**
+ * An upstream's name must be a DNS label:
+ * https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#upstream
+ */
+const MAX_UPSTREAM_NAME_LENGTH = 63;
 
 export const upstreamsOf = (object: KubeObject): readonly Fields[] =>
   listOf(fieldsOf(object['spec'])['upstreams']).map(fieldsOf);
 
 export const nameOf = (upstream: Fields): string | null => textOf(upstream['name']);
 
-/** The canary's upstream beside one of stable's. */
-export const canaryUpstream = (name: string): string => fitName(`${name}-canary`, NAME_LIMIT);
+/** Returns the name of the canary upstream that belongs to one of stable's upstreams. */
+export const canaryUpstream = (name: string): string => fitName(`${name}-canary`, MAX_UPSTREAM_NAME_LENGTH);
 
-/** The preview upstream. It routes to stable while the preview is closed. */
-export const previewUpstream = (name: string): string => fitName(`${name}-preview`, NAME_LIMIT);
+/** Returns the name of the preview upstream, which routes to stable while the preview is off. */
+export const previewUpstream = (name: string): string => fitName(`${name}-preview`, MAX_UPSTREAM_NAME_LENGTH);
 
-/** A Service of another namespace is written `namespace/name`. */
-export const leadsTo = (upstream: Fields, namespace: string, service: string | null, sides: Sides): boolean => {
-  const [last, before] = (textOf(upstream['service']) ?? '').split('/').reverse();
-  return service !== null && last === service && (before ?? namespace) === sides.namespace;
+/** An upstream references a Service in another namespace as `namespace/name`. */
+export const leadsTo = (upstream: Fields, namespace: string, service: string | null, serviceNames: Sides): boolean => {
+  const [serviceName, serviceNamespace] = (textOf(upstream['service']) ?? '').split('/').reverse();
+  return service !== null && serviceName === service && (serviceNamespace ?? namespace) === serviceNames.namespace;
 };
 
-/** The names of those of this Service; none where there is no preview. */
-export const previewUpstreams = (object: KubeObject, sides: Sides): ReadonlySet<string> => {
-  if (sides.preview === undefined) return new Set();
-  const all = upstreamsOf(object);
-  const known = new Set(all.map(nameOf));
-  const namespace = object.metadata.namespace ?? sides.namespace;
-  const stable = all.filter((one) => leadsTo(one, namespace, sides.service, sides));
-  return new Set(stable.map((one) => previewUpstream(nameOf(one) ?? '')).filter((name) => known.has(name)));
+/**
+ * Lists the names of the existing preview upstreams for stable's Service. The set is empty if the rollout has no
+ * preview.
+ */
+export const previewUpstreams = (object: KubeObject, serviceNames: Sides): ReadonlySet<string> => {
+  if (serviceNames.preview === undefined) return new Set();
+  const upstreams = upstreamsOf(object);
+  const upstreamNames = new Set(upstreams.map(nameOf));
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
+  const stable = upstreams.filter((upstream) => leadsTo(upstream, namespace, serviceNames.service, serviceNames));
+  return new Set(
+    stable.map((upstream) => previewUpstream(nameOf(upstream) ?? '')).filter((name) => upstreamNames.has(name)),
+  );
 };
 
-/** An upstream's role. */
+/** Whether an upstream belongs to stable, the canary or another Service. */
 export interface Sorted {
   readonly role: Role;
-  /** The name of stable's upstream that this is, or copies. */
+  /** The name of the stable upstream that this upstream is, or is a copy of. */
   readonly pair: string;
 }
 
-/** Classifies upstreams by name. An entry may still reference the canary's after its definition was removed. */
-export const sorting = (object: KubeObject, sides: Sides): ((name: string) => Sorted) => {
-  const namespace = object.metadata.namespace ?? sides.namespace;
-  const previews = previewUpstreams(object, sides);
-  const all = upstreamsOf(object).filter((one) => !previews.has(nameOf(one) ?? ''));
-  const names = (service: string | null): readonly string[] =>
-    all.filter((one) => leadsTo(one, namespace, service, sides)).flatMap((one) => nameOf(one) ?? []);
-  const stable = new Set(names(sides.service));
-  const canary = new Set(names(sides.canaryService));
-  const copied = new Map([...stable].map((name) => [canaryUpstream(name), name]));
-  const defined = new Set(all.map(nameOf));
+/**
+ * Creates a function that classifies upstreams by name. A split may still reference the canary upstream after its
+ * definition was removed.
+ */
+export const sorting = (object: KubeObject, serviceNames: Sides): ((name: string) => Sorted) => {
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
+  const previewNames = previewUpstreams(object, serviceNames);
+  const upstreams = upstreamsOf(object).filter((upstream) => !previewNames.has(nameOf(upstream) ?? ''));
+  const listUpstreamNames = (service: string | null): readonly string[] =>
+    upstreams
+      .filter((upstream) => leadsTo(upstream, namespace, service, serviceNames))
+      .flatMap((upstream) => nameOf(upstream) ?? []);
+  const stable = new Set(listUpstreamNames(serviceNames.service));
+  const canary = new Set(listUpstreamNames(serviceNames.canaryService));
+  const stableByCanaryName = new Map([...stable].map((name) => [canaryUpstream(name), name]));
+  const definedNames = new Set(upstreams.map(nameOf));
   return (name) => {
     if (stable.has(name)) return { role: 'stable', pair: name };
-    const isCanary = canary.has(name) || (copied.has(name) && !defined.has(name) && sides.canaryService !== null);
-    return { role: isCanary ? 'canary' : 'foreign', pair: copied.get(name) ?? name };
+    const isCanary =
+      canary.has(name) ||
+      (stableByCanaryName.has(name) && !definedNames.has(name) && serviceNames.canaryService !== null);
+    return { role: isCanary ? 'canary' : 'foreign', pair: stableByCanaryName.get(name) ?? name };
   };
 };
 
-/** The upstreams of stable that the rules lead to. */
+/** Lists the stable upstreams that the route's rules reference. */
 export const usedUpstreams = (route: Route): readonly Fields[] => {
-  const used = new Set(route.rules.flatMap((rule) => ofRole(rule, 'stable').map(({ pair }) => pair)));
-  return upstreamsOf(route.object).filter((one) => used.has(nameOf(one) ?? ''));
+  const usedNames = new Set(route.rules.flatMap((rule) => ofRole(rule, 'stable').map(({ pair }) => pair)));
+  return upstreamsOf(route.object).filter((upstream) => usedNames.has(nameOf(upstream) ?? ''));
 };
 
-/** `namespace/name` keeps its namespace. */
+/** Formats an upstream's `service` field for another Service. A `namespace/name` reference keeps its namespace. */
 export const serviceFor = (upstream: Fields, service: string): string => {
   const [, namespace] = (textOf(upstream['service']) ?? '').split('/').reverse();
   return namespace === undefined ? service : `${namespace}/${service}`;
 };
 
 /**
- * The name of the cookie that holds users on a pod of the canary; null: none does. With stable's, a user who met the canary
- * would come back to another pod of stable. Letters, digits and `_`:
- * https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5): pkg/apis/configuration/validation/virtualserver.go (cookieNameFmt)
+ * Returns the name of the canary's session affinity cookie, or null if the upstream has none. If the canary used
+ * stable's cookie, its users would return to a different stable pod.
+ *
+ * The name may contain letters, digits and `_`: https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
+ * pkg/apis/configuration/validation/virtualserver.go (cookieNameFmt)
  */
-export const canaryCookie = (upstream: Fields): string | null => cookieFor(upstream, 'canary');
+export const canaryCookie = (upstream: Fields): string | null => buildSessionCookieName(upstream, 'canary');
 
-const cookieFor = (upstream: Fields, whose: string): string | null => {
+const buildSessionCookieName = (upstream: Fields, role: string): string | null => {
   const { enable, name } = fieldsOf(upstream['sessionCookie']);
-  const own = enable === true ? textOf(name) : null;
-  return own === null ? null : `${own}_${whose}`;
+  const cookieName = enable === true ? textOf(name) : null;
+  return cookieName === null ? null : `${cookieName}_${role}`;
 };
 
-/** An upstream once more, for another Service. */
-export const copied = (upstream: Fields, name: string, service: string, whose: 'canary' | 'preview'): Json => {
-  const cookie = cookieFor(upstream, whose);
+/** Copies an upstream under a new name, and points the copy at another Service. */
+export const copied = (upstream: Fields, name: string, service: string, role: 'canary' | 'preview'): Json => {
+  const cookie = buildSessionCookieName(upstream, role);
   return copyOf(upstream, {
     name,
     service: serviceFor(upstream, service),
@@ -113,29 +133,37 @@ export const copied = (upstream: Fields, name: string, service: string, whose: '
   });
 };
 
-/** Each upstream of stable that is used, once more for the canary's Service. */
+/** Builds the operations that add a canary copy of each stable upstream that the rules use. */
 export const define: NonNullable<Dialect['define']> = (route, { canaryService }) => {
-  const defined = new Set(upstreamsOf(route.object).map(nameOf));
+  const definedNames = new Set(upstreamsOf(route.object).map(nameOf));
   return usedUpstreams(route).flatMap((upstream) => {
     const name = canaryUpstream(nameOf(upstream) ?? '');
-    if (canaryService === null || defined.has(name)) return [];
+    if (canaryService === null || definedNames.has(name)) return [];
     return [addAt('/spec/upstreams/-', copied(upstream, name, canaryService, 'canary'))];
   });
 };
 
-/** From the end on, so that the places before stay what they were. */
-export const undefine: NonNullable<Dialect['undefine']> = (route, sides) => {
-  const namespace = route.object.metadata.namespace ?? sides.namespace;
-  const all = upstreamsOf(route.object);
-  const copies = new Set(
-    all.filter((one) => leadsTo(one, namespace, sides.service, sides)).map((one) => canaryUpstream(nameOf(one) ?? '')),
+/**
+ * Builds the operations that remove the canary upstreams. They start from the end of the list, so that earlier indexes
+ * stay valid.
+ */
+export const undefine: NonNullable<Dialect['undefine']> = (route, serviceNames) => {
+  const namespace = route.object.metadata.namespace ?? serviceNames.namespace;
+  const upstreams = upstreamsOf(route.object);
+  const canaryNames = new Set(
+    upstreams
+      .filter((upstream) => leadsTo(upstream, namespace, serviceNames.service, serviceNames))
+      .map((upstream) => canaryUpstream(nameOf(upstream) ?? '')),
   );
-  return all
-    .flatMap((one, index) => {
-      const name = nameOf(one);
-      const isOurs = name !== null && copies.has(name) && leadsTo(one, namespace, sides.canaryService, sides);
-      const at = `/spec/upstreams/${index}`;
-      return isOurs ? [[testOf(`${at}/name`, name), removeAt(at)]] : [];
+  return upstreams
+    .flatMap((upstream, index) => {
+      const name = nameOf(upstream);
+      const isCanaryUpstream =
+        name !== null &&
+        canaryNames.has(name) &&
+        leadsTo(upstream, namespace, serviceNames.canaryService, serviceNames);
+      const pointer = `/spec/upstreams/${index}`;
+      return isCanaryUpstream ? [[testOf(`${pointer}/name`, name), removeAt(pointer)]] : [];
     })
     .reverse()
     .flat();

@@ -8,54 +8,54 @@ import { type BasisPoints, ok } from '../../../util/units.ts';
 import { existingRoutes } from '../kinds.ts';
 import { joined, tokenTest, unchanged } from '../patches.ts';
 
-/** A rule that leads to stable, and the copies of its requests that the canary gets. */
+/** A route rule that targets stable, with the share of its requests that is mirrored to the canary. */
 interface MirroredRule {
-  /** null: it has no entry of ours. */
+  /** The share of requests that is mirrored to the canary. Null if the rule has no mirror entry for the canary. */
   readonly share: BasisPoints | null;
-  /** JSON Patch tests that our entry has not moved. */
+  /** JSON Patch tests that the canary's mirror entry has not moved. */
   readonly identity: readonly Operation[];
-  /** Puts the entry there, or changes its share. */
+  /** Builds the operations that add the canary's mirror entry or change its share. */
   readonly put: (share: BasisPoints) => readonly Operation[];
   readonly remove: readonly Operation[];
 }
 
-/** How one route kind mirrors requests. Pure. */
+/** Describes how one route kind mirrors requests to the canary. Its functions are pure. */
 export interface MirrorRules {
-  /** Why mirroring is impossible; null if it is possible. */
+  /** Explains why the route cannot mirror requests. Returns null if it can. */
   readonly cannot: (object: KubeObject, service: string) => string | null;
   readonly rules: (object: KubeObject, service: string, canaryService: string) => readonly MirroredRule[];
 }
 
-interface Route {
+interface MirroredRoute {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
   readonly rules: readonly MirroredRule[];
 }
 
-const refused = (ref: ObjectRef, why: string): Finding =>
+const buildMirrorUnsupportedFinding = (ref: ObjectRef, reason: string): Finding =>
   finding(
     'mirror-route-unsupported',
     refText(ref),
-    `${refText(ref)} cannot mirror requests to the canary: ${why}`,
+    `${refText(ref)} cannot mirror requests to the canary: ${reason}`,
     'Leave `mirror` out.',
   );
 
 /**
- * Adds mirroring to a router. Mirror entries are added at 0% from the start, so that any later run can find and disable
- * them.
+ * Adds traffic mirroring to a router. Mirror entries are added at 0% from the start, so that any later run can find and
+ * disable them.
  */
-export const withMirror = (router: TrafficRouter, dialect: MirrorRules): TrafficRouter => {
-  const routes = (cache: ObjectCache, target: Target): readonly Route[] => {
+export const withMirror = (router: TrafficRouter, adapter: MirrorRules): TrafficRouter => {
+  const listMirroredRoutes = (cache: ObjectCache, target: Target): readonly MirroredRoute[] => {
     const { service, canaryService } = target;
     if (target.mirrors !== true || service === null || canaryService === null) return [];
     return existingRoutes(cache, target).map((route) => ({
       ...route,
-      rules: dialect.rules(route.object, service, canaryService),
+      rules: adapter.rules(route.object, service, canaryService),
     }));
   };
-  const ended = (rules: readonly MirroredRule[], always: boolean): readonly Operation[] =>
+  const buildStopMirroringOperations = (rules: readonly MirroredRule[], isDeferred: boolean): readonly Operation[] =>
     rules.flatMap((rule) =>
-      rule.share === null || (rule.share === 0 && !always) ? [] : [...rule.identity, ...rule.put(0)],
+      rule.share === null || (rule.share === 0 && !isDeferred) ? [] : [...rule.identity, ...rule.put(0)],
     );
   return {
     ...router,
@@ -65,48 +65,57 @@ export const withMirror = (router: TrafficRouter, dialect: MirrorRules): Traffic
       ...(original !== undefined || target.mirrors !== true
         ? []
         : existingRoutes(cache, target).flatMap(({ ref, object }) => {
-            const why = dialect.cannot(object, target.service ?? '');
-            return why === null ? [] : [refused(ref, why)];
+            const reason = adapter.cannot(object, target.service ?? '');
+            return reason === null ? [] : [buildMirrorUnsupportedFinding(ref, reason)];
           })),
     ],
     current: (cache, target, original) => {
-      const now = router.current(cache, target, original);
-      const shares = routes(cache, target).flatMap(({ rules }) => rules.map(({ share }) => share ?? 0));
-      return now.ok ? ok({ ...now.value, mirror: Math.max(0, ...shares) }) : now;
+      const traffic = router.current(cache, target, original);
+      const shares = listMirroredRoutes(cache, target).flatMap(({ rules }) => rules.map(({ share }) => share ?? 0));
+      return traffic.ok ? ok({ ...traffic.value, mirror: Math.max(0, ...shares) }) : traffic;
     },
-    plan: (cache, target, want, guard, original) => {
-      const weights = router.plan(cache, target, { ...want, mirror: 0 }, guard, original);
-      if (!weights.ok) return weights;
+    plan: (cache, target, desiredTraffic, guard, original) => {
+      const weightRequests = router.plan(cache, target, { ...desiredTraffic, mirror: 0 }, guard, original);
+      if (!weightRequests.ok) return weightRequests;
       return ok(
-        routes(cache, target).reduce((all, { ref, object, rules }) => {
-          const changed = rules.flatMap((rule) => (rule.share === want.mirror ? [] : rule.put(want.mirror)));
-          return joined(all, ref, [...unchanged(object), tokenTest(ref, guard.holder)], changed);
-        }, weights.value),
+        listMirroredRoutes(cache, target).reduce((requests, { ref, object, rules }) => {
+          const operations = rules.flatMap((rule) =>
+            rule.share === desiredTraffic.mirror ? [] : rule.put(desiredTraffic.mirror),
+          );
+          return joined(requests, ref, [...unchanged(object), tokenTest(ref, guard.holder)], operations);
+        }, weightRequests.value),
       );
     },
     wayBack: (cache, target, guard, original) =>
-      routes(cache, target).reduce(
-        (all, { ref, rules }) => joined(all, ref, [tokenTest(ref, guard.wayBack)], ended(rules, false)),
+      listMirroredRoutes(cache, target).reduce(
+        (requests, { ref, rules }) =>
+          joined(requests, ref, [tokenTest(ref, guard.wayBack)], buildStopMirroringOperations(rules, false)),
         router.wayBack(cache, target, guard, original),
       ),
     returns: (cache, target, guard) =>
-      routes(cache, target).reduce(
-        (all, { ref, rules }) => joined(all, ref, [tokenTest(ref, guard.wayBack)], ended(rules, true)),
+      listMirroredRoutes(cache, target).reduce(
+        (requests, { ref, rules }) =>
+          joined(requests, ref, [tokenTest(ref, guard.wayBack)], buildStopMirroringOperations(rules, true)),
         router.returns(cache, target, guard),
       ),
     restore: (cache, target, original, guard) =>
-      routes(cache, target).reduce(
-        (all, { ref, rules }) => {
-          const removed = rules.flatMap((rule) => (rule.share === null ? [] : [...rule.identity, ...rule.remove]));
-          return joined(all, ref, [tokenTest(ref, guard.holder)], removed);
+      listMirroredRoutes(cache, target).reduce(
+        (requests, { ref, rules }) => {
+          const operations = rules.flatMap((rule) => (rule.share === null ? [] : [...rule.identity, ...rule.remove]));
+          return joined(requests, ref, [tokenTest(ref, guard.holder)], operations);
         },
         router.restore(cache, target, original, guard),
       ),
-    verify: (cache, target, want, original) => {
-      const other = routes(cache, target).find(({ rules }) => rules.some(({ share }) => (share ?? 0) !== want.mirror));
-      return other === undefined
-        ? router.verify(cache, target, { ...want, mirror: 0 }, original)
-        : { kind: 'pending', waitingFor: `${refText(other.ref)} to mirror ${formatWeight(want.mirror)} of requests` };
+    verify: (cache, target, desiredTraffic, original) => {
+      const pendingRoute = listMirroredRoutes(cache, target).find(({ rules }) =>
+        rules.some(({ share }) => (share ?? 0) !== desiredTraffic.mirror),
+      );
+      return pendingRoute === undefined
+        ? router.verify(cache, target, { ...desiredTraffic, mirror: 0 }, original)
+        : {
+            kind: 'pending',
+            waitingFor: `${refText(pendingRoute.ref)} to mirror ${formatWeight(desiredTraffic.mirror)} of requests`,
+          };
     },
   };
 };

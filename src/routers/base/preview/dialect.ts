@@ -8,58 +8,81 @@ import type { Json, Result } from '../../../util/units.ts';
 import type { Main } from '../sibling/dialect.ts';
 import type { Sides } from '../weighted/dialect.ts';
 
-/** Host and path by which users reach the Service through the object; null: it names no host. */
+/** Returns the host and path at which a route exposes the Service, or null if the route has no host. */
 export type Address = PreviewCapability['address'];
 
-/** A Service reference: its JSON Pointer, its current value, and the value that would reference another Service. */
+/**
+ * A field that references a Service: its JSON Pointer, its current value, and a function that builds the value for
+ * another Service.
+ */
 export type ServiceName = readonly [pointer: string, name: string, naming?: (service: string) => Json];
 
-/** A sibling route that takes precedence for preview requests and ignores all others. Pure. */
+/**
+ * Describes how to build a preview route: a sibling of the user's route that takes precedence for preview requests and
+ * ignores all others. Its functions are pure.
+ */
 export interface PreviewRoute {
-  /** `Kind` and group of the route. */
+  /** Returns true if this adapter handles the route's kind and API group. */
   readonly isOf: (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => boolean;
-  /** Copies the Service's rules with one extra condition, still routed to the Service. */
+  /**
+   * Copies the rules that route to the Service, and adds the preview condition to each. The copy still routes to that
+   * Service.
+   */
   readonly copy: (object: KubeObject, service: string, cohort: Cohort) => Result<Made, string>;
   readonly address?: Address;
-  /** A conflict with other routes in the namespace; null if there is none. */
-  readonly cannot?: (main: Main, cohort: Cohort) => string | null;
-  /** The annotation that holds the condition, where the spec has no place for it: without it the copy would take everybody. */
+  /**
+   * Describes a conflict between the preview route and other routes in the namespace. Returns null if there is none.
+   */
+  readonly cannot?: (userRoute: Main, cohort: Cohort) => string | null;
+  /**
+   * The annotation that holds the preview condition, if the spec has no field for it. Without that annotation, the
+   * preview route would match all requests.
+   */
   readonly boundBy?: string;
-  /** The Service references in a copy. */
+  /** Lists the fields of a preview route that reference a Service. */
   readonly names: (copy: KubeObject) => readonly ServiceName[];
-  /** The copy's status; null if it is accepted or has no status. */
+  /** Reads the preview route's status. Returns null if the route is accepted or has no status. */
   readonly status?: (route: { readonly ref: ObjectRef; readonly object: KubeObject }) => Verification | null;
 }
 
-/** A rule of ours in a user's route. */
+/** A preview rule that the rollout inserted into the user's route. */
 export interface PreviewRule {
-  /** The Service that it leads to now; null: where another of them does. */
+  /** The Service that the rule currently routes to. Null if another preview rule holds the backend for it. */
   readonly service: string | null;
-  /** JSON Patch tests that the rule has not moved. */
+  /** JSON Patch tests that the preview rule has not moved. */
   readonly identity: readonly Operation[];
   readonly point: (service: string) => readonly Operation[];
   readonly remove: readonly Operation[];
 }
 
-/** Preview rules that are inserted into the user's own route. Pure. */
+/** Describes how to insert preview rules into the user's own route. Its functions are pure. */
 export interface PreviewRules {
-  /** Puts one before each rule that leads to `service`, with its conditions and one more, leading to `to`. The problem: why it cannot. */
+  /**
+   * Builds the operations that add a preview rule ahead of each rule for `service`. It has the same conditions plus the
+   * cohort's, and routes to `previewService`. Fails with a reason if that is impossible.
+   */
   readonly open: (
     object: KubeObject,
     service: string,
-    to: string,
+    previewService: string,
     cohort: Cohort,
   ) => Result<readonly Operation[], string>;
   readonly address?: Address;
-  /** They are written with the canary's entry, leading to stable: the proxy learns of their Service before it is needed. */
+  /**
+   * Set if the preview rules are written together with the canary backend, initially routing to stable. The proxy then
+   * knows their Service before it gets traffic.
+   */
   readonly standsClosedFirst?: true;
-  /** This rollout's rules, in order. `preview` is their target Service, which is the canary's with `match`. */
+  /**
+   * Lists this rollout's preview rules, in order. `preview` is their target Service, which is the canary Service if the
+   * `match` input is set.
+   */
   readonly rules: (object: KubeObject, service: string, preview: string, cohort?: Cohort) => readonly PreviewRule[];
-  /** Their field paths for display: `spec.http[NAME]`. */
+  /** Lists the field paths of the preview rules for display, such as `spec.http[NAME]`. */
   readonly fields: (object: KubeObject, service: string) => readonly string[];
 }
 
-/** The `Sides` for reading only a route's preview rules. */
+/** Builds the `ServiceNames` needed to read only a route's preview rules. */
 export const previewSides = ({ metadata }: KubeObject, service: string, preview: string): Sides => ({
   namespace: metadata.namespace ?? '',
   service,
@@ -68,36 +91,41 @@ export const previewSides = ({ metadata }: KubeObject, service: string, preview:
   preview: { cohort: { kind: 'header', name: '', value: '' }, own: { deployment: '', service: preview, relabel: {} } },
 });
 
-/** A public address such as `shop.example/pay`; null if the host is missing or a wildcard. */
+/** Formats a public address such as `shop.example/pay`. Returns null if the host is missing or a wildcard. */
 export const publicAddress = (host: unknown, path: unknown): string | null => {
-  const name = textOf(host) ?? '';
-  const place = (textOf(path) ?? '').replace(/[*].*$/s, '');
-  return name === '' || name.includes('*') ? null : `${name}${place.startsWith('/') ? place : '/'}`;
+  const hostname = textOf(host) ?? '';
+  const pathPrefix = (textOf(path) ?? '').replace(/[*].*$/s, '');
+  return hostname === '' || hostname.includes('*')
+    ? null
+    : `${hostname}${pathPrefix.startsWith('/') ? pathPrefix : '/'}`;
 };
 
-/** The first of several members that has a text. */
+/** Returns the first non-empty string among the named fields, or null if there is none. */
 export const firstText = (fields: Fields, ...members: readonly string[]): string | null =>
   members.flatMap((member) => textOf(fields[member]) ?? []).find((text) => text !== '') ?? null;
 
-const EVERYTHING = { type: 'PathPrefix', value: '/' };
+const MATCH_ALL_PATHS = { type: 'PathPrefix', value: '/' };
 
 export const matchesIn = (rules: readonly Fields[]): readonly Fields[] =>
   rules.flatMap(({ matches }) => (listOf(matches).length === 0 ? [{}] : listOf(matches).map(fieldsOf)));
 
-const countIn = (match: Fields, list: 'headers' | 'queryParams'): number => listOf(match[list]).length;
+const countMatchConditions = (match: Fields, list: 'headers' | 'queryParams'): number => listOf(match[list]).length;
 
 /**
- * Whether a match comes before a user's own, and would not come before its copy with one header more. The order is that of the
- * Gateway API: path, method, number of headers, number of query parameters, and then the older route.
- * https://gateway-api.sigs.k8s.io/reference/spec/#httprouterule
+ * Returns true if `match` takes precedence over stable's match, but not over its preview copy, which has one more
+ * header.
+ *
+ * The Gateway API ranks matches by path, method, number of headers, number of query parameters, and then the older
+ * route: https://gateway-api.sigs.k8s.io/reference/spec/#httprouterule
  */
-export const wouldLose = (match: Fields, own: Fields, winsTies: boolean): boolean => {
-  const placeOf = ({ path, method }: Fields): string => canonical([path ?? EVERYTHING, method ?? null]);
-  const headers = countIn(match, 'headers') - countIn(own, 'headers');
-  const parameters = countIn(match, 'queryParams') - countIn(own, 'queryParams');
-  const isBefore = headers > 0 || (headers === 0 && parameters > 0);
-  const staysBefore = headers > 1 || (headers === 1 && (parameters > 0 || (parameters === 0 && winsTies)));
-  return placeOf(match) === placeOf(own) && isBefore && !staysBefore;
+export const wouldLose = (match: Fields, stableMatch: Fields, winsTies: boolean): boolean => {
+  const toPathAndMethodKey = ({ path, method }: Fields): string => canonical([path ?? MATCH_ALL_PATHS, method ?? null]);
+  const extraHeaders = countMatchConditions(match, 'headers') - countMatchConditions(stableMatch, 'headers');
+  const extraParameters = countMatchConditions(match, 'queryParams') - countMatchConditions(stableMatch, 'queryParams');
+  const outranksStableMatch = extraHeaders > 0 || (extraHeaders === 0 && extraParameters > 0);
+  const outranksPreviewMatch =
+    extraHeaders > 1 || (extraHeaders === 1 && (extraParameters > 0 || (extraParameters === 0 && winsTies)));
+  return toPathAndMethodKey(match) === toPathAndMethodKey(stableMatch) && outranksStableMatch && !outranksPreviewMatch;
 };
 
 export const LOSES = 'an equally specific rule for another backend would lose requests that match both rules';

@@ -18,81 +18,93 @@ import { joined, tokenTest } from '../patches.ts';
 import type { Held } from '../sibling/dialect.ts';
 import type { Address } from './dialect.ts';
 
-/** Fields of the canary's own part of a route that lead chosen requests to it. Pure. */
+/**
+ * Describes the fields on the canary's own route object that send preview requests to the canary. Its functions are
+ * pure.
+ */
 export interface PreviewFields {
   readonly open: (cohort: Cohort) => readonly Held[];
-  /** Values that match no request. They can overwrite whatever the fields hold. */
+  /** Returns field values that match no request. They can safely overwrite any current value. */
   readonly closed: (cohort: Cohort) => readonly Held[];
   readonly address?: Address;
-  /** Why the router cannot match this cohort; null if it can. */
+  /** Explains why the router cannot match this cohort's header or cookie. Returns null if it can. */
   readonly cannot: (cohort: Cohort) => string | null;
 }
 
-const holds = (object: KubeObject | null, fields: readonly Held[]): boolean =>
+const hasFieldValues = (object: KubeObject | null, fields: readonly Held[]): boolean =>
   object !== null && fields.every(([pointer, value]) => (valueAt(object, pointer) ?? null) === value);
 
-/** A router whose canary has a part of the route to itself, where one canary is all that a route can have. */
-export const withPreviewFields = (router: TrafficRouter, dialect: PreviewFields): TrafficRouter => {
-  const parts = (
+/**
+ * Adds previews to a router that allows only one canary object for each route. The preview condition is set on that
+ * object.
+ */
+export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFields): TrafficRouter => {
+  const listCanaryCopies = (
     cache: ObjectCache,
     target: Target,
   ): readonly { readonly ref: ObjectRef; readonly made: KubeObject | null }[] =>
     target.preview === undefined
       ? []
       : (router.creates?.(target) ?? []).map((ref) => ({ ref, made: objectIn(cache, ref) }));
-  const back = (
+  const addPreviewRollback = (
     requests: readonly Request[],
     { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: Guard },
-    always: boolean,
+    isDeferred: boolean,
   ): readonly Request[] =>
-    parts(cache, target).reduce((all, { ref, made }) => {
-      const closed = target.preview === undefined ? [] : dialect.closed(target.preview.cohort);
-      const isOurs = made !== null && isMade(made, guard) && (always || !holds(made, closed));
-      const operations = isOurs ? closed.map(([pointer, value]) => addAt(pointer, value)) : [];
-      return joined(all, ref, [tokenTest(ref, guard.wayBack)], operations);
+    listCanaryCopies(cache, target).reduce((mergedRequests, { ref, made: copy }) => {
+      const disabledFields = target.preview === undefined ? [] : adapter.closed(target.preview.cohort);
+      const shouldDisable =
+        copy !== null && isMade(copy, guard) && (isDeferred || !hasFieldValues(copy, disabledFields));
+      const operations = shouldDisable ? disabledFields.map(([pointer, value]) => addAt(pointer, value)) : [];
+      return joined(mergedRequests, ref, [tokenTest(ref, guard.wayBack)], operations);
     }, requests);
   return {
     ...router,
     abilities: { ...router.abilities, header: true, cookie: true },
-    preview: { permissions: [], ownPod: false, address: dialect.address ?? (() => null) },
+    preview: { permissions: [], ownPod: false, address: adapter.address ?? (() => null) },
     check: (cache, target, original) => {
       const cohort = original === undefined ? target.preview?.cohort : undefined;
-      const why = cohort === undefined ? null : dialect.cannot(cohort);
-      const refused =
-        cohort === undefined || why === null ? [] : target.routes.map((ref) => cannotPreview(ref, why, cohort));
-      return [...router.check(cache, target, original), ...refused];
+      const reason = cohort === undefined ? null : adapter.cannot(cohort);
+      const previewFindings =
+        cohort === undefined || reason === null ? [] : target.routes.map((ref) => cannotPreview(ref, reason, cohort));
+      return [...router.check(cache, target, original), ...previewFindings];
     },
     current: (cache, target, original) => {
-      const now = router.current(cache, target, original);
+      const traffic = router.current(cache, target, original);
       const cohort = target.preview?.cohort;
-      if (!now.ok || cohort === undefined) return now;
-      const isOpen = parts(cache, target).every(({ made }) => holds(made, dialect.open(cohort)));
-      return ok({ ...now.value, cohort: isOpen ? cohort : null });
+      if (!traffic.ok || cohort === undefined) return traffic;
+      const isOpen = listCanaryCopies(cache, target).every(({ made: copy }) =>
+        hasFieldValues(copy, adapter.open(cohort)),
+      );
+      return ok({ ...traffic.value, cohort: isOpen ? cohort : null });
     },
-    plan: (cache, target, want, guard, original) => {
-      const weights = router.plan(cache, target, { ...want, cohort: null }, guard, original);
+    plan: (cache, target, desiredTraffic, guard, original) => {
+      const weightRequests = router.plan(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
       const cohort = target.preview?.cohort;
-      if (!weights.ok || cohort === undefined) return weights;
-      const wanted = want.cohort === null ? dialect.closed(cohort) : dialect.open(cohort);
-      const requests = parts(cache, target).reduce((all, { ref, made }) => {
-        const operations = wanted.flatMap(([pointer, value]) => {
-          const now = made === null ? null : (valueAt(made, pointer) ?? null);
-          if (now === value) return [];
+      if (!weightRequests.ok || cohort === undefined) return weightRequests;
+      const desiredFields = desiredTraffic.cohort === null ? adapter.closed(cohort) : adapter.open(cohort);
+      const requests = listCanaryCopies(cache, target).reduce((mergedRequests, { ref, made: copy }) => {
+        const operations = desiredFields.flatMap(([pointer, value]) => {
+          const currentValue = copy === null ? null : (valueAt(copy, pointer) ?? null);
+          if (currentValue === value) return [];
           return [value === null ? removeAt(pointer) : addAt(pointer, value)];
         });
-        return joined(all, ref, [tokenTest(ref, guard.holder)], operations);
-      }, weights.value);
+        return joined(mergedRequests, ref, [tokenTest(ref, guard.holder)], operations);
+      }, weightRequests.value);
       return ok(requests);
     },
     wayBack: (cache, target, guard, original) =>
-      back(router.wayBack(cache, target, guard, original), { cache, target, guard }, false),
-    returns: (cache, target, guard) => back(router.returns(cache, target, guard), { cache, target, guard }, true),
-    verify: (cache, target, want, original) => {
-      const { cohort } = want;
-      const closed = parts(cache, target).find(({ made }) => cohort !== null && !holds(made, dialect.open(cohort)));
-      return closed === undefined
-        ? router.verify(cache, target, { ...want, cohort: null }, original)
-        : { kind: 'pending', waitingFor: `${refText(closed.ref)} to route preview traffic to the canary` };
+      addPreviewRollback(router.wayBack(cache, target, guard, original), { cache, target, guard }, false),
+    returns: (cache, target, guard) =>
+      addPreviewRollback(router.returns(cache, target, guard), { cache, target, guard }, true),
+    verify: (cache, target, desiredTraffic, original) => {
+      const { cohort } = desiredTraffic;
+      const pendingCopy = listCanaryCopies(cache, target).find(
+        ({ made: copy }) => cohort !== null && !hasFieldValues(copy, adapter.open(cohort)),
+      );
+      return pendingCopy === undefined
+        ? router.verify(cache, target, { ...desiredTraffic, cohort: null }, original)
+        : { kind: 'pending', waitingFor: `${refText(pendingCopy.ref)} to route preview traffic to the canary` };
     },
   };
 };

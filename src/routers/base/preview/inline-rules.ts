@@ -17,124 +17,155 @@ import { existingRoutes } from '../kinds.ts';
 import { afterWrites, joined, tokenTest, unchanged } from '../patches.ts';
 import type { PreviewRule, PreviewRules } from './dialect.ts';
 
-interface Route {
+interface RouteWithPreviewRules {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
   readonly rules: readonly PreviewRule[];
 }
 
-const rulesIn = (dialect: PreviewRules, object: KubeObject, target: Target): Route['rules'] =>
-  dialect.rules(object, target.service ?? '', cohortService(target) ?? '', target.preview?.cohort);
+const readPreviewRules = (adapter: PreviewRules, object: KubeObject, target: Target): RouteWithPreviewRules['rules'] =>
+  adapter.rules(object, target.service ?? '', cohortService(target) ?? '', target.preview?.cohort);
 
-const routesIn = (dialect: PreviewRules, cache: ObjectCache, target: Target): readonly Route[] => {
+const readRoutesWithPreviewRules = (
+  adapter: PreviewRules,
+  cache: ObjectCache,
+  target: Target,
+): readonly RouteWithPreviewRules[] => {
   if (cohortService(target) === null || target.service === null) return [];
-  return existingRoutes(cache, target).map((route) => ({ ...route, rules: rulesIn(dialect, route.object, target) }));
+  return existingRoutes(cache, target).map((route) => ({
+    ...route,
+    rules: readPreviewRules(adapter, route.object, target),
+  }));
 };
 
-const pointed = (rules: readonly PreviewRule[], service: string, always = false): readonly Operation[] =>
+const buildRetargetRulesOperations = (
+  rules: readonly PreviewRule[],
+  service: string,
+  isDeferred = false,
+): readonly Operation[] =>
   rules.flatMap((rule) =>
-    rule.service === null || (rule.service === service && !always) ? [] : [...rule.identity, ...rule.point(service)],
+    rule.service === null || (rule.service === service && !isDeferred)
+      ? []
+      : [...rule.identity, ...rule.point(service)],
   );
 
-const leadsTo = ({ rules }: Route, service: string): boolean =>
+const routesPreviewToService = ({ rules }: RouteWithPreviewRules, service: string): boolean =>
   rules.length > 0 && rules.every((rule) => rule.service === null || rule.service === service);
 
 /**
- * For routers without sibling routes. Each preview rule is inserted into the user's route, before the rule that it
- * copies.
+ * Adds previews to a router that cannot use a sibling route. Each preview rule is inserted into the user's route, ahead
+ * of the rule that it copies.
  */
-export const withPreviewRules = (router: TrafficRouter, dialect: PreviewRules): TrafficRouter => {
-  const routes = (cache: ObjectCache, target: Target): readonly Route[] => routesIn(dialect, cache, target);
-  const rulesAfter = (requests: readonly Request[], route: Route, target: Target): Route['rules'] =>
-    rulesIn(dialect, afterWrites(requests, route), target);
-  const withRemoval = (
+export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRules): TrafficRouter => {
+  const readRoutes = (cache: ObjectCache, target: Target): readonly RouteWithPreviewRules[] =>
+    readRoutesWithPreviewRules(adapter, cache, target);
+  const readRulesAfterPatches = (
+    requests: readonly Request[],
+    route: RouteWithPreviewRules,
+    target: Target,
+  ): RouteWithPreviewRules['rules'] => readPreviewRules(adapter, afterWrites(requests, route), target);
+  const addPreviewRuleRemoval = (
     requests: readonly Request[],
     cache: ObjectCache,
     target: Target,
     guard: Guard,
   ): readonly Request[] =>
-    routes(cache, target).reduce((all, route) => {
-      const removed = rulesAfter(all, route, target)
+    readRoutes(cache, target).reduce((mergedRequests, route) => {
+      const operations = readRulesAfterPatches(mergedRequests, route, target)
         .toReversed()
         .flatMap((rule) => [...rule.identity, ...rule.remove]);
-      return joined(all, route.ref, [tokenTest(route.ref, guard.holder)], removed);
+      return joined(mergedRequests, route.ref, [tokenTest(route.ref, guard.holder)], operations);
     }, requests);
-  const back = (
+  const addPreviewRollback = (
     requests: readonly Request[],
     { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: Guard },
-    always: boolean,
+    isDeferred: boolean,
   ): readonly Request[] =>
-    routes(cache, target).reduce((all, route) => {
-      const operations = pointed(rulesAfter(all, route, target), target.service ?? '', always);
-      return joined(all, route.ref, [tokenTest(route.ref, guard.wayBack)], operations);
+    readRoutes(cache, target).reduce((mergedRequests, route) => {
+      const operations = buildRetargetRulesOperations(
+        readRulesAfterPatches(mergedRequests, route, target),
+        target.service ?? '',
+        isDeferred,
+      );
+      return joined(mergedRequests, route.ref, [tokenTest(route.ref, guard.wayBack)], operations);
     }, requests);
   return {
     ...router,
     abilities: { ...router.abilities, header: true, cookie: true },
-    preview: { permissions: [], ownPod: true, address: dialect.address ?? (() => null) },
+    preview: { permissions: [], ownPod: true, address: adapter.address ?? (() => null) },
     check: (cache, target, original) => [
       ...router.check(cache, target, original),
       ...(original !== undefined
         ? []
-        : routes(cache, target).flatMap(({ ref, object }) => {
+        : readRoutes(cache, target).flatMap(({ ref, object }) => {
             const { preview, service } = target;
             if (preview === undefined || service === null || isClaimed({ object }, target)) return [];
-            const opened = dialect.open(object, service, service, preview.cohort);
-            return opened.ok ? [] : [cannotPreview(ref, opened.problem, preview.cohort)];
+            const insertion = adapter.open(object, service, service, preview.cohort);
+            return insertion.ok ? [] : [cannotPreview(ref, insertion.problem, preview.cohort)];
           })),
     ],
     current: (cache, target, original) => {
-      const now = router.current(cache, target, original);
-      const to = cohortService(target);
-      if (!now.ok || to === null) return now;
-      const isOpen = routes(cache, target).every((route) => leadsTo(route, to));
-      return ok({ ...now.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
+      const traffic = router.current(cache, target, original);
+      const previewService = cohortService(target);
+      if (!traffic.ok || previewService === null) return traffic;
+      const isOpen = readRoutes(cache, target).every((route) => routesPreviewToService(route, previewService));
+      return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
     },
-    plan: (cache, target, want, guard, original) => {
-      const weights = router.plan(cache, target, { ...want, cohort: null }, guard, original);
+    plan: (cache, target, desiredTraffic, guard, original) => {
+      const weightRequests = router.plan(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
       const { service } = target;
-      const to = cohortService(target);
-      if (!weights.ok || to === null || service === null) return weights;
-      // A rule that led chosen users to stable would keep them from the weights.
-      if (want.cohort === null && hasMatch(target)) return ok(withRemoval(weights.value, cache, target, guard));
+      const previewService = cohortService(target);
+      if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
+      // With `match`, the rules are removed. A rule that sent the cohort to stable would exclude those users from the
+      // weighted split.
+      if (desiredTraffic.cohort === null && hasMatch(target))
+        return ok(addPreviewRuleRemoval(weightRequests.value, cache, target, guard));
       const cohort =
-        want.cohort ?? (dialect.standsClosedFirst && want.canary === 0 ? target.preview?.cohort : undefined);
-      let requests = weights.value;
-      for (const route of routes(cache, target)) {
+        desiredTraffic.cohort ??
+        (adapter.standsClosedFirst && desiredTraffic.canary === 0 ? target.preview?.cohort : undefined);
+      let requests = weightRequests.value;
+      for (const route of readRoutes(cache, target)) {
         const { ref, object, rules } = route;
         const guards = [...unchanged(object), tokenTest(ref, guard.holder)];
-        const opened = cohort === undefined || rules.length > 0 ? ok([]) : dialect.open(object, service, to, cohort);
-        if (!opened.ok) return problem(`${refText(ref)}: ${opened.problem}`);
-        requests = joined(requests, ref, guards, opened.value);
-        if (want.cohort !== null && rules.length === 0) continue;
+        const insertion =
+          cohort === undefined || rules.length > 0 ? ok([]) : adapter.open(object, service, previewService, cohort);
+        if (!insertion.ok) return problem(`${refText(ref)}: ${insertion.problem}`);
+        requests = joined(requests, ref, guards, insertion.value);
+        if (desiredTraffic.cohort !== null && rules.length === 0) continue;
         requests = joined(
           requests,
           ref,
           guards,
-          pointed(rulesAfter(requests, route, target), want.cohort === null ? service : to),
+          buildRetargetRulesOperations(
+            readRulesAfterPatches(requests, route, target),
+            desiredTraffic.cohort === null ? service : previewService,
+          ),
         );
       }
       return ok(requests);
     },
     wayBack: (cache, target, guard, original) =>
-      back(router.wayBack(cache, target, guard, original), { cache, target, guard }, false),
-    returns: (cache, target, guard) => back(router.returns(cache, target, guard), { cache, target, guard }, true),
+      addPreviewRollback(router.wayBack(cache, target, guard, original), { cache, target, guard }, false),
+    returns: (cache, target, guard) =>
+      addPreviewRollback(router.returns(cache, target, guard), { cache, target, guard }, true),
     restore: (cache, target, original, guard) =>
-      withRemoval(router.restore(cache, target, original, guard), cache, target, guard),
+      addPreviewRuleRemoval(router.restore(cache, target, original, guard), cache, target, guard),
     fields: (cache, target) => {
-      const all = router.fields(cache, target);
-      const rules = routes(cache, target).map(({ ref, object }) => {
+      const weightFields = router.fields(cache, target);
+      const fieldsByRoute = readRoutes(cache, target).map(({ ref, object }) => {
         const key = refKey(ref);
-        return [key, [...(all[key] ?? []), ...dialect.fields(object, target.service ?? '')]] as const;
+        return [key, [...(weightFields[key] ?? []), ...adapter.fields(object, target.service ?? '')]] as const;
       });
-      return { ...all, ...Object.fromEntries(rules) };
+      return { ...weightFields, ...Object.fromEntries(fieldsByRoute) };
     },
-    verify: (cache, target, want, original) => {
-      const to = cohortService(target);
-      const closed = routes(cache, target).find((route) => to !== null && !leadsTo(route, to));
-      return want.cohort !== null && closed !== undefined
-        ? { kind: 'pending', waitingFor: `${refText(closed.ref)} to route to Service ${to}` }
-        : router.verify(cache, target, { ...want, cohort: null }, original);
+    verify: (cache, target, desiredTraffic, original) => {
+      const previewService = cohortService(target);
+      const pendingRoute = readRoutes(cache, target).find(
+        (route) => previewService !== null && !routesPreviewToService(route, previewService),
+      );
+      return desiredTraffic.cohort !== null && pendingRoute !== undefined
+        ? { kind: 'pending', waitingFor: `${refText(pendingRoute.ref)} to route to Service ${previewService}` }
+        : router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
     },
   };
 };

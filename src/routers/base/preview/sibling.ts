@@ -25,97 +25,126 @@ import { mainOf } from '../sibling/copies.ts';
 import { leastSure } from '../status.ts';
 import type { PreviewRoute } from './dialect.ts';
 
-const NAME_LIMIT = 253;
+const MAX_NAME_LENGTH = 253;
 
-/** A route of the target, and the one beside it. */
-interface Pair extends SiblingPair {
+/** A user's route paired with its preview route. */
+interface PreviewPair extends SiblingPair {
   readonly dialect: PreviewRoute;
 }
 
-/** `preview-checkout` for the route `checkout`, `preview-shop-checkout` for `shop`: rollouts of several Services may share one. */
-const madeRefOf = (ref: ObjectRef, service: string | null): ObjectRef => ({
+/**
+ * Names the preview route `preview-checkout` for the route `checkout`, or `preview-shop-checkout` for the route `shop`.
+ * The Service is part of the name, because rollouts of several Services may share a route.
+ */
+const buildPreviewRouteRef = (ref: ObjectRef, service: string | null): ObjectRef => ({
   ...ref,
-  name: fitName(`preview-${ref.name}${service === null || ref.name === service ? '' : `-${service}`}`, NAME_LIMIT),
+  name: fitName(`preview-${ref.name}${service === null || ref.name === service ? '' : `-${service}`}`, MAX_NAME_LENGTH),
 });
 
-const dialectOf = (dialects: readonly PreviewRoute[], ref: ObjectRef): PreviewRoute | null =>
-  dialects.find(({ isOf }) => isOf(ref)) ?? null;
+const findPreviewAdapter = (adapters: readonly PreviewRoute[], ref: ObjectRef): PreviewRoute | null =>
+  adapters.find(({ isOf }) => isOf(ref)) ?? null;
 
-/** A preview that shares the canary's pods is not led there by a route of its own. */
-const pairsIn = (dialects: readonly PreviewRoute[], cache: ObjectCache, target: Target): readonly Pair[] =>
+/**
+ * Pairs each route with its preview route. A preview that shares the canary's pods has no route of its own, so the list
+ * is then empty.
+ */
+const listPreviewPairs = (
+  adapters: readonly PreviewRoute[],
+  cache: ObjectCache,
+  target: Target,
+): readonly PreviewPair[] =>
   cohortService(target) === null
     ? []
     : target.routes.flatMap((ref) => {
-        const dialect = dialectOf(dialects, ref);
-        const madeRef = madeRefOf(ref, target.service);
-        return dialect === null
+        const adapter = findPreviewAdapter(adapters, ref);
+        const copyRef = buildPreviewRouteRef(ref, target.service);
+        return adapter === null
           ? []
-          : [{ dialect, ref, main: objectIn(cache, ref), madeRef, made: objectIn(cache, madeRef) }];
+          : [{ dialect: adapter, ref, main: objectIn(cache, ref), madeRef: copyRef, made: objectIn(cache, copyRef) }];
       });
 
-const leadsTo = ({ dialect, made }: Pair, service: string): boolean => {
-  const names = made === null ? [] : dialect.names(made);
+const routesPreviewToService = ({ dialect: adapter, made: copy }: PreviewPair, service: string): boolean => {
+  const names = copy === null ? [] : adapter.names(copy);
   return names.length > 0 && names.every(([, name]) => name === service);
 };
 
-/** null: the condition is in the spec. */
-const conditionIn = ({ dialect }: Pair, annotations: Made['annotations']): readonly Operation[] | null =>
-  dialect.boundBy === undefined
+/**
+ * Builds a JSON Patch test of the annotation that holds the preview condition. Returns null if the condition is in the
+ * spec.
+ */
+const buildConditionAnnotationTests = (
+  { dialect: adapter }: PreviewPair,
+  annotations: Made['annotations'],
+): readonly Operation[] | null =>
+  adapter.boundBy === undefined
     ? null
-    : [testOf(annotationPath(dialect.boundBy), annotations?.[dialect.boundBy] ?? 'nothing')];
+    : [testOf(annotationPath(adapter.boundBy), annotations?.[adapter.boundBy] ?? 'nothing')];
 
-const isBound = ({ dialect, made }: Pair): boolean =>
-  dialect.boundBy === undefined || made?.metadata.annotations?.[dialect.boundBy] !== undefined;
+const hasPreviewCondition = ({ dialect: adapter, made: copy }: PreviewPair): boolean =>
+  adapter.boundBy === undefined || copy?.metadata.annotations?.[adapter.boundBy] !== undefined;
 
-/** Makes the route beside the user's lead to another Service, whatever it leads to now. */
-const pointed = (
-  { dialect, madeRef }: Pair,
+/** Builds a patch that points the preview route at a Service, regardless of its current backend. */
+const buildRetargetPreviewPatch = (
+  { dialect: adapter, madeRef: copyRef }: PreviewPair,
   copy: KubeObject,
   service: string,
   token: FencingToken,
   condition: readonly Operation[] | null = null,
 ): Request =>
-  jsonPatch(madeRef, [
-    testOf(markPath(madeRef.kind, token), token.value),
+  jsonPatch(copyRef, [
+    testOf(markPath(copyRef.kind, token), token.value),
     ...(condition ?? []),
-    ...dialect.names(copy).map(([pointer, , naming]) => addAt(pointer, naming?.(service) ?? service)),
+    ...adapter.names(copy).map(([pointer, , naming]) => addAt(pointer, naming?.(service) ?? service)),
   ]);
 
 /**
- * Always creates the route pointing at stable. A create cannot check the fencing token, so a delayed one must not
- * expose the canary.
+ * Points the preview route at the new version. A missing route is first created pointing at stable, because a create
+ * cannot test the fencing token, and a delayed one must not expose the canary.
  */
-const opening = (
-  pair: Pair,
+const planPreviewRoute = (
+  pair: PreviewPair,
   target: Target,
   { service, to, cohort }: { readonly service: string; readonly to: string; readonly cohort: Cohort },
   guard: Guard,
 ): Result<readonly Request[], string> => {
-  const { dialect, ref, main, madeRef, made } = pair;
-  if (made !== null) {
-    if (!isBound(pair)) return problem(`${refText(madeRef)} lost its match condition`);
-    const condition = conditionIn(pair, made.metadata.annotations);
-    return ok(leadsTo(pair, to) ? [] : [pointed(pair, made, to, guard.holder, condition)]);
+  const { dialect: adapter, ref, main: userRoute, madeRef: copyRef, made: copy } = pair;
+  if (copy !== null) {
+    if (!hasPreviewCondition(pair)) return problem(`${refText(copyRef)} lost its match condition`);
+    const condition = buildConditionAnnotationTests(pair, copy.metadata.annotations);
+    return ok(
+      routesPreviewToService(pair, to) ? [] : [buildRetargetPreviewPatch(pair, copy, to, guard.holder, condition)],
+    );
   }
-  if (main === null) return problem(`${refText(ref)} does not exist`);
-  const copy = dialect.copy(main, service, cohort);
-  if (!copy.ok) return problem(`${refText(ref)}: ${copy.problem}`);
-  // Annotations name the controller, and logins such as Kong's plugins.
-  const creation = makeRequest(madeRef, { annotations: copiedAnnotations(main), ...copy.value }, target, guard);
-  const condition = conditionIn(pair, copy.value.annotations);
-  return ok([creation, pointed(pair, { ...main, ...copy.value.fields }, to, guard.holder, condition)]);
+  if (userRoute === null) return problem(`${refText(ref)} does not exist`);
+  const content = adapter.copy(userRoute, service, cohort);
+  if (!content.ok) return problem(`${refText(ref)}: ${content.problem}`);
+  // The annotations are copied because they select the controller and configure authentication, such as Kong's plugins.
+  const createRequest = makeRequest(
+    copyRef,
+    { annotations: copiedAnnotations(userRoute), ...content.value },
+    target,
+    guard,
+  );
+  const condition = buildConditionAnnotationTests(pair, content.value.annotations);
+  return ok([
+    createRequest,
+    buildRetargetPreviewPatch(pair, { ...userRoute, ...content.value.fields }, to, guard.holder, condition),
+  ]);
 };
 
-const verdictOf = (pair: Pair, service: string): Verification | null => {
-  const { dialect, madeRef, made } = pair;
-  if (made === null || !leadsTo(pair, service))
-    return { kind: 'pending', waitingFor: `${refText(madeRef)} to route to Service ${service}` };
-  return dialect.status?.({ ref: madeRef, object: made }) ?? null;
+const verifyPreviewRoute = (pair: PreviewPair, service: string): Verification | null => {
+  const { dialect: adapter, madeRef: copyRef, made: copy } = pair;
+  if (copy === null || !routesPreviewToService(pair, service))
+    return { kind: 'pending', waitingFor: `${refText(copyRef)} to route to Service ${service}` };
+  return adapter.status?.({ ref: copyRef, object: copy }) ?? null;
 };
 
-const permissionsOf = (kinds: readonly RouteKind[], dialects: readonly PreviewRoute[]): readonly Permission[] =>
+const listPreviewPermissions = (
+  kinds: readonly RouteKind[],
+  adapters: readonly PreviewRoute[],
+): readonly Permission[] =>
   kinds
-    .filter((kind) => dialects.some(({ isOf }) => isOf(kind)))
+    .filter((kind) => adapters.some(({ isOf }) => isOf(kind)))
     .map((kind) => ({
       group: groupOf(kind),
       resource: kind.plural,
@@ -123,22 +152,30 @@ const permissionsOf = (kinds: readonly RouteKind[], dialects: readonly PreviewRo
       why: 'create and delete the preview route',
     }));
 
-/** Adds previews to a router through a sibling route. */
-export const withPreview = (router: TrafficRouter, dialects: readonly PreviewRoute[]): TrafficRouter => {
-  const pairs = (cache: ObjectCache, target: Target): readonly Pair[] => pairsIn(dialects, cache, target);
-  const creates = (target: Target): readonly ObjectRef[] =>
+/** Adds previews to a router by creating a preview route next to each of the user's routes. */
+export const withPreview = (router: TrafficRouter, adapters: readonly PreviewRoute[]): TrafficRouter => {
+  const listPairs = (cache: ObjectCache, target: Target): readonly PreviewPair[] =>
+    listPreviewPairs(adapters, cache, target);
+  const listPreviewRouteRefs = (target: Target): readonly ObjectRef[] =>
     cohortService(target) === null
       ? []
-      : target.routes.filter((ref) => dialectOf(dialects, ref) !== null).map((ref) => madeRefOf(ref, target.service));
-  const removal = (cache: ObjectCache, target: Target, guard: Guard): readonly Request[] =>
-    creates(target).flatMap((ref) => unmakeRequest(cache, ref, guard) ?? []);
-  /** Points the preview back at stable, with the same guard as the rollback patch. */
-  const closing = (cache: ObjectCache, target: Target, guard: Guard, always: boolean): readonly Request[] => {
+      : target.routes
+          .filter((ref) => findPreviewAdapter(adapters, ref) !== null)
+          .map((ref) => buildPreviewRouteRef(ref, target.service));
+  const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: Guard): readonly Request[] =>
+    listPreviewRouteRefs(target).flatMap((ref) => unmakeRequest(cache, ref, guard) ?? []);
+  /** Points the preview routes back at stable. The patches test the same fencing token as the rollback patch. */
+  const planPreviewRollback = (
+    cache: ObjectCache,
+    target: Target,
+    guard: Guard,
+    isDeferred: boolean,
+  ): readonly Request[] => {
     const { service } = target;
     if (service === null) return [];
-    return pairs(cache, target).flatMap((pair) =>
-      pair.made !== null && isMade(pair.made, guard) && (always || !leadsTo(pair, service))
-        ? [pointed(pair, pair.made, service, guard.wayBack)]
+    return listPairs(cache, target).flatMap((pair) =>
+      pair.made !== null && isMade(pair.made, guard) && (isDeferred || !routesPreviewToService(pair, service))
+        ? [buildRetargetPreviewPatch(pair, pair.made, service, guard.wayBack)]
         : [],
     );
   };
@@ -146,91 +183,102 @@ export const withPreview = (router: TrafficRouter, dialects: readonly PreviewRou
     ...router,
     abilities: { ...router.abilities, header: true, cookie: true },
     preview: {
-      permissions: permissionsOf(router.kinds, dialects),
+      permissions: listPreviewPermissions(router.kinds, adapters),
       ownPod: true,
-      address: (object, service) => dialects.find(({ isOf }) => isOf(object))?.address?.(object, service) ?? null,
+      address: (object, service) => adapters.find(({ isOf }) => isOf(object))?.address?.(object, service) ?? null,
     },
-    // A preview route left by a lost run also routes to stable.
+    // Auto-detection skips routes that this action created, because an orphaned preview route also routes to stable.
     candidates: (objects, service) =>
       router.candidates(
         objects.filter(({ metadata }) => metadata.labels?.[MANAGED_BY] !== MANAGER),
         service,
       ),
-    creates: (target) => [...(router.creates?.(target) ?? []), ...creates(target)],
-    reads: (target) => [...router.reads(target), ...creates(target)],
+    creates: (target) => [...(router.creates?.(target) ?? []), ...listPreviewRouteRefs(target)],
+    reads: (target) => [...router.reads(target), ...listPreviewRouteRefs(target)],
     check: (cache, target, original) => [
       ...router.check(cache, target, original),
       ...(original !== undefined || target.preview === undefined
         ? []
-        : findingsOf(dialects, cache, target, target.preview.cohort)),
+        : checkPreviewSupport(adapters, cache, target, target.preview.cohort)),
     ],
     current: (cache, target, original) => {
-      const now = router.current(cache, target, original);
-      const to = cohortService(target);
-      if (!now.ok || to === null) return now;
-      const isOpen = pairs(cache, target).every((pair) => leadsTo(pair, to) && isBound(pair));
-      return ok({ ...now.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
+      const traffic = router.current(cache, target, original);
+      const previewService = cohortService(target);
+      if (!traffic.ok || previewService === null) return traffic;
+      const isOpen = listPairs(cache, target).every(
+        (pair) => routesPreviewToService(pair, previewService) && hasPreviewCondition(pair),
+      );
+      return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
     },
-    plan: (cache, target, want, guard, original) => {
-      const weights = router.plan(cache, target, { ...want, cohort: null }, guard, original);
+    plan: (cache, target, desiredTraffic, guard, original) => {
+      const weightRequests = router.plan(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
       const { service } = target;
-      const to = cohortService(target);
-      if (!weights.ok || to === null || service === null) return weights;
-      // A rule that led chosen users to stable would keep them from the weights.
-      if (want.cohort === null && hasMatch(target)) return ok([...removal(cache, target, guard), ...weights.value]);
-      if (want.cohort === null) {
-        const open = pairs(cache, target).filter((pair) => pair.made !== null && !leadsTo(pair, service));
-        const closed = open.flatMap((pair) =>
-          pair.made === null ? [] : [pointed(pair, pair.made, service, guard.holder)],
+      const previewService = cohortService(target);
+      if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
+      // With `match`, the preview route is deleted. A route that sent the cohort to stable would exclude those users
+      // from the weighted split.
+      if (desiredTraffic.cohort === null && hasMatch(target))
+        return ok([...planPreviewRemoval(cache, target, guard), ...weightRequests.value]);
+      if (desiredTraffic.cohort === null) {
+        const activePairs = listPairs(cache, target).filter(
+          (pair) => pair.made !== null && !routesPreviewToService(pair, service),
         );
-        return ok([...closed, ...weights.value]);
+        const disableRequests = activePairs.flatMap((pair) =>
+          pair.made === null ? [] : [buildRetargetPreviewPatch(pair, pair.made, service, guard.holder)],
+        );
+        return ok([...disableRequests, ...weightRequests.value]);
       }
       const requests: Request[] = [];
-      for (const pair of pairs(cache, target)) {
-        const opened = opening(pair, target, { service, to, cohort: want.cohort }, guard);
-        if (!opened.ok) return opened;
-        requests.push(...opened.value);
+      for (const pair of listPairs(cache, target)) {
+        const previewRequests = planPreviewRoute(
+          pair,
+          target,
+          { service, to: previewService, cohort: desiredTraffic.cohort },
+          guard,
+        );
+        if (!previewRequests.ok) return previewRequests;
+        requests.push(...previewRequests.value);
       }
-      return ok([...weights.value, ...requests]);
+      return ok([...weightRequests.value, ...requests]);
     },
     wayBack: (cache, target, guard, original) => [
-      ...closing(cache, target, guard, false),
+      ...planPreviewRollback(cache, target, guard, false),
       ...router.wayBack(cache, target, guard, original),
     ],
     returns: (cache, target, guard) => [
-      ...closing(cache, target, guard, true),
+      ...planPreviewRollback(cache, target, guard, true),
       ...router.returns(cache, target, guard),
     ],
     restore: (cache, target, original, guard) => [
-      ...removal(cache, target, guard),
+      ...planPreviewRemoval(cache, target, guard),
       ...router.restore(cache, target, original, guard),
     ],
-    verify: (cache, target, want, original) => {
-      const weights = router.verify(cache, target, { ...want, cohort: null }, original);
-      const to = cohortService(target);
-      if (want.cohort === null || to === null) return weights;
-      const verdicts = pairs(cache, target).flatMap((pair) => verdictOf(pair, to) ?? []);
-      return leastSure([...verdicts, weights]) ?? weights;
+    verify: (cache, target, desiredTraffic, original) => {
+      const weightVerification = router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
+      const previewService = cohortService(target);
+      if (desiredTraffic.cohort === null || previewService === null) return weightVerification;
+      const verifications = listPairs(cache, target).flatMap((pair) => verifyPreviewRoute(pair, previewService) ?? []);
+      return leastSure([...verifications, weightVerification]) ?? weightVerification;
     },
     fields: (cache, target) => ({
       ...router.fields(cache, target),
-      ...Object.fromEntries(creates(target).map((ref) => [refKey(ref), ['spec']])),
+      ...Object.fromEntries(listPreviewRouteRefs(target).map((ref) => [refKey(ref), ['spec']])),
     }),
   };
 };
 
-const findingsOf = (
-  dialects: readonly PreviewRoute[],
+const checkPreviewSupport = (
+  adapters: readonly PreviewRoute[],
   cache: ObjectCache,
   target: Target,
   cohort: Cohort,
 ): readonly Finding[] =>
   target.routes.flatMap((ref) => {
-    const dialect = dialectOf(dialects, ref);
-    if (dialect === null) return [cannotPreview(ref, `${ref.kind} cannot match on headers`, cohort)];
+    const adapter = findPreviewAdapter(adapters, ref);
+    if (adapter === null) return [cannotPreview(ref, `${ref.kind} cannot match on headers`, cohort)];
     const object = objectIn(cache, ref);
     if (object === null || isClaimed({ object }, target)) return [];
-    const copy = dialect.copy(object, target.service ?? '', cohort);
-    const why = copy.ok ? (dialect.cannot?.(mainOf(cache, ref, object), cohort) ?? null) : copy.problem;
-    return why === null ? [] : [cannotPreview(ref, why, cohort)];
+    const content = adapter.copy(object, target.service ?? '', cohort);
+    const reason = content.ok ? (adapter.cannot?.(mainOf(cache, ref, object), cohort) ?? null) : content.problem;
+    return reason === null ? [] : [cannotPreview(ref, reason, cohort)];
   });

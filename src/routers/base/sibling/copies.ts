@@ -1,4 +1,4 @@
-// The canary's sibling route object: how it is found, compared with the user's route and written.
+// Finds and writes the canary's copy of a route, and compares it with the user's route.
 
 import { fitName, type Guard, markOn, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import {
@@ -30,56 +30,66 @@ import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } fr
 import { tokenTest } from '../patches.ts';
 import type { Held, Main, Named, Place, SiblingDialect, Tie } from './dialect.ts';
 
-/** A route of the target with its copy for the canary. */
+/** One of the user's routes, paired with its copy for the canary. */
 export interface Pair {
   readonly ref: ObjectRef;
-  /** The user's object; null: it does not exist. */
+  /** The user's route, or null if it does not exist. */
   readonly main: KubeObject | null;
   readonly madeRef: ObjectRef;
-  /** The copy; null: it does not exist. */
+  /** The canary's copy of the route, or null if it does not exist. */
   readonly made: KubeObject | null;
 }
 
-/** null: the router cannot work without Services. */
+/** Returns null if the target has no stable or canary Service, because a router that copies routes needs both. */
 export const named = (target: Target): Named | null => {
   const { service, canaryService } = target;
   return service === null || canaryService === null ? null : { ...target, service, canaryService };
 };
 
 /**
- * `checkout-canary` for the object `checkout` of Service `checkout`, `shop-checkout-canary` for the object `shop`: one object
- * may lead to the Services of several rollouts.
+ * Names the canary's copy `checkout-canary` for the route `checkout` of Service `checkout`, or `shop-checkout-canary`
+ * for the route `shop`. The Service is part of the name, because rollouts of several Services may share a route.
  */
-const madeRefOf = (ref: ObjectRef, { service, canaryService }: Named, { nameLimit }: SiblingDialect): ObjectRef => ({
+const buildCanaryCopyRef = (
+  ref: ObjectRef,
+  { service, canaryService }: Named,
+  { nameLimit }: SiblingDialect,
+): ObjectRef => ({
   ...ref,
   name: fitName(ref.name === service ? canaryService : `${ref.name}-${canaryService}`, nameLimit),
 });
 
-export const madeRefsOf = (target: Target, dialect: SiblingDialect): readonly ObjectRef[] => {
-  const known = named(target);
-  return known === null ? [] : known.routes.map((ref) => madeRefOf(ref, known, dialect));
+export const madeRefsOf = (target: Target, adapter: SiblingDialect): readonly ObjectRef[] => {
+  const targetWithServices = named(target);
+  return targetWithServices === null
+    ? []
+    : targetWithServices.routes.map((ref) => buildCanaryCopyRef(ref, targetWithServices, adapter));
 };
 
-export const pairsIn = (cache: ObjectCache, target: Target, dialect: SiblingDialect): readonly Pair[] => {
-  const refs = madeRefsOf(target, dialect);
+export const pairsIn = (cache: ObjectCache, target: Target, adapter: SiblingDialect): readonly Pair[] => {
+  const refs = madeRefsOf(target, adapter);
   return target.routes.flatMap((ref, index) => {
-    const madeRef = refs[index];
-    return madeRef === undefined ? [] : [{ ref, main: objectIn(cache, ref), madeRef, made: objectIn(cache, madeRef) }];
+    const copyRef = refs[index];
+    return copyRef === undefined
+      ? []
+      : [{ ref, main: objectIn(cache, ref), madeRef: copyRef, made: objectIn(cache, copyRef) }];
   });
 };
 
-/** Pairs whose copy belongs to this rollout. Other objects with that name are never written. */
+/**
+ * Lists the pairs whose canary copy belongs to this rollout. Any other object with the copy's name is never written.
+ */
 export const ownPairs = (
   cache: ObjectCache,
   target: Target,
-  dialect: SiblingDialect,
+  adapter: SiblingDialect,
   guard: Guard,
-): readonly Copied[] =>
-  pairsIn(cache, target, dialect).flatMap(({ made, ...pair }) =>
-    made !== null && isMade(made, guard) ? [{ ...pair, made }] : [],
+): readonly PairWithCopy[] =>
+  pairsIn(cache, target, adapter).flatMap(({ made: copy, ...pair }) =>
+    copy !== null && isMade(copy, guard) ? [{ ...pair, made: copy }] : [],
   );
 
-type Copied = Pair & { readonly made: KubeObject };
+type PairWithCopy = Pair & { readonly made: KubeObject };
 
 export const siblingsRef = (ref: ObjectRef): ListRef => listRef(ref, ref.namespace);
 
@@ -91,138 +101,183 @@ export const mainOf = (cache: ObjectCache, ref: ObjectRef, object: KubeObject): 
   ),
 });
 
-/** The form in which a route's part of `original` is saved. */
-export const recordOf = (places: readonly Place[]): Json => places.map(({ text, signature }) => ({ text, signature }));
+/** Converts a route's locations to the JSON that is saved in the rollout's `original` state. */
+export const recordOf = (locations: readonly Place[]): Json =>
+  locations.map(({ text, signature }) => ({ text, signature }));
 
-/** The places at the start. The state was in the cluster: what has not the form of a place is none. */
+/**
+ * Parses the locations that a route had when the rollout started. The saved state comes from the cluster, so malformed
+ * entries are dropped.
+ */
 export const recordedIn = (original: Json | undefined, ref: ObjectRef): readonly Place[] =>
   listOf(fieldsOf(original)[refKey(ref)]).flatMap((value) => {
     const signature = textOf(fieldsOf(value)['signature']);
     return signature === null ? [] : [{ signature, text: textOf(fieldsOf(value)['text']) ?? 'a rule' }];
   });
 
-/** Values come from the cluster, and messages are read by people. */
-const QUOTED_LIMIT = 80;
-const quoted = (value: unknown): string => (value == null ? 'absent' : canonical(value).slice(0, QUOTED_LIMIT));
+/** Values from the cluster are cut to this many characters, to keep messages readable. */
+const MAX_QUOTED_LENGTH = 80;
+const formatFieldValue = (value: unknown): string =>
+  value == null ? 'absent' : canonical(value).slice(0, MAX_QUOTED_LENGTH);
 
-/** Why a different controller may serve the copy than the original; null if nothing suggests it. */
-export const otherReader = ({ ref, main, madeRef, made }: Pair, dialect: SiblingDialect): string | null => {
-  if (main === null || made === null) return null;
-  const isUntied = ({ pointer, value }: Tie): boolean => canonical(valueAt(made, pointer) ?? null) !== canonical(value);
-  const tie = dialect.ties(main).find(isUntied);
-  if (tie === undefined) return null;
-  const [here, there] = [quoted(valueAt(made, tie.pointer)), quoted(tie.value)];
-  return `${refText(madeRef)}: ${tie.text} is ${here}, but ${there} in ${refText(ref)}. A different controller may serve it`;
+/**
+ * Explains why the canary copy may be served by a different controller than the user's route. Returns null if nothing
+ * suggests that.
+ */
+export const otherReader = (
+  { ref, main: userRoute, madeRef: copyRef, made: copy }: Pair,
+  adapter: SiblingDialect,
+): string | null => {
+  if (userRoute === null || copy === null) return null;
+  const differsInCopy = ({ pointer, value }: Tie): boolean =>
+    canonical(valueAt(copy, pointer) ?? null) !== canonical(value);
+  const sharedField = adapter.ties(userRoute).find(differsInCopy);
+  if (sharedField === undefined) return null;
+  const [copyValue, userValue] = [
+    formatFieldValue(valueAt(copy, sharedField.pointer)),
+    formatFieldValue(sharedField.value),
+  ];
+  return `${refText(copyRef)}: ${sharedField.text} is ${copyValue}, but ${userValue} in ${refText(ref)}. A different controller may serve it`;
 };
 
-const lacking = (places: readonly Place[], wanted: readonly Place[]): Place | null =>
-  wanted.find(({ signature }) => !places.some((place) => place.signature === signature)) ?? null;
+const findMissingLocation = (locations: readonly Place[], expectedLocations: readonly Place[]): Place | null =>
+  expectedLocations.find(({ signature }) => !locations.some((location) => location.signature === signature)) ?? null;
 
-/** An outside edit to the original or the copy that breaks the split; null if there is none. */
+/**
+ * Describes an outside edit to the user's route or its canary copy that breaks the split. Returns null if there is
+ * none.
+ */
 export const foreignEdit = (
   pair: Pair,
   target: Named,
-  dialect: SiblingDialect,
+  adapter: SiblingDialect,
   original: Json | undefined,
 ): string | null => {
-  const { ref, main, madeRef, made } = pair;
+  const { ref, main: userRoute, madeRef: copyRef, made: copy } = pair;
   const { namespace, service, canaryService } = target;
-  if (main === null) return `${refText(ref)} does not exist`;
-  const places = dialect.places(main, namespace, service);
-  if (!places.ok) return `${refText(ref)}: ${places.problem}`;
-  const start = original === undefined ? places.value : recordedIn(original, ref);
-  const gone = lacking(places.value, start);
-  if (gone !== null) return `${refText(ref)}: ${gone.text} no longer routes to Service ${service}`;
-  if (made === null) return null;
-  const copied = dialect.places(made, namespace, canaryService);
-  if (!copied.ok) return `${refText(madeRef)}: ${copied.problem}`;
-  const lost = lacking(copied.value, start);
-  if (lost !== null) return `${refText(madeRef)}: ${lost.text} no longer routes to Service ${canaryService}`;
-  return otherReader(pair, dialect);
+  if (userRoute === null) return `${refText(ref)} does not exist`;
+  const locations = adapter.places(userRoute, namespace, service);
+  if (!locations.ok) return `${refText(ref)}: ${locations.problem}`;
+  const originalLocations = original === undefined ? locations.value : recordedIn(original, ref);
+  const missingInRoute = findMissingLocation(locations.value, originalLocations);
+  if (missingInRoute !== null) return `${refText(ref)}: ${missingInRoute.text} no longer routes to Service ${service}`;
+  if (copy === null) return null;
+  const copyLocations = adapter.places(copy, namespace, canaryService);
+  if (!copyLocations.ok) return `${refText(copyRef)}: ${copyLocations.problem}`;
+  const missingInCopy = findMissingLocation(copyLocations.value, originalLocations);
+  if (missingInCopy !== null)
+    return `${refText(copyRef)}: ${missingInCopy.text} no longer routes to Service ${canaryService}`;
+  return otherReader(pair, adapter);
 };
 
-/** Places that lead to stable and that the copy has not, because they came later. */
+/**
+ * Lists the locations that route to stable and were added during the rollout, so that the canary copy does not have
+ * them.
+ */
 export const addedPlaces = (
-  { ref, main }: Pair,
+  { ref, main: userRoute }: Pair,
   target: Named,
-  dialect: SiblingDialect,
+  adapter: SiblingDialect,
   original: Json,
 ): readonly Place[] => {
-  const places = main === null ? null : dialect.places(main, target.namespace, target.service);
-  const start = new Set(recordedIn(original, ref).map(({ signature }) => signature));
-  return places?.ok === true ? places.value.filter(({ signature }) => !start.has(signature)) : [];
+  const locations = userRoute === null ? null : adapter.places(userRoute, target.namespace, target.service);
+  const originalSignatures = new Set(recordedIn(original, ref).map(({ signature }) => signature));
+  return locations?.ok === true ? locations.value.filter(({ signature }) => !originalSignatures.has(signature)) : [];
 };
 
-/** The share that a copy gives the canary; 0 where there is none. */
-export const shareOf = ({ made, madeRef }: Pair, dialect: SiblingDialect): Result<BasisPoints, string> => {
-  const share = made === null ? 0 : dialect.read(made);
+/** Reads the canary's weight from its copy of the route. The weight is 0 if the copy does not exist. */
+export const shareOf = (
+  { made: copy, madeRef: copyRef }: Pair,
+  adapter: SiblingDialect,
+): Result<BasisPoints, string> => {
+  const share = copy === null ? 0 : adapter.read(copy);
   return share !== null && share <= ALL_TRAFFIC
     ? ok(share)
-    : problem(`${refText(madeRef)}: ${dialect.field} no longer holds a weight set by this rollout`);
+    : problem(`${refText(copyRef)}: ${adapter.field} no longer holds a weight set by this rollout`);
 };
 
-/** A JSON Patch test of the field's current value, or of its absence. */
-const oldTest = (made: KubeObject, pointer: string): Operation => {
-  const value = valueAt(made, pointer);
+/** Builds a JSON Patch test of a field's current value, or of its absence. */
+const buildCurrentValueTest = (copy: KubeObject, pointer: string): Operation => {
+  const value = valueAt(copy, pointer);
   return value === undefined ? testAbsent(pointer) : testOf(pointer, value as Json);
 };
 
-/** Tests that the copy still matches the original. Otherwise an unknown controller could apply its weight. */
-const tieTests = (main: KubeObject | null, dialect: SiblingDialect, share: BasisPoints): readonly Operation[] =>
-  main === null || share === 0 ? [] : dialect.ties(main).map(({ pointer, value }) => testOf(pointer, value));
+/**
+ * Builds JSON Patch tests that the canary copy still shares the controller-selecting fields of the user's route.
+ * Otherwise an unknown controller could apply its weight.
+ */
+const buildSharedFieldTests = (
+  userRoute: KubeObject | null,
+  adapter: SiblingDialect,
+  share: BasisPoints,
+): readonly Operation[] =>
+  userRoute === null || share === 0 ? [] : adapter.ties(userRoute).map(({ pointer, value }) => testOf(pointer, value));
 
 /**
- * Always creates the copy with weight 0. A create cannot check the fencing token, so a delayed one must not shift
- * traffic. After the point of no return the original has no way-back annotation, and neither does the copy.
+ * Creates the canary copy, always with weight 0. A create cannot test the fencing token, so a delayed one must not
+ * shift traffic. After the point of no return, the user's route has no rollback token, so the copy gets none either.
  */
-const creation = (pair: Pair, main: KubeObject, target: Named, dialect: SiblingDialect, guard: Guard): Request => {
-  const request = makeRequest(pair.madeRef, dialect.copy(main, target), target, guard);
-  const isOpen = markOn(main, guard.wayBack) === guard.wayBack.value;
+const buildCreateCopyRequest = (
+  pair: Pair,
+  userRoute: KubeObject,
+  target: Named,
+  adapter: SiblingDialect,
+  guard: Guard,
+): Request => {
+  const request = makeRequest(pair.madeRef, adapter.copy(userRoute, target), target, guard);
+  const canRollBack = markOn(userRoute, guard.wayBack) === guard.wayBack.value;
   const body = applied(request.body, [
-    ...dialect.write(0).flatMap(([pointer, value]) => (value === null ? [] : [addAt(pointer, value)])),
-    ...(isOpen ? [] : [removeAt(markPath(pair.ref.kind, guard.wayBack))]),
+    ...adapter.write(0).flatMap(([pointer, value]) => (value === null ? [] : [addAt(pointer, value)])),
+    ...(canRollBack ? [] : [removeAt(markPath(pair.ref.kind, guard.wayBack))]),
   ]);
   return { ...request, body };
 };
 
-const isSame = (one: unknown, other: unknown): boolean => canonical(one ?? null) === canonical(other ?? null);
+const isSameJsonValue = (a: unknown, b: unknown): boolean => canonical(a ?? null) === canonical(b ?? null);
 
-/** Makes fields that hold something else what they should be. */
-const setting = (changes: readonly Held[]): readonly Operation[] =>
+/** Builds JSON Patch operations that set each field to its value, or remove the field if the value is null. */
+const buildSetFieldOperations = (changes: readonly Held[]): readonly Operation[] =>
   changes.map(([pointer, value]) => (value === null ? removeAt(pointer) : addAt(pointer, value)));
 
-/** Brings a share about: the copy is made where there is none, and one field is written where there is. */
+/**
+ * Sets the canary weight. Creates the canary's copy of the route if it is missing, and otherwise patches its weight.
+ */
 export const forward = (
   pair: Pair,
   target: Named,
-  dialect: SiblingDialect,
+  adapter: SiblingDialect,
   share: BasisPoints,
   guard: Guard,
 ): Result<readonly Request[], string> => {
-  const { ref, main, madeRef, made } = pair;
-  if (made === null) {
-    if (main === null) return problem(`${refText(ref)} does not exist`);
-    const created = new Map(dialect.write(0));
-    const weight = [
-      tokenTest(madeRef, guard.holder),
-      testOf(dialect.weightAt, dialect.none),
-      ...tieTests(main, dialect, share),
-      ...setting(dialect.write(share).filter(([pointer, value]) => !isSame(created.get(pointer), value))),
+  const { ref, main: userRoute, madeRef: copyRef, made: copy } = pair;
+  if (copy === null) {
+    if (userRoute === null) return problem(`${refText(ref)} does not exist`);
+    const initialFields = new Map(adapter.write(0));
+    const weightOperations = [
+      tokenTest(copyRef, guard.holder),
+      testOf(adapter.weightAt, adapter.none),
+      ...buildSharedFieldTests(userRoute, adapter, share),
+      ...buildSetFieldOperations(
+        adapter.write(share).filter(([pointer, value]) => !isSameJsonValue(initialFields.get(pointer), value)),
+      ),
     ];
-    return ok([creation(pair, main, target, dialect, guard), ...(share === 0 ? [] : [jsonPatch(madeRef, weight)])]);
+    return ok([
+      buildCreateCopyRequest(pair, userRoute, target, adapter, guard),
+      ...(share === 0 ? [] : [jsonPatch(copyRef, weightOperations)]),
+    ]);
   }
-  const changes = dialect.write(share).filter(([pointer, value]) => !isSame(valueAt(made, pointer), value));
+  const changes = adapter.write(share).filter(([pointer, value]) => !isSameJsonValue(valueAt(copy, pointer), value));
   if (changes.length === 0) return ok([]);
   const operations = [
-    testOf('/metadata/uid', made.metadata.uid ?? ''),
-    tokenTest(madeRef, guard.holder),
-    ...tieTests(main, dialect, share),
-    ...changes.map(([pointer]) => oldTest(made, pointer)),
-    ...setting(changes),
+    testOf('/metadata/uid', copy.metadata.uid ?? ''),
+    tokenTest(copyRef, guard.holder),
+    ...buildSharedFieldTests(userRoute, adapter, share),
+    ...changes.map(([pointer]) => buildCurrentValueTest(copy, pointer)),
+    ...buildSetFieldOperations(changes),
   ];
-  return ok([jsonPatch(madeRef, operations)]);
+  return ok([jsonPatch(copyRef, operations)]);
 };
 
-/** Sets weight 0, regardless of the current weight and the lock holder. */
-export const backward = ({ madeRef }: Copied, dialect: SiblingDialect, { wayBack }: Guard): Request =>
-  jsonPatch(madeRef, [tokenTest(madeRef, wayBack), addAt(dialect.weightAt, dialect.none)]);
+/** Builds a patch that sets the canary copy's weight to 0, regardless of the current weight and the lock holder. */
+export const backward = ({ madeRef: copyRef }: PairWithCopy, adapter: SiblingDialect, { wayBack }: Guard): Request =>
+  jsonPatch(copyRef, [tokenTest(copyRef, wayBack), addAt(adapter.weightAt, adapter.none)]);

@@ -6,72 +6,94 @@ import type { RouteKind } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { BasisPoints, Json, Result } from '../../../util/units.ts';
 
-/** A target whose Services are known. */
+/** A rollout target that has both a stable Service and a canary Service. */
 export type Named = Target & { readonly service: string; readonly canaryService: string };
 
-/** One place of an object that leads to a Service. */
+/** A part of a route object, such as a host and path, that routes to a Service. */
 export interface Place {
-  /** As messages name it: `checkout.example/`. */
+  /** The location's name in messages, such as `checkout.example/`. */
   readonly text: string;
-  /** Equal for the place in the user's object and in its copy. */
+  /** A key that is the same for a location in the user's route and in its canary copy. */
   readonly signature: string;
 }
 
-/** A field that is in the copy as it is in the user's object, or another controller would read the copy. */
+/**
+ * A field that must be equal in the user's route and its canary copy. Otherwise a different controller would serve the
+ * copy.
+ */
 export interface Tie {
-  /** As messages name it: `spec.ingressClassName`. */
+  /** The field's name in messages, such as `spec.ingressClassName`. */
   readonly text: string;
-  /** JSON Pointer. */
+  /** The JSON Pointer to the shared field. */
   readonly pointer: string;
-  /** null: it is not there. */
+  /** The field's value in the user's route, or null if it is absent. */
   readonly value: Json;
 }
 
-/** A field of a copy, by its JSON Pointer; null: it is not there. */
+/**
+ * The JSON Pointer and value of a field in the canary's copy of a route. A null value means that the field is absent.
+ */
 export type Held = readonly [pointer: string, value: Json];
 
-/** The user's object, with what was read beside it. */
+/** The user's route, together with the other routes that were listed in its namespace. */
 export interface Main {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
-  /** Of the same kind and namespace, without the user's object and the copies that the rollout makes. */
+  /** The other objects of the same kind in the namespace, excluding the copies that this action creates. */
   readonly siblings: readonly KubeObject[];
 }
 
 /**
- * A kind that splits traffic through a second object. The user's object is unchanged, and a copy routes to the canary
- * and holds the weight. Pure.
+ * The adapter for a route kind that splits traffic through a second object. The user's route stays unchanged, while a
+ * copy routes to the canary and holds the weight. Its functions are pure.
  */
 export interface SiblingDialect {
   readonly kind: RouteKind;
-  /** Into how many parts all traffic can be divided: 100 for whole percents, 1000 for tenths. */
+  /**
+   * The number of parts into which traffic can be divided: 100 for whole percentages, or 1000 for tenths of a percent.
+   */
   readonly parts: 100 | 1000;
-  /** Longest name of an object of the kind. */
+  /** The maximum length of an object name of this kind. */
   readonly nameLimit: number;
-  /** Whether the object is for this router at all, where others work on the same kind. */
+  /** Returns true if this router handles the object. It is needed if several routers use the same kind. */
   readonly isOf?: (object: KubeObject) => boolean;
-  /** Whether `check` looks at other objects of the kind. */
+  /** True if `check` needs the other objects of this kind in the namespace. */
   readonly readsSiblings: boolean;
-  /** The object's references to this Service. The problem is a clause that follows the object's name. */
+  /**
+   * Lists the locations in the object that route to this Service. On failure, the message is a clause that follows the
+   * object's name.
+   */
   readonly places: (object: KubeObject, namespace: string, service: string) => Result<readonly Place[], string>;
-  /** All that the object leads to, as messages name it. */
+  /** Lists the names of all the object's backends, for messages. */
   readonly backends: (object: KubeObject) => readonly string[];
-  /** Whether the object routes to the Service at all, including as a default or unweighted backend. null: use `places`. */
+  /**
+   * Returns true if the object routes to the Service in any way, including as a default or unweighted backend. If it
+   * returns null, the object's list of locations decides.
+   */
   readonly leads: (object: KubeObject, service: ServiceHost) => boolean | null;
-  /** The copy for the canary, without its weight. */
+  /** Builds the canary's copy of the route, without a weight. */
   readonly copy: (object: KubeObject, target: Named) => Made;
-  /** Fields, other than its places, that the copy must share with the original. The API server may default absent ones. */
+  /**
+   * Lists the fields, other than its locations, that the copy must share with the user's route. The API server may fill
+   * in defaults for absent ones.
+   */
   readonly ties: (object: KubeObject) => readonly Tie[];
-  /** JSON Pointer of the weight. */
+  /** The JSON Pointer to the weight in the canary copy. */
   readonly weightAt: string;
-  /** The weight that sends the canary nothing, whatever else the copy holds. */
+  /** The weight value that sends the canary no traffic, whatever the copy's other fields are. */
   readonly none: Json;
-  /** All that makes a copy give the canary this share, its weight last. */
+  /** Lists the field values that give the canary this share of traffic, with the weight last. */
   readonly write: (share: BasisPoints) => readonly Held[];
-  /** The share that a copy gives the canary; null: it holds none that could be ours. */
+  /**
+   * Reads the canary's share of traffic from a copy. Returns null if the copy has no weight that this rollout could
+   * have set.
+   */
   readonly read: (object: KubeObject) => BasisPoints | null;
-  /** The weight as a reader would look for it. */
+  /** The path of the weight field, as shown in plans and messages. */
   readonly field: string;
-  /** Findings beside those that every route has: before the first write (`claimed` false), and during the rollout. */
-  readonly check: (main: Main, target: Named, claimed: boolean) => readonly Finding[];
+  /**
+   * Returns this kind's findings, in addition to those for all routes. It runs before the first write and again during
+   * the rollout.
+   */
+  readonly check: (userRoute: Main, target: Named, isRolloutStarted: boolean) => readonly Finding[];
 }

@@ -37,25 +37,25 @@ import type { Named, SiblingDialect } from './dialect.ts';
 
 /** Downgrades pre-flight errors that appeared during the rollout to warnings. */
 export const cameLater = (findings: readonly Finding[]): readonly Finding[] =>
-  findings.map((one) => ({ ...one, rule: 'route-changed', severity: 'warning', code: 'route-changed' }));
+  findings.map((finding) => ({ ...finding, rule: 'route-changed', severity: 'warning', code: 'route-changed' }));
 
-const startFindings = (
+const checkRouteBeforeRollout = (
   pair: Pair & { readonly main: NonNullable<Pair['main']> },
   target: Named,
-  dialect: SiblingDialect,
+  adapter: SiblingDialect,
 ): readonly Finding[] => {
-  const places = dialect.places(pair.main, target.namespace, target.service);
-  if (!places.ok) return [routeFinding('route-unreadable', pair, `: ${places.problem}`)];
-  return places.value.length > 0 ? [] : [leadsElsewhere(pair, target.service, dialect.backends(pair.main))];
+  const locations = adapter.places(pair.main, target.namespace, target.service);
+  if (!locations.ok) return [routeFinding('route-unreadable', pair, `: ${locations.problem}`)];
+  return locations.value.length > 0 ? [] : [leadsElsewhere(pair, target.service, adapter.backends(pair.main))];
 };
 
-const laterFindings = (
+const checkRouteDuringRollout = (
   pair: Pair,
   target: Named,
-  dialect: SiblingDialect,
+  adapter: SiblingDialect,
   original: Json | undefined,
 ): readonly Finding[] =>
-  (original === undefined ? [] : addedPlaces(pair, target, dialect, original)).map(({ text }) =>
+  (original === undefined ? [] : addedPlaces(pair, target, adapter, original)).map(({ text }) =>
     routeFinding(
       'route-changed',
       pair,
@@ -63,26 +63,28 @@ const laterFindings = (
     ),
   );
 
-/** Whether every route of the target can be worked with. */
-const checkPairs = (
+/** Checks that each of the rollout's routes can be split with a canary copy. */
+const checkSiblingRoutes = (
   cache: ObjectCache,
   target: Target,
-  dialect: SiblingDialect,
+  adapter: SiblingDialect,
   original: Json | undefined,
 ): readonly Finding[] => {
-  const known = named(target);
-  if (known === null)
+  const targetWithServices = named(target);
+  if (targetWithServices === null)
     return target.routes.map((ref) =>
       routeFinding('route-needs-service', { ref }, ' needs a Service that selects the stable pods'),
     );
-  return pairsIn(cache, target, dialect).flatMap((pair) => {
-    const { ref, main } = pair;
-    if (main === null) return [routeFinding('route-missing', pair, ' does not exist')];
-    const claimed = isClaimed({ object: main }, target);
+  return pairsIn(cache, target, adapter).flatMap((pair) => {
+    const { ref, main: userRoute } = pair;
+    if (userRoute === null) return [routeFinding('route-missing', pair, ' does not exist')];
+    const isRolloutStarted = isClaimed({ object: userRoute }, target);
     return [
-      ...objectFindings({ ref, object: main }),
-      ...dialect.check(mainOf(cache, ref, main), known, claimed),
-      ...(claimed ? laterFindings(pair, known, dialect, original) : startFindings({ ...pair, main }, known, dialect)),
+      ...objectFindings({ ref, object: userRoute }),
+      ...adapter.check(mainOf(cache, ref, userRoute), targetWithServices, isRolloutStarted),
+      ...(isRolloutStarted
+        ? checkRouteDuringRollout(pair, targetWithServices, adapter, original)
+        : checkRouteBeforeRollout({ ...pair, main: userRoute }, targetWithServices, adapter)),
     ];
   });
 };
@@ -97,7 +99,7 @@ export interface SiblingRouter {
   readonly writes: TrafficRouter['writes'];
 }
 
-const permissionsOf = ({ kind, readsSiblings }: SiblingDialect): readonly Permission[] => [
+const listSiblingRouterPermissions = ({ kind, readsSiblings }: SiblingDialect): readonly Permission[] => [
   ...kindPermissions([kind]),
   {
     group: groupOf(kind),
@@ -107,10 +109,10 @@ const permissionsOf = ({ kind, readsSiblings }: SiblingDialect): readonly Permis
   },
 ];
 
-const capabilitiesOf = ({ dialect, settleMs }: SiblingRouter): Capabilities => ({
+const buildSiblingRouterCapabilities = ({ dialect: adapter, settleMs }: SiblingRouter): Capabilities => ({
   unit: 'requests',
-  granularity: 10_000 / dialect.parts,
-  // No status says that a data plane has taken a weight.
+  granularity: 10_000 / adapter.parts,
+  // The status of these kinds does not confirm that the data plane has applied a weight.
   rung: 'V0',
   settleMs,
   zeroWeightEntry: true,
@@ -120,49 +122,49 @@ const capabilitiesOf = ({ dialect, settleMs }: SiblingRouter): Capabilities => (
   mirror: false,
 });
 
-const candidatesOf =
-  (dialect: SiblingDialect): TrafficRouter['candidates'] =>
+const createRouteDetector =
+  (adapter: SiblingDialect): TrafficRouter['candidates'] =>
   (objects, { namespace, name }) =>
     objects
-      .filter((object) => isCandidate(object, dialect, namespace, name))
-      .map((object) => refIn(object, dialect.kind, namespace));
+      .filter((object) => isCandidateRoute(object, adapter, namespace, name))
+      .map((object) => refIn(object, adapter.kind, namespace));
 
-const leadsToOf =
-  (dialect: SiblingDialect, unsplit: readonly Unsplit[]): TrafficRouter['leadsTo'] =>
+const createRoutesToServicePredicate =
+  (adapter: SiblingDialect, unsplit: readonly Unsplit[]): TrafficRouter['leadsTo'] =>
   (object, service) => {
-    const other = unsplit.find(({ kind }) => isOfKind(object, kind));
-    if (other !== undefined) return other.leads(object, service);
-    if (!isOfKind(object, dialect.kind)) return null;
-    const known = dialect.leads(object, service);
-    if (known !== null || dialect.isOf?.(object) === false) return known;
-    const places = dialect.places(object, service.namespace, service.name);
-    return places.ok ? places.value.length > 0 : namesService(object, service);
+    const unsplittable = unsplit.find(({ kind }) => isOfKind(object, kind));
+    if (unsplittable !== undefined) return unsplittable.leads(object, service);
+    if (!isOfKind(object, adapter.kind)) return null;
+    const routesToService = adapter.leads(object, service);
+    if (routesToService !== null || adapter.isOf?.(object) === false) return routesToService;
+    const locations = adapter.places(object, service.namespace, service.name);
+    return locations.ok ? locations.value.length > 0 : namesService(object, service);
   };
 
-const isCandidate = (object: KubeObject, dialect: SiblingDialect, namespace: string, service: string): boolean => {
+const isCandidateRoute = (object: KubeObject, adapter: SiblingDialect, namespace: string, service: string): boolean => {
   if (
-    !isOfKind(object, dialect.kind) ||
+    !isOfKind(object, adapter.kind) ||
     object.metadata.labels?.[MANAGED_BY] === MANAGER ||
-    dialect.isOf?.(object) === false
+    adapter.isOf?.(object) === false
   )
     return false;
-  const places = dialect.places(object, namespace, service);
-  return places.ok && places.value.length > 0;
+  const locations = adapter.places(object, namespace, service);
+  return locations.ok && locations.value.length > 0;
 };
 
-const unsupported = ({ canary, cohort, mirror }: Traffic, { parts }: SiblingDialect): string | null => {
+const describeUnsupportedTraffic = ({ canary, cohort, mirror }: Traffic, { parts }: SiblingDialect): string | null => {
   if (cohort !== null || mirror > 0) return 'header routing, cookie routing and mirroring cannot be set as weights';
   const isWhole = Number.isInteger((canary * parts) / 10_000) && canary >= 0 && canary <= 10_000;
   return isWhole ? null : `a weight of ${canary / 100}% is not supported`;
 };
 
-const NO_SERVICE = 'it needs a Service that selects the stable pods';
+const NO_SERVICE_REASON = 'it needs a Service that selects the stable pods';
 
-/** The canary share of all copies. The problem names two that disagree. */
-const shareIn = (pairs: readonly Pair[], dialect: SiblingDialect): Result<BasisPoints, string> => {
+/** Reads the canary weight that all copies share. Fails with a message that names two copies if they disagree. */
+const readCommonCanaryWeight = (pairs: readonly Pair[], adapter: SiblingDialect): Result<BasisPoints, string> => {
   let first: { readonly share: BasisPoints; readonly where: string } | null = null;
   for (const pair of pairs) {
-    const share = shareOf(pair, dialect);
+    const share = shareOf(pair, adapter);
     if (!share.ok) return share;
     const where = refText(pair.madeRef);
     if (first !== null && first.share !== share.value)
@@ -174,100 +176,102 @@ const shareIn = (pairs: readonly Pair[], dialect: SiblingDialect): Result<BasisP
   return first === null ? problem('there is no route') : ok(first.share);
 };
 
-const currentOf =
-  (dialect: SiblingDialect): TrafficRouter['current'] =>
+const createCurrentTrafficReader =
+  (adapter: SiblingDialect): TrafficRouter['current'] =>
   (cache, target, original) => {
-    const known = named(target);
-    if (known === null) return problem(NO_SERVICE);
-    const pairs = pairsIn(cache, target, dialect);
+    const targetWithServices = named(target);
+    if (targetWithServices === null) return problem(NO_SERVICE_REASON);
+    const pairs = pairsIn(cache, target, adapter);
     for (const pair of pairs) {
-      const edit = foreignEdit(pair, known, dialect, original);
+      const edit = foreignEdit(pair, targetWithServices, adapter, original);
       if (edit !== null) return problem(edit);
     }
-    const share = shareIn(pairs, dialect);
+    const share = readCommonCanaryWeight(pairs, adapter);
     return share.ok ? ok(weightOnly(share.value)) : share;
   };
 
-const planOf =
-  (dialect: SiblingDialect): TrafficRouter['plan'] =>
-  (cache, target, want, guard, original) => {
-    const known = named(target);
-    const wrong = known === null ? NO_SERVICE : unsupported(want, dialect);
-    if (known === null || wrong !== null) return problem(wrong ?? NO_SERVICE);
+const createTrafficPlanner =
+  (adapter: SiblingDialect): TrafficRouter['plan'] =>
+  (cache, target, desiredTraffic, guard, original) => {
+    const targetWithServices = named(target);
+    const unsupportedReason =
+      targetWithServices === null ? NO_SERVICE_REASON : describeUnsupportedTraffic(desiredTraffic, adapter);
+    if (targetWithServices === null || unsupportedReason !== null)
+      return problem(unsupportedReason ?? NO_SERVICE_REASON);
     const requests = [];
-    for (const pair of pairsIn(cache, target, dialect)) {
-      // Without traffic for the canary nothing relies on what the objects say.
-      const edit = want.canary === 0 ? null : foreignEdit(pair, known, dialect, original);
+    for (const pair of pairsIn(cache, target, adapter)) {
+      // Outside edits are ignored at weight 0, because the canary then gets no traffic whatever the routes contain.
+      const edit = desiredTraffic.canary === 0 ? null : foreignEdit(pair, targetWithServices, adapter, original);
       if (edit !== null) return problem(edit);
-      const planned = forward(pair, known, dialect, want.canary, guard);
-      if (!planned.ok) return planned;
-      requests.push(...planned.value);
+      const pairRequests = forward(pair, targetWithServices, adapter, desiredTraffic.canary, guard);
+      if (!pairRequests.ok) return pairRequests;
+      requests.push(...pairRequests.value);
     }
     return ok(requests);
   };
 
-const verifyOf =
-  (dialect: SiblingDialect): TrafficRouter['verify'] =>
-  (cache, target, want) => {
-    const pairs = pairsIn(cache, target, dialect);
-    const share = shareIn(pairs, dialect);
-    const other = pairs.map((pair) => otherReader(pair, dialect)).find((one) => one !== null);
-    if (other != null) return { kind: 'refused', code: 'route-changed', reason: other };
+const createTrafficVerifier =
+  (adapter: SiblingDialect): TrafficRouter['verify'] =>
+  (cache, target, desiredTraffic) => {
+    const pairs = pairsIn(cache, target, adapter);
+    const share = readCommonCanaryWeight(pairs, adapter);
+    const controllerMismatch = pairs.map((pair) => otherReader(pair, adapter)).find((mismatch) => mismatch !== null);
+    if (controllerMismatch != null) return { kind: 'refused', code: 'route-changed', reason: controllerMismatch };
     if (!share.ok) return { kind: 'pending', waitingFor: share.problem };
-    return share.value === want.canary
+    return share.value === desiredTraffic.canary
       ? { kind: 'reached', rung: 'V0' }
       : {
           kind: 'pending',
-          waitingFor: `the canary weight to reach ${formatWeight(want.canary)} (currently ${formatWeight(share.value)})`,
+          waitingFor: `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
         };
   };
 
-const originalOf =
-  (dialect: SiblingDialect): TrafficRouter['original'] =>
+const createOriginalRouteRecorder =
+  (adapter: SiblingDialect): TrafficRouter['original'] =>
   (cache, target) =>
     Object.fromEntries(
-      pairsIn(cache, target, dialect).map(({ ref, main }) => {
-        const places = main === null ? null : dialect.places(main, target.namespace, target.service ?? '');
-        return [refKey(ref), recordOf(places?.ok === true ? places.value : [])];
+      pairsIn(cache, target, adapter).map(({ ref, main: userRoute }) => {
+        const locations = userRoute === null ? null : adapter.places(userRoute, target.namespace, target.service ?? '');
+        return [refKey(ref), recordOf(locations?.ok === true ? locations.value : [])];
       }),
     );
 
 /**
- * A router that leaves the user's object as it is, and makes a copy of it that leads to the canary and holds the weight. The
- * copy is removed at the end.
+ * Creates a router that leaves the user's route unchanged. It adds a copy that routes to the canary and holds the
+ * weight, and deletes the copy at the end.
  */
 export const siblingRouter = (definition: SiblingRouter): TrafficRouter => {
-  const { name, title, dialect, unsplit = [], writes } = definition;
-  const creates = (target: Target): readonly ObjectRef[] => madeRefsOf(target, dialect);
+  const { name, title, dialect: adapter, unsplit = [], writes } = definition;
+  const listCopyRefs = (target: Target): readonly ObjectRef[] => madeRefsOf(target, adapter);
   return {
     name,
     title,
-    kinds: [dialect.kind],
+    kinds: [adapter.kind],
     unsplit: unsplit.map(({ kind }) => kind),
     writes,
-    abilities: capabilitiesOf(definition),
-    permissions: permissionsOf(dialect),
-    creates,
-    candidates: candidatesOf(dialect),
-    leadsTo: leadsToOf(dialect, unsplit),
+    abilities: buildSiblingRouterCapabilities(definition),
+    permissions: listSiblingRouterPermissions(adapter),
+    creates: listCopyRefs,
+    candidates: createRouteDetector(adapter),
+    leadsTo: createRoutesToServicePredicate(adapter, unsplit),
     reads: (target) => [
       ...target.routes,
-      ...creates(target),
-      ...(dialect.readsSiblings ? target.routes.slice(0, 1).map(siblingsRef) : []),
+      ...listCopyRefs(target),
+      ...(adapter.readsSiblings ? target.routes.slice(0, 1).map(siblingsRef) : []),
     ],
-    check: (cache, target, original) => checkPairs(cache, target, dialect, original),
-    original: originalOf(dialect),
-    current: currentOf(dialect),
-    plan: planOf(dialect),
+    check: (cache, target, original) => checkSiblingRoutes(cache, target, adapter, original),
+    original: createOriginalRouteRecorder(adapter),
+    current: createCurrentTrafficReader(adapter),
+    plan: createTrafficPlanner(adapter),
     wayBack: (cache, target, guard) =>
-      ownPairs(cache, target, dialect, guard)
-        .filter(({ made }) => dialect.read(made) !== 0)
-        .map((pair) => backward(pair, dialect, guard)),
+      ownPairs(cache, target, adapter, guard)
+        .filter(({ made: copy }) => adapter.read(copy) !== 0)
+        .map((pair) => backward(pair, adapter, guard)),
     returns: (cache, target, guard) =>
-      ownPairs(cache, target, dialect, guard).map((pair) => backward(pair, dialect, guard)),
+      ownPairs(cache, target, adapter, guard).map((pair) => backward(pair, adapter, guard)),
     restore: (cache, target, _original, guard) =>
-      creates(target).flatMap((ref) => unmakeRequest(cache, ref, guard) ?? []),
-    verify: verifyOf(dialect),
-    fields: (_cache, target) => Object.fromEntries(creates(target).map((ref) => [refKey(ref), [dialect.field]])),
+      listCopyRefs(target).flatMap((ref) => unmakeRequest(cache, ref, guard) ?? []),
+    verify: createTrafficVerifier(adapter),
+    fields: (_cache, target) => Object.fromEntries(listCopyRefs(target).map((ref) => [refKey(ref), [adapter.field]])),
   };
 };

@@ -1,10 +1,12 @@
-// Sticky sessions for routers that can set a response header per backend and match on `Cookie`.
+// Implements sticky sessions for routers that can set a response header per backend and match on `Cookie`.
 //
-// Both backends of a weighted rule set the cookie, and two copies of the rule follow it. A cookie for the canary alone would
-// not do: every client without one is drawn again on each request, until all are on the canary (fluxcd/flagger#1647).
+// Both backends of a weighted rule set the cookie, and two copies of the rule (the cookie rules) route by it. A cookie
+// for the canary alone is not enough: clients without one would be reassigned on each request, until all are on the
+// canary (fluxcd/flagger#1647).
 //
-// The copies exist from the canary's first entry to the end, and match a value that nobody has while they are not needed. So
-// no index moves, and the watchdog's patch, which is made before the first weight, stays valid.
+// The cookie rules exist from the first canary backend to the end of the rollout. While they are not needed, they match
+// a value that no client has. Rule indexes therefore never move, and the watchdog's patch, which is built before the
+// first weight, stays valid.
 import type { Finding } from '../../../findings/finding.ts';
 import { addAt, type Operation, removeAt } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
@@ -16,208 +18,263 @@ import { copyOf } from '../weighted/entries.ts';
 import { hasStable, ofRole, pairingOf } from '../weighted/rules.ts';
 import { cannotStick, type StickyDialect, type StickyRoute, type Version } from './dialect.ts';
 
-/** A rule of the user's that routes to stable. */
+/** A rule in the user's route that has stable as a backend. */
 export interface SourceRule {
   readonly rule: Rule;
   readonly fields: Fields;
 }
 
-/** How one route kind writes such rules. Pure. */
+/** Describes how one route kind writes the rules that route by the sticky session cookie. Its functions are pure. */
 export interface CookieRules {
   readonly kinds: string;
-  /** The member of `spec` that lists the rules, and the member of a rule that lists its matches. */
+  /** The field of `spec` that lists the rules. `matches` is the field of a rule that lists its matches. */
   readonly list: string;
   readonly matches: string;
-  /** The member of a backend that holds its response headers. */
+  /** The field of a backend that holds its response headers. */
   readonly headers: string;
-  /** Where the copies go: directly before their rule if the first match wins, or else at the end. */
+  /**
+   * Where the cookie rules are inserted: directly before their source rule if the first match wins, and otherwise at
+   * the end.
+   */
   readonly position: 'before' | 'end';
   readonly rules: Dialect['rules'];
-  /** A copy of the rule that also matches `Cookie` against the pattern, with this backend alone. */
+  /** Builds a copy of the rule that also matches the `Cookie` header against the pattern, and has only this backend. */
   readonly copy: (route: StickyRoute, rule: Fields, pattern: string, backend: Fields) => Fields;
-  /** The backend's `headers` member with this `Set-Cookie`, or with none; undefined: nothing is left in it. */
+  /**
+   * Returns the backend's `headers` field with this `Set-Cookie` value, or without one if it is null. Returns undefined
+   * if the field would be empty.
+   */
   readonly withCookie: (headers: unknown, setCookie: string | null) => unknown;
-  /** Whether the copies must set the cookie too. */
+  /** Returns true if the cookie rules must also set the cookie. */
   readonly repeatsCookie?: (route: StickyRoute) => boolean;
   readonly check: (route: StickyRoute, sources: readonly SourceRule[]) => readonly Finding[];
-  /** The copies, as a plan shows them. */
+  /** Returns the field path of the cookie rules, for display in a plan. */
   readonly field: (route: StickyRoute) => string;
-  /** A backend of a rule, as a plan shows it. */
+  /** Returns the field path of a rule's backend, for display in a plan. */
   readonly backendField: (rule: Rule, backend: Backend) => string;
 }
 
 const VERSIONS: readonly Version[] = ['canary', 'stable'];
 
-const patternOf = ({ cookie }: StickyRoute, version: Version, pins: boolean): string =>
-  cookiePattern({ kind: 'cookie', name: cookie.name, value: pins ? version : `${version}-released` });
+const buildVersionCookiePattern = ({ cookie }: StickyRoute, version: Version, shouldPin: boolean): string =>
+  cookiePattern({ kind: 'cookie', name: cookie.name, value: shouldPin ? version : `${version}-released` });
 
-const setCookieOf = ({ cookie }: StickyRoute, version: Version): string =>
+const formatSetCookieHeader = ({ cookie }: StickyRoute, version: Version): string =>
   `${cookie.name}=${version}; Path=/; Max-Age=${cookie.maxAge}; HttpOnly`;
 
-const mentions = (value: unknown, text: string): boolean => JSON.stringify(value ?? null).includes(text);
+const jsonContainsText = (value: unknown, text: string): boolean => JSON.stringify(value ?? null).includes(text);
 
-interface Copy {
+interface CookieRule {
   readonly index: number;
   readonly fields: Fields;
   readonly version: Version;
   readonly pins: boolean;
 }
 
-const listIn = ({ list }: CookieRules, { object }: StickyRoute): readonly Fields[] =>
+const listSpecRules = ({ list }: CookieRules, { object }: StickyRoute): readonly Fields[] =>
   listOf(fieldsOf(object['spec'])[list]).map(fieldsOf);
 
-const copiesIn = (kind: CookieRules, route: StickyRoute): readonly Copy[] =>
-  listIn(kind, route).flatMap((fields, index) =>
-    VERSIONS.filter((version) => mentions(fields[kind.matches], `${route.cookie.name}=${version}`)).map((version) => ({
-      ...{ index, fields, version },
-      pins: mentions(fields[kind.matches], patternOf(route, version, true)),
-    })),
+const listCookieRules = (format: CookieRules, route: StickyRoute): readonly CookieRule[] =>
+  listSpecRules(format, route).flatMap((fields, index) =>
+    VERSIONS.filter((version) => jsonContainsText(fields[format.matches], `${route.cookie.name}=${version}`)).map(
+      (version) => ({
+        ...{ index, fields, version },
+        pins: jsonContainsText(fields[format.matches], buildVersionCookiePattern(route, version, true)),
+      }),
+    ),
   );
 
-/** Copies become empty rules, and those at the end are dropped. */
-const hide = (kind: CookieRules, route: StickyRoute): KubeObject => {
-  const hidden = new Set(copiesIn(kind, route).map(({ index }) => index));
-  if (hidden.size === 0) return route.object;
-  const all = listOf(fieldsOf(route.object['spec'])[kind.list]);
-  const rules = all
-    .slice(0, all.findLastIndex((_, index) => !hidden.has(index)) + 1)
-    .map((rule, index) => (hidden.has(index) ? {} : rule));
-  return { ...route.object, spec: copyOf({ ...fieldsOf(route.object['spec']), [kind.list]: rules }) };
+/**
+ * Hides the cookie rules by replacing them with empty rules, so that other rules keep their indexes. Those at the end
+ * of the list are dropped.
+ */
+const withoutCookieRules = (format: CookieRules, route: StickyRoute): KubeObject => {
+  const cookieRuleIndexes = new Set(listCookieRules(format, route).map(({ index }) => index));
+  if (cookieRuleIndexes.size === 0) return route.object;
+  const specRules = listOf(fieldsOf(route.object['spec'])[format.list]);
+  const rules = specRules
+    .slice(0, specRules.findLastIndex((_, index) => !cookieRuleIndexes.has(index)) + 1)
+    .map((rule, index) => (cookieRuleIndexes.has(index) ? {} : rule));
+  return { ...route.object, spec: copyOf({ ...fieldsOf(route.object['spec']), [format.list]: rules }) };
 };
 
-const rulesIn = (kind: CookieRules, object: KubeObject, { target }: StickyRoute): readonly Rule[] => {
-  const rules = kind.rules(object, target);
-  return rules.ok ? rules.value.filter(({ backends }) => backends[0]?.at.startsWith(`/spec/${kind.list}/`)) : [];
+const readWeightedRules = (format: CookieRules, object: KubeObject, { target }: StickyRoute): readonly Rule[] => {
+  const rules = format.rules(object, target);
+  return rules.ok ? rules.value.filter(({ backends }) => backends[0]?.at.startsWith(`/spec/${format.list}/`)) : [];
 };
 
-const sourcesIn = (kind: CookieRules, route: StickyRoute): readonly SourceRule[] =>
-  rulesIn(kind, hide(kind, route), route)
+const listStableSourceRules = (format: CookieRules, route: StickyRoute): readonly SourceRule[] =>
+  readWeightedRules(format, withoutCookieRules(format, route), route)
     .filter(hasStable)
-    .map((rule) => ({ rule, fields: listIn(kind, route)[rule.index] ?? {} }));
+    .map((rule) => ({ rule, fields: listSpecRules(format, route)[rule.index] ?? {} }));
 
-type Split = SourceRule & Readonly<Record<Version, Backend>>;
+type SplitRule = SourceRule & Readonly<Record<Version, Backend>>;
 
-/** A rule that was added during the rollout has no canary backend, and stays on stable. */
-const splitsIn = (kind: CookieRules, route: StickyRoute): readonly Split[] =>
-  sourcesIn(kind, route).flatMap((source) => {
+/**
+ * Lists the rules that have both a stable and a canary backend. A rule that was added during the rollout has no canary
+ * backend, and stays on stable.
+ */
+const listSplitRules = (format: CookieRules, route: StickyRoute): readonly SplitRule[] =>
+  listStableSourceRules(format, route).flatMap((source) => {
     const [{ stable = null, canary = null } = {}] = pairingOf(source.rule).pairs;
     return stable === null || canary === null ? [] : [{ ...source, stable, canary }];
   });
 
-const headersOf = (kind: CookieRules, route: StickyRoute, { fields }: Backend, setCookie: string | null): unknown => {
-  const now = fields[kind.headers];
-  const without = mentions(now, route.cookie.name) ? kind.withCookie(now, null) : now;
-  return setCookie === null ? without : kind.withCookie(without, setCookie);
+const buildBackendHeaders = (
+  format: CookieRules,
+  route: StickyRoute,
+  { fields }: Backend,
+  setCookie: string | null,
+): unknown => {
+  const headers = fields[format.headers];
+  const headersWithoutCookie = jsonContainsText(headers, route.cookie.name)
+    ? format.withCookie(headers, null)
+    : headers;
+  return setCookie === null ? headersWithoutCookie : format.withCookie(headersWithoutCookie, setCookie);
 };
 
-const setCookie = (
-  kind: CookieRules,
+const buildSetCookieOperations = (
+  format: CookieRules,
   route: StickyRoute,
   backend: Backend,
   value: string | null,
 ): readonly Operation[] => {
-  const [at, wanted] = [`${backend.at}/${kind.headers}`, headersOf(kind, route, backend, value)];
-  if (canonical(wanted ?? null) === canonical(backend.fields[kind.headers] ?? null)) return [];
-  return [wanted === undefined ? removeAt(at) : addAt(at, wanted as Json)];
+  const [pointer, desiredHeaders] = [
+    `${backend.at}/${format.headers}`,
+    buildBackendHeaders(format, route, backend, value),
+  ];
+  if (canonical(desiredHeaders ?? null) === canonical(backend.fields[format.headers] ?? null)) return [];
+  return [desiredHeaders === undefined ? removeAt(pointer) : addAt(pointer, desiredHeaders as Json)];
 };
 
-const copiesOf = (kind: CookieRules, route: StickyRoute, split: Split, pins: boolean): readonly Json[] =>
+const buildCookieRules = (
+  format: CookieRules,
+  route: StickyRoute,
+  split: SplitRule,
+  shouldPin: boolean,
+): readonly Json[] =>
   VERSIONS.map((version) => {
-    const cookie = pins && kind.repeatsCookie?.(route) === true ? setCookieOf(route, version) : null;
-    const backend = { ...split[version].fields, [kind.headers]: headersOf(kind, route, split[version], cookie) };
-    return copyOf(kind.copy(route, split.fields, patternOf(route, version, pins), backend));
+    const cookie = shouldPin && format.repeatsCookie?.(route) === true ? formatSetCookieHeader(route, version) : null;
+    const backend = {
+      ...split[version].fields,
+      [format.headers]: buildBackendHeaders(format, route, split[version], cookie),
+    };
+    return copyOf(format.copy(route, split.fields, buildVersionCookiePattern(route, version, shouldPin), backend));
   });
 
-type Placed = readonly [index: number, rule: Json];
+type IndexedRule = readonly [index: number, rule: Json];
 
-/** The copies with their final indexes, in rising order. */
-const placed = (kind: CookieRules, route: StickyRoute, pins: boolean): readonly Placed[] => {
-  const present = copiesIn(kind, route);
-  const withoutCopies = (index: number): number => index - present.filter((copy) => copy.index < index).length;
-  return splitsIn(kind, route).flatMap((split, nth) => {
-    const start = withoutCopies(kind.position === 'before' ? split.rule.index : listIn(kind, route).length);
-    return copiesOf(kind, route, split, pins).map((rule, at): Placed => [start + VERSIONS.length * nth + at, rule]);
+/** Builds the cookie rules with their final indexes, in ascending order. */
+const buildIndexedCookieRules = (
+  format: CookieRules,
+  route: StickyRoute,
+  shouldPin: boolean,
+): readonly IndexedRule[] => {
+  const existingRules = listCookieRules(format, route);
+  const toIndexWithoutCookieRules = (index: number): number =>
+    index - existingRules.filter((copy) => copy.index < index).length;
+  return listSplitRules(format, route).flatMap((split, splitIndex) => {
+    const start = toIndexWithoutCookieRules(
+      format.position === 'before' ? split.rule.index : listSpecRules(format, route).length,
+    );
+    return buildCookieRules(format, route, split, shouldPin).map(
+      (rule, offset): IndexedRule => [start + VERSIONS.length * splitIndex + offset, rule],
+    );
   });
 };
 
-const removeCopies = (kind: CookieRules, route: StickyRoute): readonly Operation[] =>
-  copiesIn(kind, route)
+const buildRemoveCookieRulesOperations = (format: CookieRules, route: StickyRoute): readonly Operation[] =>
+  listCookieRules(format, route)
     .toReversed()
-    .map(({ index }) => removeAt(`/spec/${kind.list}/${index}`));
+    .map(({ index }) => removeAt(`/spec/${format.list}/${index}`));
 
-const write = (kind: CookieRules, route: StickyRoute, pins: boolean): readonly Operation[] => {
-  const cookies = splitsIn(kind, route).flatMap((split) =>
-    VERSIONS.flatMap((version) => setCookie(kind, route, split[version], pins ? setCookieOf(route, version) : null)),
+const buildStickySessionOperations = (
+  format: CookieRules,
+  route: StickyRoute,
+  shouldPin: boolean,
+): readonly Operation[] => {
+  const cookieOperations = listSplitRules(format, route).flatMap((split) =>
+    VERSIONS.flatMap((version) =>
+      buildSetCookieOperations(format, route, split[version], shouldPin ? formatSetCookieHeader(route, version) : null),
+    ),
   );
-  const wanted = placed(kind, route, pins);
-  if (canonical(wanted) === canonical(copiesIn(kind, route).map(({ index, fields }) => [index, fields])))
-    return cookies;
-  const added = wanted.map(([index, rule]) => addAt(`/spec/${kind.list}/${index}`, rule));
-  return [...cookies, ...removeCopies(kind, route), ...added];
+  const desiredRules = buildIndexedCookieRules(format, route, shouldPin);
+  if (canonical(desiredRules) === canonical(listCookieRules(format, route).map(({ index, fields }) => [index, fields])))
+    return cookieOperations;
+  const addOperations = desiredRules.map(([index, rule]) => addAt(`/spec/${format.list}/${index}`, rule));
+  return [...cookieOperations, ...buildRemoveCookieRulesOperations(format, route), ...addOperations];
 };
 
-const remove = (kind: CookieRules, route: StickyRoute): readonly Operation[] => [
-  ...rulesIn(kind, hide(kind, route), route).flatMap(({ backends }) =>
-    backends.flatMap((backend) => setCookie(kind, route, backend, null)),
+const buildRemoveStickinessOperations = (format: CookieRules, route: StickyRoute): readonly Operation[] => [
+  ...readWeightedRules(format, withoutCookieRules(format, route), route).flatMap(({ backends }) =>
+    backends.flatMap((backend) => buildSetCookieOperations(format, route, backend, null)),
   ),
-  ...removeCopies(kind, route),
+  ...buildRemoveCookieRulesOperations(format, route),
 ];
 
-/** A released client gets stable's cookie with its next response. */
-const release = (kind: CookieRules, route: StickyRoute): readonly Operation[] =>
-  copiesIn(kind, route)
+/** Stops routing by the canary's cookie. An affected client gets stable's cookie with its next response. */
+const buildUnpinCanaryOperations = (format: CookieRules, route: StickyRoute): readonly Operation[] =>
+  listCookieRules(format, route)
     .filter(({ version }) => version === 'canary')
     .flatMap(({ index, fields }) => {
-      const at = `/spec/${kind.list}/${index}/${kind.matches}`;
-      const backends = rulesIn(kind, route.object, route).find((rule) => rule.index === index)?.backends ?? [];
-      const closed = JSON.stringify(fields[kind.matches])
-        .split(patternOf(route, 'canary', true))
-        .join(patternOf(route, 'canary', false));
-      return [...backends.flatMap(({ identity }) => identity), addAt(at, JSON.parse(closed))];
+      const pointer = `/spec/${format.list}/${index}/${format.matches}`;
+      const backends =
+        readWeightedRules(format, route.object, route).find((rule) => rule.index === index)?.backends ?? [];
+      const disabledMatches = JSON.stringify(fields[format.matches])
+        .split(buildVersionCookiePattern(route, 'canary', true))
+        .join(buildVersionCookiePattern(route, 'canary', false));
+      return [...backends.flatMap(({ identity }) => identity), addAt(pointer, JSON.parse(disabledMatches))];
     });
 
-const isPinned = (kind: CookieRules, route: StickyRoute): boolean => {
-  const splits = splitsIn(kind, route);
-  const isComplete = (version: Version): boolean =>
-    copiesIn(kind, route).filter((copy) => copy.pins && copy.version === version).length === splits.length &&
-    splits.every((split) => mentions(split[version].fields, setCookieOf(route, version)));
-  return splits.length > 0 && VERSIONS.every(isComplete);
+const isRouteFullyPinned = (format: CookieRules, route: StickyRoute): boolean => {
+  const splits = listSplitRules(format, route);
+  const isVersionPinned = (version: Version): boolean =>
+    listCookieRules(format, route).filter((copy) => copy.pins && copy.version === version).length === splits.length &&
+    splits.every((split) => jsonContainsText(split[version].fields, formatSetCookieHeader(route, version)));
+  return splits.length > 0 && VERSIONS.every(isVersionPinned);
 };
 
-const ruleFindings = (kind: CookieRules, route: StickyRoute, { rule, fields }: SourceRule): readonly Finding[] => {
-  const refuse = (why: string, advice: string): readonly Finding[] => [
-    cannotStick(route, `${rule.text} ${why}`, advice),
+const checkRuleSupportsStickiness = (
+  format: CookieRules,
+  route: StickyRoute,
+  { rule, fields }: SourceRule,
+): readonly Finding[] => {
+  const rejectRule = (reason: string, advice: string): readonly Finding[] => [
+    cannotStick(route, `${rule.text} ${reason}`, advice),
   ];
-  const names = (value: unknown, header: string): boolean =>
+  const mentionsHeader = (value: unknown, header: string): boolean =>
     canonical(value ?? null)
       .toLowerCase()
       .includes(`"${header}"`);
-  // A backend that sets no cookie would lose its clients to those that do.
+  // A third backend would set no cookie, so its clients would gradually move to the backends that do.
   if (ofRole(rule, 'stable').length > 1 || ofRole(rule, 'foreign').some(({ weight }) => weight > 0))
-    return refuse('splits traffic between several backends', 'Make stable its only backend, or remove `sticky`.');
-  if (names(fields[kind.matches], 'cookie'))
-    return refuse('already matches on the Cookie header', 'Remove that match, or remove `sticky`.');
-  return names(fields, 'set-cookie')
-    ? refuse('already changes the Set-Cookie header', 'Set that cookie in the application, or remove `sticky`.')
+    return rejectRule('splits traffic between several backends', 'Make stable its only backend, or remove `sticky`.');
+  if (mentionsHeader(fields[format.matches], 'cookie'))
+    return rejectRule('already matches on the Cookie header', 'Remove that match, or remove `sticky`.');
+  return mentionsHeader(fields, 'set-cookie')
+    ? rejectRule('already changes the Set-Cookie header', 'Set that cookie in the application, or remove `sticky`.')
     : [];
 };
 
-export const cookieRules = (kind: CookieRules): StickyDialect => ({
-  kinds: kind.kinds,
+export const cookieRules = (format: CookieRules): StickyDialect => ({
+  kinds: format.kinds,
   check: (route) => {
-    const sources = sourcesIn(kind, route);
-    return [...kind.check(route, sources), ...sources.flatMap((source) => ruleFindings(kind, route, source))];
+    const sources = listStableSourceRules(format, route);
+    return [
+      ...format.check(route, sources),
+      ...sources.flatMap((source) => checkRuleSupportsStickiness(format, route, source)),
+    ];
   },
-  hide: (route) => hide(kind, route),
-  held: (route) => copiesIn(kind, route).flatMap(({ pins, version }) => (pins ? [version] : [])),
-  isPinned: (route) => isPinned(kind, route),
-  write: (route, pins) => write(kind, route, pins),
-  release: (route) => release(kind, route),
-  remove: (route) => remove(kind, route),
+  hide: (route) => withoutCookieRules(format, route),
+  held: (route) => listCookieRules(format, route).flatMap(({ pins, version }) => (pins ? [version] : [])),
+  isPinned: (route) => isRouteFullyPinned(format, route),
+  write: (route, shouldPin) => buildStickySessionOperations(format, route, shouldPin),
+  release: (route) => buildUnpinCanaryOperations(format, route),
+  remove: (route) => buildRemoveStickinessOperations(format, route),
   fields: (route) => [
-    ...sourcesIn(kind, route).flatMap(({ rule }) =>
-      ofRole(rule, 'stable').map((backend) => `${kind.backendField(rule, backend)}.${kind.headers}`),
+    ...listStableSourceRules(format, route).flatMap(({ rule }) =>
+      ofRole(rule, 'stable').map((backend) => `${format.backendField(rule, backend)}.${format.headers}`),
     ),
-    kind.field(route),
+    format.field(route),
   ],
 });

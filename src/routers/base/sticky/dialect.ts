@@ -14,34 +14,43 @@ export interface StickyRoute {
   readonly object: KubeObject;
   readonly target: Target;
   readonly cookie: StickyCookie;
-  /** What `StickyDialect.original` returned before the first write. */
+  /** The value that `StickyAdapter.original` returned before the first write. */
   readonly original: Json;
 }
 
-/** How one router keeps a client on a version. Pure. */
+/** Describes how one router pins a client to stable or the canary with a cookie. Its functions are pure. */
 export interface StickyDialect {
-  /** The route kinds that support it, for messages. */
+  /** The route kinds that support sticky sessions, as text for messages. */
   readonly kinds: string;
-  /** Before the first write. */
+  /** Checks that the route supports sticky sessions, before the first write. */
   readonly check: (route: StickyRoute) => readonly Finding[];
-  /** The object as the weights should see it: without added rules, and with all other indexes unchanged. */
+  /**
+   * Returns the route without the added cookie rules, for the code that sets weights. All other rules keep their
+   * indexes.
+   */
   readonly hide?: (route: StickyRoute) => KubeObject;
-  /** The user's value of a field that `write` replaces. */
+  /** Returns the user's original value of a field that `write` replaces. */
   readonly original?: (route: StickyRoute) => Json;
-  /** The versions that a cookie leads to, whatever the weights are. */
+  /** Lists the versions to which a cookie currently pins clients, regardless of the weights. */
   readonly held: (route: StickyRoute) => readonly Version[];
-  /** Whether every rule sets the cookie and follows it, for both versions. */
+  /** Returns true if every rule sets the cookie and routes by it, for both versions. */
   readonly isPinned: (route: StickyRoute) => boolean;
-  /** Starts or stops pinning; [] when it is so already. The weights are already written. */
-  readonly write: (route: StickyRoute, pins: boolean) => readonly Operation[];
-  /** What a rollback needs beside the weights. It stays valid whatever `write` does later, and tests its own positions. */
+  /**
+   * Builds the operations that start or stop pinning clients, or none if nothing has to change. The route already has
+   * its new weights.
+   */
+  readonly write: (route: StickyRoute, shouldPin: boolean) => readonly Operation[];
+  /**
+   * Builds the operations that unpin clients from the canary in a rollback. They stay valid after any later `write`,
+   * and test the positions that they rely on.
+   */
   readonly release: (route: StickyRoute) => readonly Operation[];
-  /** Undoes `write`. */
+  /** Builds the operations that remove all sticky session settings that `write` added. */
   readonly remove: (route: StickyRoute) => readonly Operation[];
-  /** The fields that `write` changes, as a plan shows them. */
+  /** Lists the fields that `write` changes, for display in a plan. */
   readonly fields: (route: StickyRoute) => readonly string[];
 }
 
-/** `why` is a clause. */
-export const cannotStick = (route: Pick<StickyRoute, 'ref'>, why: string, advice: string): Finding =>
-  routeFinding('sticky-route-unsupported', route, ` does not support \`sticky\`: ${why}`, advice);
+/** Reports a route that does not support sticky sessions. `reason` is a clause. */
+export const cannotStick = (route: Pick<StickyRoute, 'ref'>, reason: string, advice: string): Finding =>
+  routeFinding('sticky-route-unsupported', route, ` does not support \`sticky\`: ${reason}`, advice);

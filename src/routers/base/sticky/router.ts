@@ -11,109 +11,162 @@ import { existingRoutes } from '../kinds.ts';
 import { afterWrites, joined, tokenTest, unchanged } from '../patches.ts';
 import type { StickyDialect, StickyRoute } from './dialect.ts';
 
-/** The key in the router's `original`, beside those of the weights. */
-const originalKey = ({ ref }: Pick<StickyRoute, 'ref'>): string => `sticky ${refKey(ref)}`;
+/** Returns the key under which a route's original sticky session settings are saved, next to its original weights. */
+const toStickyStateKey = ({ ref }: Pick<StickyRoute, 'ref'>): string => `sticky ${refKey(ref)}`;
 
-const routesIn = (cache: ObjectCache, target: Target, original?: Json): readonly StickyRoute[] => {
+const listStickyRoutes = (cache: ObjectCache, target: Target, original?: Json): readonly StickyRoute[] => {
   const { sticky: cookie } = target;
   if (cookie === undefined) return [];
   return existingRoutes(cache, target).map((route) => ({
     ...{ ...route, target, cookie },
-    original: (fieldsOf(original)[originalKey(route)] ?? null) as Json,
+    original: (fieldsOf(original)[toStickyStateKey(route)] ?? null) as Json,
   }));
 };
 
-const withoutPins = ({ sticky: _sticky, ...traffic }: Traffic): Traffic => traffic;
+const withoutStickiness = ({ sticky: _sticky, ...traffic }: Traffic): Traffic => traffic;
 
-/** Whether clients are pinned. The problem: a cookie overrides the weights for only one version, or on only some rules. */
-const pinsOf = (
-  dialect: StickyDialect,
+/**
+ * Reads whether clients are pinned to a version. Fails if a cookie overrides the weights for only one version, or on
+ * only some rules.
+ */
+const readPinningState = (
+  adapter: StickyDialect,
   routes: readonly StickyRoute[],
   canary: BasisPoints,
 ): Result<boolean, string> => {
-  const incomplete = routes.find((route) => !dialect.isPinned(route));
-  if (incomplete === undefined) return ok(routes.length > 0);
-  // After a rollback, the cookies for stable may remain in force: all traffic goes there anyway.
-  const holds = routes.some((route) => dialect.held(route).some((version) => version === 'canary' || canary > 0));
-  return holds ? problem(`${refText(incomplete.ref)}: its sticky session settings were changed`) : ok(false);
+  const unpinnedRoute = routes.find((route) => !adapter.isPinned(route));
+  if (unpinnedRoute === undefined) return ok(routes.length > 0);
+  // After a rollback, cookies may still pin clients to stable. That is harmless, because stable gets all traffic
+  // anyway.
+  const overridesWeights = routes.some((route) =>
+    adapter.held(route).some((version) => version === 'canary' || canary > 0),
+  );
+  return overridesWeights
+    ? problem(`${refText(unpinnedRoute.ref)}: its sticky session settings were changed`)
+    : ok(false);
 };
 
-/** Adds operations to the forward patch of each route, so that no proxy sees new weights with old pins. */
-const forward = (
+/** Adds operations to each route's weight patch, so that no proxy sees new weights with old sticky session settings. */
+const mergeIntoForwardPatches = (
   requests: readonly Request[],
   routes: readonly StickyRoute[],
   guard: Guard,
-  change: (route: StickyRoute) => readonly Operation[],
+  buildOperations: (route: StickyRoute) => readonly Operation[],
 ): readonly Request[] =>
-  routes.reduce((all, route) => {
+  routes.reduce((mergedRequests, route) => {
     const guards = [...unchanged(route.object), tokenTest(route.ref, guard.holder)];
-    return joined(all, route.ref, guards, change({ ...route, object: afterWrites(all, route) }));
+    return joined(
+      mergedRequests,
+      route.ref,
+      guards,
+      buildOperations({ ...route, object: afterWrites(mergedRequests, route) }),
+    );
   }, requests);
 
-const viewOf = ({ hide }: StickyDialect, cache: ObjectCache, target: Target): ObjectCache => {
-  const routes = routesIn(cache, target);
+const hideCookieRulesInCache = ({ hide }: StickyDialect, cache: ObjectCache, target: Target): ObjectCache => {
+  const routes = listStickyRoutes(cache, target);
   if (hide === undefined || routes.length === 0) return cache;
-  const hidden = routes.map((route) => [refKey(route.ref), hide(route)] as const);
-  return { ...cache, objects: new Map([...cache.objects, ...hidden]) };
+  const filteredRoutes = routes.map((route) => [refKey(route.ref), hide(route)] as const);
+  return { ...cache, objects: new Map([...cache.objects, ...filteredRoutes]) };
 };
 
-/** Adds `sticky: true` to a router. It must be the outermost wrapper, because the others must not see its rules. */
-export const withSticky = (router: TrafficRouter, dialect: StickyDialect): TrafficRouter => {
-  const view = (cache: ObjectCache, target: Target): ObjectCache => viewOf(dialect, cache, target);
-  const released = (requests: readonly Request[], routes: readonly StickyRoute[], guard: Guard): readonly Request[] =>
+/**
+ * Adds support for `sticky: true` to a router. This must be the outermost wrapper, because the other wrappers must not
+ * see its cookie rules.
+ */
+export const withSticky = (router: TrafficRouter, adapter: StickyDialect): TrafficRouter => {
+  const withoutCookieRules = (cache: ObjectCache, target: Target): ObjectCache =>
+    hideCookieRulesInCache(adapter, cache, target);
+  const addUnpinOperations = (
+    requests: readonly Request[],
+    routes: readonly StickyRoute[],
+    guard: Guard,
+  ): readonly Request[] =>
     routes.reduce(
-      (all, route) => joined(all, route.ref, [tokenTest(route.ref, guard.wayBack)], dialect.release(route)),
+      (mergedRequests, route) =>
+        joined(mergedRequests, route.ref, [tokenTest(route.ref, guard.wayBack)], adapter.release(route)),
       requests,
     );
-  const current: TrafficRouter['current'] = (cache, target, original) => {
-    const now = router.current(view(cache, target), target, original);
-    if (!now.ok) return now;
-    const pins = pinsOf(dialect, routesIn(cache, target), now.value.canary);
-    if (!pins.ok) return pins;
-    return pins.value ? ok({ ...now.value, sticky: true }) : now;
+  const readCurrentTraffic: TrafficRouter['current'] = (cache, target, original) => {
+    const traffic = router.current(withoutCookieRules(cache, target), target, original);
+    if (!traffic.ok) return traffic;
+    const pinning = readPinningState(adapter, listStickyRoutes(cache, target), traffic.value.canary);
+    if (!pinning.ok) return pinning;
+    return pinning.value ? ok({ ...traffic.value, sticky: true }) : traffic;
   };
   return {
     ...router,
-    sticky: dialect.kinds,
-    current,
+    sticky: adapter.kinds,
+    current: readCurrentTraffic,
     check: (cache, target, original) => [
-      ...router.check(view(cache, target), target, original),
-      ...routesIn(cache, target).flatMap((route) => (isClaimed(route, target) ? [] : dialect.check(route))),
+      ...router.check(withoutCookieRules(cache, target), target, original),
+      ...listStickyRoutes(cache, target).flatMap((route) => (isClaimed(route, target) ? [] : adapter.check(route))),
     ],
     original: (cache, target) => {
-      const weights = router.original(view(cache, target), target);
-      const own = routesIn(cache, target).map((route) => [originalKey(route), dialect.original?.(route) ?? null]);
-      return own.length === 0 ? weights : { ...fieldsOf(weights), ...Object.fromEntries(own) };
+      const originalWeights = router.original(withoutCookieRules(cache, target), target);
+      const stickyOriginals = listStickyRoutes(cache, target).map((route) => [
+        toStickyStateKey(route),
+        adapter.original?.(route) ?? null,
+      ]);
+      return stickyOriginals.length === 0
+        ? originalWeights
+        : { ...fieldsOf(originalWeights), ...Object.fromEntries(stickyOriginals) };
     },
-    plan: (cache, target, want, guard, original) => {
-      const weights = router.plan(view(cache, target), target, withoutPins(want), guard, original);
-      if (!weights.ok) return weights;
-      const routes = routesIn(cache, target, original);
-      return ok(forward(weights.value, routes, guard, (route) => dialect.write(route, want.sticky === true)));
+    plan: (cache, target, desiredTraffic, guard, original) => {
+      const weightRequests = router.plan(
+        withoutCookieRules(cache, target),
+        target,
+        withoutStickiness(desiredTraffic),
+        guard,
+        original,
+      );
+      if (!weightRequests.ok) return weightRequests;
+      const routes = listStickyRoutes(cache, target, original);
+      return ok(
+        mergeIntoForwardPatches(weightRequests.value, routes, guard, (route) =>
+          adapter.write(route, desiredTraffic.sticky === true),
+        ),
+      );
     },
     wayBack: (cache, target, guard, original) => {
-      const holding = routesIn(cache, target).filter((route) => dialect.held(route).includes('canary'));
-      return released(router.wayBack(view(cache, target), target, guard, original), holding, guard);
+      const canaryPinnedRoutes = listStickyRoutes(cache, target).filter((route) =>
+        adapter.held(route).includes('canary'),
+      );
+      return addUnpinOperations(
+        router.wayBack(withoutCookieRules(cache, target), target, guard, original),
+        canaryPinnedRoutes,
+        guard,
+      );
     },
     returns: (cache, target, guard) =>
-      released(router.returns(view(cache, target), target, guard), routesIn(cache, target), guard),
+      addUnpinOperations(
+        router.returns(withoutCookieRules(cache, target), target, guard),
+        listStickyRoutes(cache, target),
+        guard,
+      ),
     restore: (cache, target, original, guard) => {
-      const weights = router.restore(view(cache, target), target, original, guard);
-      return forward(weights, routesIn(cache, target, original), guard, dialect.remove);
+      const weightRequests = router.restore(withoutCookieRules(cache, target), target, original, guard);
+      return mergeIntoForwardPatches(weightRequests, listStickyRoutes(cache, target, original), guard, adapter.remove);
     },
-    verify: (cache, target, want, original) => {
-      const pins = pinsOf(dialect, routesIn(cache, target), want.canary);
-      const verdict = router.verify(view(cache, target), target, withoutPins(want), original);
-      if (verdict.kind !== 'reached' || (pins.ok && pins.value === (want.sticky === true))) return verdict;
-      return { kind: 'pending', waitingFor: `sticky sessions to ${want.sticky === true ? 'start' : 'end'}` };
+    verify: (cache, target, desiredTraffic, original) => {
+      const pinning = readPinningState(adapter, listStickyRoutes(cache, target), desiredTraffic.canary);
+      const verification = router.verify(
+        withoutCookieRules(cache, target),
+        target,
+        withoutStickiness(desiredTraffic),
+        original,
+      );
+      if (verification.kind !== 'reached' || (pinning.ok && pinning.value === (desiredTraffic.sticky === true)))
+        return verification;
+      return { kind: 'pending', waitingFor: `sticky sessions to ${desiredTraffic.sticky === true ? 'start' : 'end'}` };
     },
     fields: (cache, target) => {
-      const all = router.fields(view(cache, target), target);
-      const own = routesIn(cache, target).map((route) => {
+      const weightFields = router.fields(withoutCookieRules(cache, target), target);
+      const fieldsByRoute = listStickyRoutes(cache, target).map((route) => {
         const key = refKey(route.ref);
-        return [key, [...(all[key] ?? []), ...dialect.fields(route)]] as const;
+        return [key, [...(weightFields[key] ?? []), ...adapter.fields(route)]] as const;
       });
-      return { ...all, ...Object.fromEntries(own) };
+      return { ...weightFields, ...Object.fromEntries(fieldsByRoute) };
     },
   };
 };

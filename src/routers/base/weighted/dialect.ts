@@ -7,7 +7,7 @@ import type { Verification } from '../../../rollout/model/traffic.ts';
 import type { Fields } from '../../../util/shape.ts';
 import type { Json, Result } from '../../../util/units.ts';
 
-/** The names that distinguish stable, canary and other backends. */
+/** The namespace and Service names that distinguish stable and canary backends from all others. */
 export type Sides = Pick<
   Target,
   'namespace' | 'service' | 'canaryService' | 'companions' | 'preview' | 'mirrors' | 'sticky' | 'subsets'
@@ -15,36 +15,38 @@ export type Sides = Pick<
 
 export type Role = 'stable' | 'canary' | 'foreign';
 
-/** One destination of a rule. */
+/** One destination of a route rule. */
 export interface Backend {
   readonly role: Role;
-  /** As messages name it. */
+  /** The backend's name in messages. */
   readonly name: string;
-  /** JSON Pointer of the entry, and of its weight. */
+  /** The JSON Pointer to the backend's entry in the route. `weightAt` points to its weight. */
   readonly at: string;
   readonly weightAt: string;
-  /** The current effective weight. */
+  /** The backend's current effective weight, including a default for an omitted weight. */
   readonly weight: number;
-  /** null: the entry has none. */
+  /** The weight as it is written in the route, or null if the field is omitted. */
   readonly written: number | null;
-  /** Finds the entry again wherever it is in the list. */
+  /** A key that identifies the backend even if it moves within the list. */
   readonly key: string;
-  /** The canary's entry with the same text is the copy of stable's: the port, mostly. */
+  /** A key that is equal for a stable backend and its canary copy. It is usually the port. */
   readonly pair: string;
-  /** JSON Patch tests that the entry has not moved. */
+  /** JSON Patch tests that the backend's entry has not moved. */
   readonly identity: readonly Operation[];
   readonly fields: Fields;
 }
 
-/** One place of an object where requests are split. */
+/** A part of a route object that splits requests between a list of backends. */
 export interface Rule {
   readonly index: number;
-  /** `spec.rules[0]` */
+  /** The rule's location for messages, such as `spec.rules[0]`. */
   readonly text: string;
-  /** What the rule matches; foreign edits of the rest of the rule do not change it. */
+  /** A key built from the rule's match conditions. Outside edits to the rest of the rule do not change it. */
   readonly signature: string;
   readonly backends: readonly Backend[];
-  /** The dialect's own memory of how the rule was written, for `close`; null: a list like any. */
+  /**
+   * Adapter-specific data on how the rule was written, which is used to restore it. Null for a plain list of backends.
+   */
   readonly form: Json;
 }
 
@@ -54,128 +56,171 @@ export interface Route {
   readonly rules: readonly Rule[];
 }
 
-/** A weight before the first write: as it was written (null: not at all), and as it counted. */
+/**
+ * A backend's weight before the first write. `written` is the value in the route, or null if it was omitted. `counts`
+ * is the effective weight.
+ */
 export interface Recorded {
   readonly written: number | null;
   readonly counts: number;
 }
 
-/** The weights of one rule before the first write. */
+/** The weights of one route rule before the first write. */
 export interface RuleRecord {
   readonly index: number;
   readonly text: string;
   readonly signature: string;
   /**
-   * What every weight of the rule is multiplied by for the whole rollout, so that each part of stable's share is a whole
-   * number. null: nobody else gets traffic from the rule, so that stable and canary share 100 or 1000.
+   * The factor by which all of the rule's weights are multiplied during the rollout, so that any split of stable's
+   * weight gives integers. Null if no other backend gets traffic, in which case stable and the canary share 100 or
+   * 1000.
    */
   readonly factor: number | null;
-  /** Stable's entries, in order. `pair` is null if the saved state does not have it. */
+  /** The original weights of stable's backends, in order. `pair` is null if the saved state does not have it. */
   readonly stable: readonly (Recorded & { readonly pair: string | null })[];
   readonly foreign: readonly (Recorded & { readonly key: string })[];
   readonly form: Json;
 }
 
-/** Weights as the object counts them. */
+/** The weights of stable and the canary, in the route's own units. */
 export interface Weights {
   readonly stable: number;
   readonly canary: number;
 }
 
-interface Places {
-  /** Backends of one rule; null: as many as one likes. */
+interface BackendCountLimit {
+  /** The maximum number of backends in one rule, or null if there is no limit. */
   readonly maxBackends: number | null;
 }
 
-/** Weights are whole numbers that count in proportion to each other. */
-export interface RelativeLimits extends Places {
+/** The limits of a route kind whose weights are integers that count in proportion to each other. */
+export interface RelativeLimits extends BackendCountLimit {
   readonly relative: {
-    /** The largest weight that the API takes. */
+    /** The largest weight that the API accepts. */
     readonly largest: number;
-    /** Into how many parts all traffic can be divided: 100 for whole percents, 1000 for tenths. */
+    /**
+     * The number of parts into which traffic can be divided: 100 for whole percentages, or 1000 for tenths of a
+     * percent.
+     */
     readonly parts: 100 | 1000;
-    /** Parts for a rule whose weights, multiplied for `parts`, would exceed `largest`. Absent: such a rule is refused. */
+    /**
+     * The fallback number of parts for a rule whose weights would exceed `largest` when scaled for `parts`. If unset,
+     * such a rule is rejected.
+     */
     readonly coarser?: 100;
   };
   readonly sum?: never;
 }
 
-/** The weights of a rule have to add up to the same number in every write, or the controller refuses them. */
-export interface SumLimits extends Places {
+/** The limits of a route kind whose controller rejects a rule unless its weights add up to a fixed total. */
+export interface SumLimits extends BackendCountLimit {
   readonly sum: {
     readonly total: 100;
     /**
-     * Digits after the point that a weight may have: whole percents, tenths or hundredths. `rules` reads as many (`Listing`
-     * in `entries.ts`).
+     * The number of decimal places that a weight may have. The adapter's `rules` must parse the same number (see
+     * `BackendListFormat` in `entries.ts`).
      */
     readonly decimals: 0 | 1 | 2;
   };
   readonly relative?: never;
 }
 
-/** Constraints on weights. */
+/** The constraints that a route kind places on its weights. */
 export type Limits = RelativeLimits | SumLimits;
 
 /**
- * How one kind of object writes its weights. Pure. The defaults are those of a list of entries with a `weight` each:
- * `entries.ts` makes them.
+ * Describes how one route kind reads and writes its weights. Its functions are pure. `entries.ts` has implementations
+ * for the usual case, a list of backends that each have a `weight`.
  */
 export interface Dialect {
   readonly kind: RouteKind;
   readonly limits: Limits;
-  /** Overrides `limits` if the object's status or class identifies an implementation. */
+  /** Overrides `limits` if the route's status or class identifies a specific implementation. */
   readonly limitsOf?: (object: KubeObject) => Limits;
-  /** Whether an entry of weight 0 stays in the route; else weight 0 takes it out. */
+  /** True if a canary backend stays in the route at weight 0. Otherwise setting weight 0 removes it. */
   readonly zeroWeightEntry: boolean;
-  /** Every place that splits requests. The problem says what is wrong, after the object's name. */
-  readonly rules: (object: KubeObject, sides: Sides) => Result<readonly Rule[], string>;
-  /** Whether the object is for this router at all, where others work on the same kind: by class or annotation. */
+  /**
+   * Parses every rule of the route that can split requests. On failure, the message is a clause that follows the
+   * object's name.
+   */
+  readonly rules: (object: KubeObject, serviceNames: Sides) => Result<readonly Rule[], string>;
+  /**
+   * Returns true if the object's class or annotations assign it to this router. It is needed if several routers use the
+   * same kind.
+   */
   readonly isOf?: (object: KubeObject) => boolean;
   /**
-   * Whether requests come to stable past the rules, where the object has ways that are no lists of weights. null: not that
-   * way; then a route whose rules cannot be read leads to whatever it names. Absent: there are no such ways.
+   * Returns whether the object routes to stable outside its weighted rules. Unset if the kind cannot do that. If it
+   * returns null, a route that cannot be parsed is assumed to route to every Service that it names.
    */
-  readonly leads?: (object: KubeObject, sides: Sides) => boolean | null;
-  /** Puts the canary's entry beside this one of stable's. Indexes are those before the first insertion. */
+  readonly leads?: (object: KubeObject, serviceNames: Sides) => boolean | null;
+  /**
+   * Builds the operations that insert a canary backend next to this stable backend. Indexes refer to the list before
+   * the first insertion.
+   */
   readonly insert: (
     rule: Rule,
     stable: Backend,
     weights: Weights,
-    sides: Sides,
+    serviceNames: Sides,
     object: KubeObject,
   ) => readonly Operation[];
-  /** Takes an entry out. */
+  /** Builds the operations that remove a backend from a rule. */
   readonly remove: (rule: Rule, backend: Backend, object: KubeObject) => readonly Operation[];
   /**
-   * For a record with a `form` (the rule was not a list, or is text): restores the original form instead of removing
-   * the canary entry. null: there were other edits, so the form must stay.
+   * Restores the original form of a rule that was not a plain list of backends, instead of only removing the canary
+   * backend. Returns null if there were other edits, so that the current form must stay.
    */
   readonly close?: (rule: Rule, record: RuleRecord, object: KubeObject) => readonly Operation[] | null;
-  /** Whether an entry without a weight gets nothing beside others (`NONE_IF_ABSENT`): then restoring leaves none so. */
-  readonly noneIfAbsent?: boolean;
-  /** Whether `insert` writes stable's weight too: where a rule with one destination has no place for a weight. */
-  readonly opens?: (rule: Rule) => boolean;
-  /** Makes a canary's entry that has lost stable's beside it stable's. */
-  readonly rename: (backend: Backend, sides: Sides) => readonly Operation[];
-  /** Adds definitions that the canary entries need elsewhere in the object, such as an upstream. */
-  readonly define?: (route: Route, sides: Sides) => readonly Operation[];
-  /** Takes what `define` has made out again; [] when it is not there. With the tests that its place needs. */
-  readonly undefine?: (route: Route, sides: Sides) => readonly Operation[];
-  /** Operations on what `rules` read, as operations on the object: where the weights are text in an annotation. `exact`: only if it was not changed since. */
-  readonly encode?: (route: Route, operations: readonly Operation[], exact: boolean) => readonly Operation[];
-  /** Findings beside those that every route has: before the first write (`claimed` false), and during the rollout. */
-  readonly check?: (route: Route, sides: Sides, claimed: boolean) => readonly Finding[];
   /**
-   * The controller's status for the object; null if it is accepted or has no status. `reached` gives a lower
-   * verification level than the router's.
+   * True if a backend without a weight gets no traffic when the rule has other backends. Restoring the route then keeps
+   * explicit weights if backends were added.
+   */
+  readonly noneIfAbsent?: boolean;
+  /**
+   * Returns true if `insert` also writes stable's weight. That is the case if a rule with one destination has no weight
+   * field.
+   */
+  readonly opens?: (rule: Rule) => boolean;
+  /**
+   * Builds the operations that point a canary backend at stable's Service, for a rule that has lost its stable backend.
+   */
+  readonly rename: (backend: Backend, serviceNames: Sides) => readonly Operation[];
+  /**
+   * Builds the operations that add definitions which the canary backends need elsewhere in the object, such as an
+   * upstream.
+   */
+  readonly define?: (route: Route, serviceNames: Sides) => readonly Operation[];
+  /**
+   * Builds the operations that remove the definitions added by `define`, with tests of their positions. Returns none if
+   * they are already gone.
+   */
+  readonly undefine?: (route: Route, serviceNames: Sides) => readonly Operation[];
+  /**
+   * Translates operations on the parsed rules into operations on the object, for weights that are stored as text in an
+   * annotation. With `shouldTestOldText`, the patch fails if that text has changed.
+   */
+  readonly encode?: (
+    route: Route,
+    operations: readonly Operation[],
+    shouldTestOldText: boolean,
+  ) => readonly Operation[];
+  /**
+   * Returns this kind's findings, in addition to those for all routes. It runs before the first write and again during
+   * the rollout.
+   */
+  readonly check?: (route: Route, serviceNames: Sides, isRolloutStarted: boolean) => readonly Finding[];
+  /**
+   * Reads the controller's status for the route. Returns null if the route is accepted or has no status. A `reached`
+   * result sets a lower verification level than the router's default.
    */
   readonly status?: (route: Route) => Verification | null;
-  /** The fields that a plan writes in a rule, as a reader would look for them. */
-  readonly fields: (rule: Rule, sides: Sides, multiplied: boolean) => readonly string[];
+  /** Lists the paths of the fields that the rollout writes in a rule, for display in a plan. */
+  readonly fields: (rule: Rule, serviceNames: Sides, isScaled: boolean) => readonly string[];
 }
 
-/** Looks up by kind and group, because several groups share kind names. */
+/** Finds a route's adapter by kind and API group, because several groups use the same kind names. */
 export type DialectOf = (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => Dialect | null;
 
-/** The weight limits for this object. */
+/** Returns the weight limits for this route object, which may depend on its controller. */
 export const limitsFor = ({ limits, limitsOf }: Dialect, object: KubeObject): Limits => limitsOf?.(object) ?? limits;

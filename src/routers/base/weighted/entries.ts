@@ -6,133 +6,154 @@ import { ok, problem, type Result } from '../../../util/units.ts';
 import type { Backend, Dialect, Role, Rule, Sides } from './dialect.ts';
 import { weightIn } from './rules.ts';
 
-/** One backend, as described by a dialect. */
+/** The role, name and keys of one backend, as determined by a route adapter. */
 export interface Described {
-  /** See `roleOf`. */
+  /** Whether the backend is stable, the canary or another Service. */
   readonly role: Role;
-  /** As messages name it. */
+  /** The backend's name in messages. */
   readonly name: string;
-  /** The same for an entry of stable's and its copy, where a list may have several: the port, mostly. */
+  /**
+   * A key that is equal for a stable backend and its canary copy, because a list may have several such pairs. It is
+   * usually the port.
+   */
   readonly pair: string;
   /**
-   * Identifies the entry; equal keys are distinguished by order. It is saved with the rollout, so its format must not
-   * change.
+   * Identifies the backend. Backends with equal keys are distinguished by their order. The key is saved with the
+   * rollout, so its format must not change.
    */
   readonly key: string;
   /**
-   * The members that make the entry what it is, as JSON Pointers from the entry on: `/name`, `/port`. A patch that relies on
-   * its place tests those that it has.
+   * The fields that identify the backend, as JSON Pointers relative to its entry, such as `/name` and `/port`. A patch
+   * that relies on the entry's position tests those that are set.
    */
   readonly identity: readonly string[];
 }
 
 export interface Listing {
-  /** The member that holds the weight. */
+  /** The name of the backend's field that holds its weight. */
   readonly weight: string;
-  /** The effective weight of an entry without one, given the list's explicit weights. */
+  /** Returns the effective weight of a backend that has no weight field, given the explicit weights in its list. */
   readonly absent: (written: readonly (number | null)[]) => number;
-  /** Digits after the point, as in the `limits` of the dialect. Absent: weights are whole. */
+  /**
+   * The number of decimal places in a weight, which must match the adapter's `limits`. If unset, weights are integers.
+   */
   readonly decimals?: 1 | 2;
 }
 
-/** Classifies an entry by its Service. null: it has no identifiable Service. */
-export const roleOf = (service: ServiceHost | null, sides: Sides): Role => {
-  if (service === null || service.namespace !== sides.namespace) return 'foreign';
-  if (service.name === sides.service) return 'stable';
-  return service.name === sides.canaryService ? 'canary' : 'foreign';
+/**
+ * Classifies a backend as stable, canary or foreign by its Service. A backend without an identifiable Service is
+ * foreign.
+ */
+export const roleOf = (service: ServiceHost | null, serviceNames: Sides): Role => {
+  if (service === null || service.namespace !== serviceNames.namespace) return 'foreign';
+  if (service.name === serviceNames.service) return 'stable';
+  return service.name === serviceNames.canaryService ? 'canary' : 'foreign';
 };
 
-/** JSON Patch tests that the entry at this position is the one that was read. */
-export const identityTests = (entry: Fields, at: string, identity: Described['identity']): readonly Operation[] =>
+/** Builds JSON Patch tests that the backend at this position is still the one that was read. */
+export const identityTests = (
+  entry: Fields,
+  entryPointer: string,
+  identity: Described['identity'],
+): readonly Operation[] =>
   identity.flatMap((pointer) => {
     const value = valueAt(entry, pointer) ?? '';
-    return value === '' ? [] : [testOf(`${at}${pointer}`, value as Json)];
+    return value === '' ? [] : [testOf(`${entryPointer}${pointer}`, value as Json)];
   });
 
-/** Each entry without a weight counts as one. */
+/** A list format in which a backend without a weight has weight 1. */
 export const ONE_IF_ABSENT: Listing = { weight: 'weight', absent: () => 1 };
-/** An entry without a weight gets everything when it is alone, and nothing beside others. */
+/** A list format in which a backend without a weight gets all traffic if it is the only one, and otherwise none. */
 export const NONE_IF_ABSENT: Listing = { weight: 'weight', absent: (written) => (written.length === 1 ? 1 : 0) };
 
-/** The backends of a list at a JSON Pointer. null: it is no list, or an entry is none that is known. */
+/**
+ * Parses the list of backends at a JSON Pointer. Returns null if the value is not a list, or if a backend or its weight
+ * is invalid.
+ */
 export const readEntries = (
   list: unknown,
-  at: string,
-  describe: (entry: Fields) => Described | null,
+  listPointer: string,
+  describeBackend: (entry: Fields) => Described | null,
   { weight, absent, decimals }: Listing = ONE_IF_ABSENT,
 ): readonly Backend[] | null => {
   if (!Array.isArray(list) || !list.every(isFields)) return null;
   const weights = list.map((entry) => entry[weight] ?? null);
   if (!weights.every((value) => value === null || weightIn(value, decimals) !== null)) return null;
-  const written = weights.map((value) => weightIn(value, decimals));
-  const times = new Map<string, number>();
+  const writtenWeights = weights.map((value) => weightIn(value, decimals));
+  const occurrencesByKey = new Map<string, number>();
   const backends: Backend[] = [];
   for (const [index, fields] of list.entries()) {
-    const described = describe(fields);
-    if (described === null) return null;
-    const { role, name, pair, key, identity } = described;
-    const time = times.get(key) ?? 0;
-    times.set(key, time + 1);
-    const own = `${at}/${index}`;
+    const description = describeBackend(fields);
+    if (description === null) return null;
+    const { role, name, pair, key, identity } = description;
+    const occurrence = occurrencesByKey.get(key) ?? 0;
+    occurrencesByKey.set(key, occurrence + 1);
+    const entryPointer = `${listPointer}/${index}`;
     backends.push({
       role,
       name,
       pair,
-      at: own,
-      weightAt: `${own}/${weight}`,
-      weight: written[index] ?? absent(written),
-      written: written[index] ?? null,
-      key: `${key}#${time}`,
-      identity: identityTests(fields, own, identity),
+      at: entryPointer,
+      weightAt: `${entryPointer}/${weight}`,
+      weight: writtenWeights[index] ?? absent(writtenWeights),
+      written: writtenWeights[index] ?? null,
+      key: `${key}#${occurrence}`,
+      identity: identityTests(fields, entryPointer, identity),
       fields,
     });
   }
   return backends;
 };
 
-/** The rules of a list. `read` answers with an item's rule, with what is wrong with it, or with null where it is none. */
+/**
+ * Parses a list of route rules, and fails with the first error. `parseRule` returns a rule, an error message, or null
+ * for an item to skip.
+ */
 export const readRules = <Item>(
   list: readonly Item[],
-  read: (item: Item, index: number) => Rule | string | null,
+  parseRule: (item: Item, index: number) => Rule | string | null,
 ): Result<readonly Rule[], string> => {
-  const all = list.map(read);
-  const wrong = all.find((one) => typeof one === 'string');
-  return wrong === undefined ? ok(all.filter((one): one is Rule => one !== null)) : problem(wrong);
+  const results = list.map(parseRule);
+  const errorMessage = results.find((result) => typeof result === 'string');
+  return errorMessage === undefined
+    ? ok(results.filter((result): result is Rule => result !== null))
+    : problem(errorMessage);
 };
 
-/** JSON as it was read: `Fields` of an API answer hold nothing else. */
+/** Makes a deep copy with some fields replaced. Objects from the API server hold only JSON, so nothing is lost. */
 export const copyOf = (fields: Fields, changes: Readonly<Record<string, Json>> = {}): Json =>
   JSON.parse(JSON.stringify({ ...fields, ...changes }));
 
-/** Puts a value right after an entry of a list. */
+/** Builds a JSON Patch operation that inserts a value directly after a list entry. */
 export const addAfter = ({ at }: Pick<Backend, 'at'>, value: Json): Operation => {
-  const cut = at.lastIndexOf('/');
-  return addAt(`${at.slice(0, cut)}/${Number(at.slice(cut + 1)) + 1}`, value);
+  const lastSlash = at.lastIndexOf('/');
+  return addAt(`${at.slice(0, lastSlash)}/${Number(at.slice(lastSlash + 1)) + 1}`, value);
 };
 
-/** Entries of a plain list go as they came. */
+/** Removes a backend from a plain list, which needs only one JSON Patch operation. */
 export const removeEntry: Dialect['remove'] = (_rule, { at }) => [removeAt(at)];
 
 /**
- * Write operations for a plain list whose entries name their Service in one field. `place` is the list's path for
- * display.
+ * Creates a route adapter's write functions for a plain list of backends that name their Service in one field.
+ * `formatListPath` returns the list's path for display.
  */
 export const namedEntries = (
-  member: string,
-  place: (rule: Rule) => string,
+  serviceField: string,
+  formatListPath: (rule: Rule) => string,
 ): Pick<Dialect, 'insert' | 'remove' | 'rename' | 'fields'> => {
-  const entryOf = (name: string | null): string => (member === 'name' ? `[${name}]` : `[${member}=${name}]`);
+  const formatEntrySelector = (name: string | null): string =>
+    serviceField === 'name' ? `[${name}]` : `[${serviceField}=${name}]`;
   return {
     insert: (_rule, stable, { canary }, { canaryService }) => [
-      addAfter(stable, copyOf(stable.fields, { [member]: canaryService, weight: canary })),
+      addAfter(stable, copyOf(stable.fields, { [serviceField]: canaryService, weight: canary })),
     ],
     remove: removeEntry,
-    rename: ({ at }, { service }) => (service === null ? [] : [addAt(`${at}/${member}`, service)]),
-    fields: (rule, { service, canaryService }, multiplied) => {
-      const list = place(rule);
+    rename: ({ at }, { service }) => (service === null ? [] : [addAt(`${at}/${serviceField}`, service)]),
+    fields: (rule, { service, canaryService }, isScaled) => {
+      const list = formatListPath(rule);
       return [
-        `${list}${entryOf(canaryService)}`,
-        multiplied ? `${list}[].weight` : `${list}${entryOf(service)}.weight`,
+        `${list}${formatEntrySelector(canaryService)}`,
+        isScaled ? `${list}[].weight` : `${list}${formatEntrySelector(service)}.weight`,
       ];
     },
   };

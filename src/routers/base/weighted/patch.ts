@@ -1,4 +1,4 @@
-// JSON Patches that set weights, and those that roll them back.
+// Builds the JSON Patches that set a route's weights and that roll them back.
 import { type FencingToken, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import { addAt, applied, jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject, Request } from '../../../kube/objects/objects.ts';
@@ -16,96 +16,119 @@ import { copyOf } from './entries.ts';
 import { foreignState, originalsOf, recordOf, weightsOf } from './record.ts';
 import { exact, hasStable, ofRole, pairingOf, totalOf } from './rules.ts';
 
-/** A patch's changes to one rule, with the entries whose position it relies on. */
+/** A patch's changes to one route rule, with the backends whose positions it relies on. */
 export interface RuleChange {
   readonly relies: readonly Backend[];
   readonly operations: readonly Operation[];
-  /** Whether the canary has an entry in the rule afterwards. */
+  /** True if the rule has a canary backend after the change. */
   readonly hasCanary: boolean;
 }
 
 export type SetWeight = (backend: Backend, weight: number) => readonly Operation[];
 
-/** Whatever the weight is when the patch arrives. */
+/** Sets a backend's weight, whatever its value is when the patch arrives. */
 export const fixWeight: SetWeight = ({ weightAt }, weight) => [addAt(weightAt, weight)];
 
-/** A weight that counts as something else than it says is written: what it counts may change with the others'. */
+/**
+ * Skips the write only if the effective and the written weight are both correct. An effective weight that differs from
+ * the written one can change with the other backends' weights.
+ */
 export const setWeight: SetWeight = (backend, weight) =>
   backend.weight === weight && (backend.written ?? weight) === weight ? [] : fixWeight(backend, weight);
 
-const tokenTest = (route: Route, token: FencingToken): Operation =>
+const buildRouteTokenTest = (route: Route, token: FencingToken): Operation =>
   testOf(markPath(route.ref.kind, token), token.value);
 
-const touched = (changes: readonly RuleChange[]): readonly RuleChange[] =>
+const filterNonEmptyChanges = (changes: readonly RuleChange[]): readonly RuleChange[] =>
   changes.filter(({ operations }) => operations.length > 0);
 
-const operationsOf = (changes: readonly RuleChange[]): readonly Operation[] => [
-  ...touched(changes).flatMap(({ relies }) => relies.flatMap(({ identity }) => identity)),
-  ...touched(changes).flatMap(({ operations }) => operations),
+const toGuardedOperations = (changes: readonly RuleChange[]): readonly Operation[] => [
+  ...filterNonEmptyChanges(changes).flatMap(({ relies }) => relies.flatMap(({ identity }) => identity)),
+  ...filterNonEmptyChanges(changes).flatMap(({ operations }) => operations),
 ];
 
-const requestOf = (
+const buildRoutePatch = (
   route: Route,
-  dialect: Dialect,
+  adapter: Dialect,
   guards: readonly Operation[],
   operations: readonly Operation[],
-  exact: boolean,
+  shouldTestOldText: boolean,
 ): readonly Request[] => {
   if (operations.every(({ op }) => op === 'test')) return [];
-  return [jsonPatch(route.ref, [...guards, ...(dialect.encode?.(route, operations, exact) ?? operations)])];
+  return [jsonPatch(route.ref, [...guards, ...(adapter.encode?.(route, operations, shouldTestOldText) ?? operations)])];
 };
 
 /**
- * Tests that the spec is unchanged since it was read. An OpenShift Route has no generation, and its status changes
- * rarely, so its resourceVersion is used.
+ * Builds a JSON Patch test that the route's spec is unchanged since it was read. An OpenShift Route has no generation,
+ * and its status rarely changes, so its resourceVersion is tested instead.
  */
-const versionTest = ({ object: { metadata } }: Route): readonly Operation[] => {
+const buildUnchangedRouteTests = ({ object: { metadata } }: Route): readonly Operation[] => {
   const { generation, resourceVersion } = metadata;
   if (generation !== undefined) return [testOf('/metadata/generation', generation)];
   return resourceVersion === undefined ? [] : [testOf('/metadata/resourceVersion', resourceVersion)];
 };
 
-/** One forward patch for the route: refused when anybody wrote its spec since it was read, or took the rollout over. */
+/**
+ * Builds one patch with all changes to the route. The patch fails if the spec changed since it was read, or if another
+ * run took over the rollout.
+ */
 export const forwardPatch = (
   route: Route,
-  dialect: Dialect,
-  sides: Sides,
-  holder: FencingToken,
+  adapter: Dialect,
+  serviceNames: Sides,
+  holderToken: FencingToken,
   changes: readonly RuleChange[],
 ): readonly Request[] => {
   const { uid } = route.object.metadata;
-  const identity = [...(uid === undefined ? [] : [testOf('/metadata/uid', uid)]), ...versionTest(route)];
-  const needed = changes.some(({ hasCanary }) => hasCanary);
-  const definitions = (needed ? dialect.define?.(route, sides) : dialect.undefine?.(route, sides)) ?? [];
-  const operations = [...operationsOf(changes), ...definitions];
-  return requestOf(route, dialect, [...identity, tokenTest(route, holder)], operations, true);
+  const identity = [...(uid === undefined ? [] : [testOf('/metadata/uid', uid)]), ...buildUnchangedRouteTests(route)];
+  const needsDefinitions = changes.some(({ hasCanary }) => hasCanary);
+  const definitions =
+    (needsDefinitions ? adapter.define?.(route, serviceNames) : adapter.undefine?.(route, serviceNames)) ?? [];
+  const operations = [...toGuardedOperations(changes), ...definitions];
+  return buildRoutePatch(route, adapter, [...identity, buildRouteTokenTest(route, holderToken)], operations, true);
 };
 
-/** A patch that survives other edits, as long as the entries have not moved and rollback is still allowed. */
+/**
+ * Builds a rollback patch that tolerates other edits to the route, as long as the backends have not moved and rollback
+ * is still allowed.
+ */
 export const backwardPatch = (
   route: Route,
-  dialect: Dialect,
-  wayBack: FencingToken,
+  adapter: Dialect,
+  rollbackToken: FencingToken,
   changes: readonly RuleChange[],
-  exact: boolean,
-): readonly Request[] => requestOf(route, dialect, [tokenTest(route, wayBack)], operationsOf(changes), exact);
+  shouldTestOldText: boolean,
+): readonly Request[] =>
+  buildRoutePatch(
+    route,
+    adapter,
+    [buildRouteTokenTest(route, rollbackToken)],
+    toGuardedOperations(changes),
+    shouldTestOldText,
+  );
 
-/** The pairs of a rule as a plan needs them; the problem says what somebody did to them. */
-const pairsIn = (
+/**
+ * Returns a rule's stable and canary backend pairs. Fails with a message if an outside edit changed their number or
+ * left a canary backend unpaired.
+ */
+const validateBackendPairs = (
   rule: Rule,
   record: RuleRecord,
-  sides: Sides,
+  serviceNames: Sides,
 ): Result<ReturnType<typeof pairingOf>['pairs'], string> => {
   const { pairs, strays } = pairingOf(rule);
   if (pairs.length !== record.stable.length)
     return problem(
-      `${rule.text} had ${record.stable.length} backends for Service ${sides.service} and now has ${pairs.length}`,
+      `${rule.text} had ${record.stable.length} backends for Service ${serviceNames.service} and now has ${pairs.length}`,
     );
   return strays.length > 0 ? problem(`${rule.text} has a canary backend without a matching stable backend`) : ok(pairs);
 };
 
-/** Foreign weights, multiplied like stable's; the problem names one that somebody changed. */
-const multiply = (rule: Rule, record: RuleRecord): Result<readonly Operation[], string> => {
+/**
+ * Multiplies the other backends' weights by the same factor as stable's. Fails if one of those weights was edited
+ * during the rollout.
+ */
+const scaleForeignWeights = (rule: Rule, record: RuleRecord): Result<readonly Operation[], string> => {
   const operations: Operation[] = [];
   for (const backend of multipliedIn(rule, record)) {
     const state = foreignState(record, backend);
@@ -116,137 +139,163 @@ const multiply = (rule: Rule, record: RuleRecord): Result<readonly Operation[], 
   return ok(operations);
 };
 
-/** The entries of others whose weights are multiplied for the rollout. */
+/** Lists the backends, other than stable and the canary, whose weights are multiplied during the rollout. */
 export const multipliedIn = (rule: Rule, record: RuleRecord | null): readonly Backend[] =>
   record === null || (record.factor ?? 1) === 1 ? [] : ofRole(rule, 'foreign');
 
-/** Sets the canary share in a rule, adding a copy after stable's entry if there is no canary entry. */
+/**
+ * Plans the operations that set the canary's share in one rule. A missing canary backend is added as a copy of
+ * stable's.
+ */
 export const changeFor = (
   route: Route,
   rule: Rule,
   record: RuleRecord,
-  { dialect, sides, canary }: { readonly dialect: Dialect; readonly sides: Sides; readonly canary: BasisPoints },
+  {
+    dialect: adapter,
+    sides: serviceNames,
+    canary,
+  }: { readonly dialect: Dialect; readonly sides: Sides; readonly canary: BasisPoints },
 ): Result<RuleChange, string> => {
-  const found = pairsIn(rule, record, sides);
-  const multiplied = multiply(rule, record);
-  if (!found.ok) return found;
-  if (!multiplied.ok) return multiplied;
-  const keeps = canary > 0 || dialect.zeroWeightEntry;
-  const limits = limitsFor(dialect, route.object);
-  // Before the first write nobody else had a weight: somebody gave them one since.
+  const pairs = validateBackendPairs(rule, record, serviceNames);
+  const scaleOperations = scaleForeignWeights(rule, record);
+  if (!pairs.ok) return pairs;
+  if (!scaleOperations.ok) return scaleOperations;
+  const keepsCanaryBackend = canary > 0 || adapter.zeroWeightEntry;
+  const limits = limitsFor(adapter, route.object);
+  // No other backend had a weight before the first write, so this is an outside edit that breaks the fixed total.
   if (limits.sum !== undefined && totalOf(ofRole(rule, 'foreign')) > 0)
     return problem(`${rule.text} now has other weighted backends, and all weights must add up to ${limits.sum.total}`);
-  // Nothing of ours is in the rule, and nothing is to be.
-  if (!keeps && found.value.every(({ canary: entry }) => entry === null))
+  // The rule has no canary backend and does not need one.
+  if (!keepsCanaryBackend && pairs.value.every(({ canary: entry }) => entry === null))
     return ok({ relies: [], operations: [], hasCanary: false });
-  const weights: Operation[] = [];
-  const moves: Operation[] = [];
+  const weightOperations: Operation[] = [];
+  const listOperations: Operation[] = [];
   const originals = originalsOf(
     record,
-    found.value.map(({ stable }) => stable),
+    pairs.value.map(({ stable }) => stable),
   );
-  for (const [index, { stable, canary: entry }] of found.value.entries()) {
-    const wanted = weightsOf(record, originals[index], canary, limits);
-    if (exact(wanted.canary * 10_000) !== exact(canary * exact(wanted.stable + wanted.canary)))
+  for (const [index, { stable, canary: entry }] of pairs.value.entries()) {
+    const desiredWeights = weightsOf(record, originals[index], canary, limits);
+    if (exact(desiredWeights.canary * 10_000) !== exact(canary * exact(desiredWeights.stable + desiredWeights.canary)))
       return problem(`${rule.text} supports only whole percentages`);
-    const isOpened = entry === null && keeps && dialect.opens?.(rule) === true;
-    // A weight that is absent may count otherwise as soon as another entry is there, although it reads the same now.
-    const setStable = entry === null && stable.written === null ? fixWeight : setWeight;
-    if (!isOpened && (entry !== null || keeps)) weights.push(...setStable(stable, wanted.stable));
-    if (entry === null && keeps) moves.unshift(...dialect.insert(rule, stable, wanted, sides, route.object));
-    if (entry !== null && keeps) weights.push(...setWeight(entry, wanted.canary));
+    const insertSetsStableWeight = entry === null && keepsCanaryBackend && adapter.opens?.(rule) === true;
+    // An omitted weight may have a different default once the canary backend is added, so stable's weight is written
+    // even if it seems correct.
+    const setStableWeight = entry === null && stable.written === null ? fixWeight : setWeight;
+    if (!insertSetsStableWeight && (entry !== null || keepsCanaryBackend))
+      weightOperations.push(...setStableWeight(stable, desiredWeights.stable));
+    if (entry === null && keepsCanaryBackend)
+      listOperations.unshift(...adapter.insert(rule, stable, desiredWeights, serviceNames, route.object));
+    if (entry !== null && keepsCanaryBackend) weightOperations.push(...setWeight(entry, desiredWeights.canary));
   }
-  // Uses the entries' own positions, because they may have been reordered.
-  if (!keeps) moves.push(...removals(route, rule, dialect));
-  const entries = found.value.flatMap(({ stable, canary: entry }) => [stable, ...(entry === null ? [] : [entry])]);
+  // Canary backends are removed at their own positions, because the list may have been reordered.
+  if (!keepsCanaryBackend) listOperations.push(...removals(route, rule, adapter));
+  const entries = pairs.value.flatMap(({ stable, canary: entry }) => [stable, ...(entry === null ? [] : [entry])]);
   return ok({
     relies: [...entries, ...multipliedIn(rule, record)],
-    // Indexes are those before the first insertion or removal, so these come last, from the end of the list on.
-    operations: [...weights, ...multiplied.value, ...moves],
-    hasCanary: keeps,
+    // Indexes refer to the original list, so insertions and removals come last and start from the end of the list.
+    operations: [...weightOperations, ...scaleOperations.value, ...listOperations],
+    hasCanary: keepsCanaryBackend,
   });
 };
 
-/** Takes the canary's entries out, from the end of the list on. */
-export const removals = ({ object }: Route, rule: Rule, dialect: Dialect): readonly Operation[] =>
-  [...ofRole(rule, 'canary')].reverse().flatMap((one) => dialect.remove(rule, one, object));
+/** Builds the operations that remove a rule's canary backends, starting from the end of the list. */
+export const removals = ({ object }: Route, rule: Rule, adapter: Dialect): readonly Operation[] =>
+  [...ofRole(rule, 'canary')].reverse().flatMap((backend) => adapter.remove(rule, backend, object));
 
 /**
- * For a fixed sum, tests that the resulting list is as planned. If other backends have gained weight, the sum would be
- * wrong and the controller would drop the whole host.
+ * Builds a JSON Patch test that the resulting backend list is as planned, for weights with a fixed total. If other
+ * backends had gained weight, the total would be wrong and the controller would drop the whole host.
  */
-const sealOf = ({ backends }: Rule, operations: readonly Operation[]): readonly Operation[] => {
+const buildBackendListTest = ({ backends }: Rule, operations: readonly Operation[]): readonly Operation[] => {
   const [first] = backends;
   if (first === undefined) return [];
-  const at = first.at.slice(0, first.at.lastIndexOf('/'));
-  const inside = operations.map((operation) => ({ ...operation, path: operation.path.slice(at.length) }));
+  const listPointer = first.at.slice(0, first.at.lastIndexOf('/'));
+  const listOperations = operations.map((operation) => ({
+    ...operation,
+    path: operation.path.slice(listPointer.length),
+  }));
   return [
     testOf(
-      at,
+      listPointer,
       applied(
         backends.map(({ fields }) => copyOf(fields)),
-        inside,
+        listOperations,
       ),
     ),
   ];
 };
 
 /**
- * Returns a rule's traffic to stable: what stable and canary have together is stable's again, in whatever unit the rule
- * counts now. An entry of the canary whose stable one was taken away becomes stable's, so that no rule is left with none,
- * nor with a weight of 0 for all.
+ * Plans a rule's rollback, which gives stable the combined weight of stable and the canary in the rule's current units.
+ * If the stable backend was removed, the canary backend is pointed at stable, so that the rule never ends up empty or
+ * with all weights at 0.
  */
 export const returnFor = (
   route: Route,
   rule: Rule,
-  { dialect, sides, set = setWeight }: { readonly dialect: Dialect; readonly sides: Sides; readonly set?: SetWeight },
+  {
+    dialect: adapter,
+    sides: serviceNames,
+    set = setWeight,
+  }: { readonly dialect: Dialect; readonly sides: Sides; readonly set?: SetWeight },
 ): RuleChange => {
   const { pairs, strays } = pairingOf(rule);
   const canaries = ofRole(rule, 'canary');
   const [first] = pairs;
   const hasCanary = canaries.length > 0;
   if (first === undefined) {
-    const [heir] = totalOf(rule.backends) === 0 ? strays : [];
-    const weight = heir === undefined ? [] : set(heir, dialect.limits.sum?.total ?? 1);
+    const [replacementBackend] = totalOf(rule.backends) === 0 ? strays : [];
+    const weightOperations =
+      replacementBackend === undefined ? [] : set(replacementBackend, adapter.limits.sum?.total ?? 1);
     return {
       relies: strays,
-      operations: [...weight, ...strays.flatMap((one) => dialect.rename(one, sides))],
+      operations: [...weightOperations, ...strays.flatMap((backend) => adapter.rename(backend, serviceNames))],
       hasCanary,
     };
   }
   if (!hasCanary) return { relies: [], operations: [], hasCanary };
   const isEmpty = totalOf(canaries) + totalOf(ofRole(rule, 'stable')) === 0;
-  // With a fixed sum, other backends may have all of it by now.
-  const whole = dialect.limits.sum?.total;
-  const missing = whole === undefined ? 1 : Math.max(0, whole - totalOf(rule.backends));
-  const returned = pairs.flatMap(({ stable, canary }) => {
-    const extra = stable === first.stable ? totalOf(strays) + (isEmpty ? missing : 0) : 0;
-    return set(stable, exact(stable.weight + (canary?.weight ?? 0) + extra));
+  // If the weights have a fixed total, other backends may hold all of it by now.
+  const requiredTotal = adapter.limits.sum?.total;
+  const missingWeight = requiredTotal === undefined ? 1 : Math.max(0, requiredTotal - totalOf(rule.backends));
+  const stableOperations = pairs.flatMap(({ stable, canary }) => {
+    const extraWeight = stable === first.stable ? totalOf(strays) + (isEmpty ? missingWeight : 0) : 0;
+    return set(stable, exact(stable.weight + (canary?.weight ?? 0) + extraWeight));
   });
-  const gone = dialect.zeroWeightEntry ? canaries.flatMap((one) => set(one, 0)) : removals(route, rule, dialect);
-  const operations = [...returned, ...gone];
-  const sealed = whole === undefined || operations.length === 0 ? [] : sealOf(rule, operations);
-  return { relies: [...ofRole(rule, 'stable'), ...canaries], operations: [...operations, ...sealed], hasCanary };
+  const canaryOperations = adapter.zeroWeightEntry
+    ? canaries.flatMap((backend) => set(backend, 0))
+    : removals(route, rule, adapter);
+  const operations = [...stableOperations, ...canaryOperations];
+  const listTests =
+    requiredTotal === undefined || operations.length === 0 ? [] : buildBackendListTest(rule, operations);
+  return { relies: [...ofRole(rule, 'stable'), ...canaries], operations: [...operations, ...listTests], hasCanary };
 };
 
-/** Any: an entry's place does not depend on it. */
-const SOME: BasisPoints = 100;
+/** An arbitrary canary weight. The position of the canary backend does not depend on its value. */
+const PLACEHOLDER_WEIGHT: BasisPoints = 100;
 
 /**
- * The route as it will be after the first weight, so that the rollback patch can be prepared in advance. Unchanged if
- * the canary already has an entry or cannot have one.
+ * Returns the route as it will be after the first weight is set, so that the rollback patch can be prepared in advance.
+ * The route is unchanged if it already has a canary backend or cannot have one.
  */
-export const entered = (route: Route, dialect: Dialect, sides: Sides, holder: FencingToken): Route => {
-  if (sides.canaryService === null || route.rules.some((rule) => ofRole(rule, 'canary').length > 0)) return route;
-  const limits = limitsFor(dialect, route.object);
+export const entered = (route: Route, adapter: Dialect, serviceNames: Sides, holderToken: FencingToken): Route => {
+  if (serviceNames.canaryService === null || route.rules.some((rule) => ofRole(rule, 'canary').length > 0))
+    return route;
+  const limits = limitsFor(adapter, route.object);
   const changes = route.rules.filter(hasStable).flatMap((rule) => {
-    const change = changeFor(route, rule, recordOf(rule, limits), { dialect, sides, canary: SOME });
+    const change = changeFor(route, rule, recordOf(rule, limits), {
+      dialect: adapter,
+      sides: serviceNames,
+      canary: PLACEHOLDER_WEIGHT,
+    });
     return change.ok ? [change.value] : [];
   });
-  const object: KubeObject = forwardPatch(route, dialect, sides, holder, changes).reduce(
-    (now, { body }) => JSON.parse(JSON.stringify(applied(now, body as readonly Operation[]))),
+  const object: KubeObject = forwardPatch(route, adapter, serviceNames, holderToken, changes).reduce(
+    (patchedObject, { body }) => JSON.parse(JSON.stringify(applied(patchedObject, body as readonly Operation[]))),
     JSON.parse(JSON.stringify(route.object)),
   );
-  const rules = dialect.rules(object, sides);
+  const rules = adapter.rules(object, serviceNames);
   return rules.ok ? { ...route, object, rules: rules.value } : route;
 };

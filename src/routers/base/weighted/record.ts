@@ -1,4 +1,4 @@
-// A route's weights before the first write, as they are saved, and the canary's share now.
+// Records a route's original weights for the saved state, and reads the canary's current share of traffic.
 import { refKey, refText } from '../../../kube/objects/objects.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { countOf, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
@@ -6,38 +6,41 @@ import { type BasisPoints, type Json, ok, problem, type Result } from '../../../
 import type { Backend, Limits, Recorded, Role, Route, Rule, RuleRecord, Sides, Weights } from './dialect.ts';
 import { exact, hasStable, ofRole, pairingOf, partsOf, stepsOf, weightIn } from './rules.ts';
 
-const divisor = (a: number, b: number): number => (b === 0 ? a : divisor(b, a % b));
+const greatestCommonDivisor = (a: number, b: number): number => (b === 0 ? a : greatestCommonDivisor(b, a % b));
 
-/** Counted in the smallest steps that a weight can have. */
-const factorOf = (rule: Rule, parts: number, steps: number): number | null => {
+/**
+ * Computes the factor that makes stable's weights divisible into `parts`, counting in the smallest weight increments.
+ * Returns null if the rule needs no scaling.
+ */
+const computeWeightScaleFactor = (rule: Rule, parts: number, steps: number): number | null => {
   const weights = ofRole(rule, 'stable').map(({ weight }) => Math.round(weight * steps));
-  const shared = ofRole(rule, 'foreign').some(({ weight }) => weight > 0);
-  if (!shared && new Set(weights).size === 1) return null;
-  return parts / weights.reduce(divisor, parts);
+  const hasOtherWeightedBackends = ofRole(rule, 'foreign').some(({ weight }) => weight > 0);
+  if (!hasOtherWeightedBackends && new Set(weights).size === 1) return null;
+  return parts / weights.reduce(greatestCommonDivisor, parts);
 };
 
-const recorded = ({ written, weight }: Backend): Recorded => ({ written, counts: weight });
+const toOriginalWeight = ({ written, weight }: Backend): Recorded => ({ written, counts: weight });
 
 export const recordOf = (rule: Rule, limits: Limits): RuleRecord => {
   const record = {
     index: rule.index,
     text: rule.text,
     signature: rule.signature,
-    factor: factorOf(rule, partsOf(limits), stepsOf(limits)),
-    stable: ofRole(rule, 'stable').map((backend) => ({ ...recorded(backend), pair: backend.pair })),
-    foreign: ofRole(rule, 'foreign').map((backend) => ({ key: backend.key, ...recorded(backend) })),
+    factor: computeWeightScaleFactor(rule, partsOf(limits), stepsOf(limits)),
+    stable: ofRole(rule, 'stable').map((backend) => ({ ...toOriginalWeight(backend), pair: backend.pair })),
+    foreign: ofRole(rule, 'foreign').map((backend) => ({ key: backend.key, ...toOriginalWeight(backend) })),
     form: rule.form,
   };
   if (limits.relative?.coarser === undefined || fits(record, limits)) return record;
-  const coarser = { ...record, factor: factorOf(rule, limits.relative.coarser, 1) };
-  return fits(coarser, limits) ? coarser : record;
+  const coarserRecord = { ...record, factor: computeWeightScaleFactor(rule, limits.relative.coarser, 1) };
+  return fits(coarserRecord, limits) ? coarserRecord : record;
 };
 
-/** Whether tenths of a percent have no whole number in the rule. */
+/** Returns true if the rule's scaled integer weights cannot express tenths of a percent. */
 export const isCoarse = ({ factor, stable }: RuleRecord): boolean =>
   factor !== null && stable.some(({ counts }) => (counts * factor) % 1000 !== 0);
 
-/** Whether the rule's weights, multiplied, stay within what the API takes. */
+/** Returns true if the rule's scaled weights stay within the limits that the API accepts. */
 export const fits = ({ factor, stable, foreign }: RuleRecord, { relative, sum }: Limits): boolean => {
   if (factor === null) return true;
   if (sum !== undefined && factor !== 1) return false;
@@ -45,7 +48,10 @@ export const fits = ({ factor, stable, foreign }: RuleRecord, { relative, sum }:
   return [...stable, ...foreign].every(({ counts }) => counts * factor <= largest);
 };
 
-/** The weights of a pair of entries for `canary` of stable's part. `original` is stable's weight before the first write. */
+/**
+ * Computes the weights of a stable and canary backend pair that give the canary its share of stable's traffic.
+ * `original` is stable's weight before the first write.
+ */
 export const weightsOf = (
   record: RuleRecord,
   original: Recorded | undefined,
@@ -53,56 +59,68 @@ export const weightsOf = (
   limits: Limits,
 ): Weights => {
   const steps = stepsOf(limits);
-  const whole = limits.sum?.total ?? (canary % 100 === 0 ? 100 : partsOf(limits));
-  const total = record.factor === null ? whole : (original?.counts ?? 1) * record.factor;
-  const part = Math.round((total * steps * canary) / 10_000) / steps;
-  return { stable: exact(total - part), canary: part };
+  const defaultTotal = limits.sum?.total ?? (canary % 100 === 0 ? 100 : partsOf(limits));
+  const total = record.factor === null ? defaultTotal : (original?.counts ?? 1) * record.factor;
+  const canaryWeight = Math.round((total * steps * canary) / 10_000) / steps;
+  return { stable: exact(total - canaryWeight), canary: canaryWeight };
 };
 
-/** The original state of each stable entry, matched by pair key and then by position. undefined: the entry is new. */
+/**
+ * Finds the original weight of each stable backend, first by pair key and then by position. The result is undefined for
+ * a backend that was added later.
+ */
 export const originalsOf = (record: RuleRecord, stables: readonly Backend[]): readonly (Recorded | undefined)[] => {
-  const left = [...record.stable];
-  const taken = (at: number): Recorded | undefined => (at < 0 ? undefined : left.splice(at, 1)[0]);
-  const same = stables.map((stable) => taken(left.findIndex(({ pair }) => pair === stable.pair)));
-  return same.map((original) => original ?? left.shift());
+  const unmatchedOriginals = [...record.stable];
+  const takeOriginalAt = (index: number): Recorded | undefined =>
+    index < 0 ? undefined : unmatchedOriginals.splice(index, 1)[0];
+  const matchesByPair = stables.map((stable) =>
+    takeOriginalAt(unmatchedOriginals.findIndex(({ pair }) => pair === stable.pair)),
+  );
+  return matchesByPair.map((original) => original ?? unmatchedOriginals.shift());
 };
 
-/** Whether another backend's weight is original, multiplied or edited. null: the backend is new. */
+/**
+ * Reports whether another Service's backend has its original weight, the scaled weight or an edited one. Returns null
+ * if the backend was added during the rollout.
+ */
 export const foreignState = (record: RuleRecord, backend: Backend): 'original' | 'multiplied' | 'changed' | null => {
-  const known = record.foreign.find(({ key }) => key === backend.key);
-  if (known === undefined) return null;
-  if (backend.weight === known.counts * (record.factor ?? 1)) return 'multiplied';
-  return backend.weight === known.counts ? 'original' : 'changed';
+  const originalWeight = record.foreign.find(({ key }) => key === backend.key);
+  if (originalWeight === undefined) return null;
+  if (backend.weight === originalWeight.counts * (record.factor ?? 1)) return 'multiplied';
+  return backend.weight === originalWeight.counts ? 'original' : 'changed';
 };
 
-/** The form in which a route's part of `original` is saved. */
+/** Converts a route's weights to the JSON that is saved in the rollout's `original` state. */
 export const recordsOf = (route: Route, limits: Limits): Json =>
   route.rules.filter(hasStable).map((rule) => JSON.parse(JSON.stringify(recordOf(rule, limits))));
 
-const recordedIn = (value: unknown): Recorded => {
+const parseOriginalWeight = (value: unknown): Recorded => {
   const { written, counts } = fieldsOf(value);
   return { written: weightIn(written, 2), counts: weightIn(counts, 2) ?? 1 };
 };
 
-/** The records of a route. The state was in the cluster: what has not the form of a record is not one. */
+/** Parses a route's saved rule records. The saved state comes from the cluster, so malformed records are dropped. */
 export const recordsIn = (original: Json | undefined, { ref }: Pick<Route, 'ref'>): readonly RuleRecord[] =>
   listOf(fieldsOf(original)[refKey(ref)]).flatMap((value) => {
     const { index, text, signature, factor, stable, foreign, form } = fieldsOf(value);
-    const [number, match] = [countOf(index), textOf(signature)];
-    const multiple = factor === null ? null : countOf(factor);
-    if (number === null || match === null || multiple === 0) return [];
-    const others = listOf(foreign).flatMap((entry) => {
+    const [ruleIndex, ruleSignature] = [countOf(index), textOf(signature)];
+    const scaleFactor = factor === null ? null : countOf(factor);
+    if (ruleIndex === null || ruleSignature === null || scaleFactor === 0) return [];
+    const foreignWeights = listOf(foreign).flatMap((entry) => {
       const key = textOf(fieldsOf(entry)['key']);
-      return key === null ? [] : [{ key, ...recordedIn(entry) }];
+      return key === null ? [] : [{ key, ...parseOriginalWeight(entry) }];
     });
     return [
       {
-        index: number,
-        text: textOf(text) ?? `rule ${number}`,
-        signature: match,
-        factor: multiple,
-        stable: listOf(stable).map((one) => ({ ...recordedIn(one), pair: textOf(fieldsOf(one)['pair']) })),
-        foreign: others,
+        index: ruleIndex,
+        text: textOf(text) ?? `rule ${ruleIndex}`,
+        signature: ruleSignature,
+        factor: scaleFactor,
+        stable: listOf(stable).map((entry) => ({
+          ...parseOriginalWeight(entry),
+          pair: textOf(fieldsOf(entry)['pair']),
+        })),
+        foreign: foreignWeights,
         form: (form ?? null) as Json,
       },
     ];
@@ -110,37 +128,40 @@ export const recordsIn = (original: Json | undefined, { ref }: Pick<Route, 'ref'
 
 export interface Located {
   readonly ours: readonly { readonly record: RuleRecord; readonly rule: Rule | null }[];
-  /** Rules with stable and without an entry of ours that were not there at the start. */
+  /** Rules that were added during the rollout and have a stable backend but no canary backend. */
   readonly added: readonly Rule[];
-  /** Rules that got an entry of ours by somebody else's hand: a copied rule. */
+  /** Rules that got a canary backend through an outside edit, such as copying a rule. */
   readonly strange: readonly Rule[];
 }
 
-/** Finds the recorded rules again, wherever foreign edits have moved them: by what they match, then by our entry. */
+/**
+ * Matches each saved record to a current rule, even if outside edits have moved it. Rules are matched by their
+ * conditions first, and then by their canary backend.
+ */
 export const locate = (route: Route, records: readonly RuleRecord[]): Located => {
-  const has = (role: Role) => (rule: Rule) => ofRole(rule, role).length > 0;
-  const found = new Map<RuleRecord, Rule>();
-  const claim = (fits: (record: RuleRecord, rule: Rule) => boolean): void => {
-    for (const record of records.filter((one) => !found.has(one))) {
-      const taken = new Set(found.values());
-      const rule = route.rules.find((one) => !taken.has(one) && fits(record, one));
-      if (rule !== undefined) found.set(record, rule);
+  const hasBackendRole = (role: Role) => (rule: Rule) => ofRole(rule, role).length > 0;
+  const rulesByRecord = new Map<RuleRecord, Rule>();
+  const assignMatchingRules = (isMatch: (record: RuleRecord, rule: Rule) => boolean): void => {
+    for (const record of records.filter((candidate) => !rulesByRecord.has(candidate))) {
+      const assignedRules = new Set(rulesByRecord.values());
+      const rule = route.rules.find((candidate) => !assignedRules.has(candidate) && isMatch(record, candidate));
+      if (rule !== undefined) rulesByRecord.set(record, rule);
     }
   };
-  claim((record, rule) => record.signature === rule.signature && has('canary')(rule));
-  claim((record, rule) => record.signature === rule.signature && has('stable')(rule));
-  claim((_record, rule) => has('canary')(rule));
-  claim((record, rule) => record.signature === rule.signature);
-  const rest = route.rules.filter((rule) => ![...found.values()].includes(rule));
+  assignMatchingRules((record, rule) => record.signature === rule.signature && hasBackendRole('canary')(rule));
+  assignMatchingRules((record, rule) => record.signature === rule.signature && hasBackendRole('stable')(rule));
+  assignMatchingRules((_record, rule) => hasBackendRole('canary')(rule));
+  assignMatchingRules((record, rule) => record.signature === rule.signature);
+  const unmatchedRules = route.rules.filter((rule) => ![...rulesByRecord.values()].includes(rule));
   return {
-    ours: records.map((record) => ({ record, rule: found.get(record) ?? null })),
-    added: rest.filter((rule) => has('stable')(rule) && !has('canary')(rule)),
-    strange: rest.filter(has('canary')),
+    ours: records.map((record) => ({ record, rule: rulesByRecord.get(record) ?? null })),
+    added: unmatchedRules.filter((rule) => hasBackendRole('stable')(rule) && !hasBackendRole('canary')(rule)),
+    strange: unmatchedRules.filter(hasBackendRole('canary')),
   };
 };
 
-/** The share of the canary that a rule's weights mean; 'absent' when it has no entry of ours. */
-const shareOf = (
+/** Computes the canary's share of traffic from a rule's weights. Returns 'absent' if the rule has no canary backend. */
+const computeCanaryShareOfPairs = (
   rule: Rule,
   record: RuleRecord | null,
   pairs: readonly { readonly stable: Backend; readonly canary: Backend | null }[],
@@ -157,41 +178,48 @@ const shareOf = (
   for (const [index, { stable, canary }] of pairs.entries()) {
     if (canary === null) return problem(`${rule.text} lost a canary backend`);
     const total = exact(stable.weight + canary.weight);
-    const wanted = record?.factor == null ? null : (originals[index]?.counts ?? 1) * record.factor;
-    if (wanted !== null && wanted !== total)
-      return problem(`${rule.text}: the stable and canary weights add up to ${total} instead of ${wanted}`);
+    const expectedTotal = record?.factor == null ? null : (originals[index]?.counts ?? 1) * record.factor;
+    if (expectedTotal !== null && expectedTotal !== total)
+      return problem(`${rule.text}: the stable and canary weights add up to ${total} instead of ${expectedTotal}`);
     if (total > 0) shares.add(Math.round((canary.weight * 10_000) / total));
   }
-  const [share, other] = [...shares];
+  const [share, otherShare] = [...shares];
   if (share === undefined) return problem(`${rule.text}: the stable and canary weights are all 0`);
-  return other === undefined ? ok(share) : problem(`${rule.text}: its canary backends have inconsistent weights`);
+  return otherShare === undefined ? ok(share) : problem(`${rule.text}: its canary backends have inconsistent weights`);
 };
 
-type Share = BasisPoints | 'absent';
+type CanaryShare = BasisPoints | 'absent';
 
-/** A weight that was multiplied for the rollout and then changed by somebody: the rule's proportions are not ours now. */
-const changedForeign = (rule: Rule, record: RuleRecord | null): string | null => {
+/**
+ * Describes an outside edit to another backend's scaled weight, which distorts the rule's proportions. Returns null if
+ * there is none.
+ */
+const describeForeignWeightEdit = (rule: Rule, record: RuleRecord | null): string | null => {
   if (record === null || (record.factor ?? 1) === 1) return null;
-  const changed = ofRole(rule, 'foreign').find((backend) => {
+  const editedBackend = ofRole(rule, 'foreign').find((backend) => {
     const state = foreignState(record, backend);
     return state === 'original' || state === 'changed';
   });
-  return changed === undefined
+  return editedBackend === undefined
     ? null
-    : `${rule.text}: the weight of ${changed.name} was changed to ${changed.weight} outside this rollout`;
+    : `${rule.text}: the weight of ${editedBackend.name} was changed to ${editedBackend.weight} outside this rollout`;
 };
 
-const ruleShare = (rule: Rule, record: RuleRecord | null, sides: Sides): Result<Share, string> => {
+const readRuleCanaryShare = (
+  rule: Rule,
+  record: RuleRecord | null,
+  serviceNames: Sides,
+): Result<CanaryShare, string> => {
   const { pairs, strays } = pairingOf(rule);
-  if (pairs.length === 0) return problem(`${rule.text} lost its backend for Service ${sides.service}`);
+  if (pairs.length === 0) return problem(`${rule.text} lost its backend for Service ${serviceNames.service}`);
   if (strays.length > 0) return problem(`${rule.text} has a canary backend without a matching stable backend`);
-  const share = shareOf(rule, record, pairs);
+  const share = computeCanaryShareOfPairs(rule, record, pairs);
   if (!share.ok || share.value === 'absent') return share;
-  const changed = changedForeign(rule, record);
-  return changed === null ? share : problem(changed);
+  const foreignEdit = describeForeignWeightEdit(rule, record);
+  return foreignEdit === null ? share : problem(foreignEdit);
 };
 
-const rulesOf = (
+const listRulesWithRecords = (
   route: Route,
   original: Json | undefined,
 ): readonly { readonly record: RuleRecord | null; readonly rule: Rule | null }[] => {
@@ -199,34 +227,35 @@ const rulesOf = (
     return route.rules
       .filter((rule) => ofRole(rule, 'stable').length + ofRole(rule, 'canary').length > 0)
       .map((rule) => ({ record: null, rule }));
-  const { ours, strange } = locate(route, recordsIn(original, route));
-  return [...ours, ...strange.map((rule) => ({ record: null, rule }))];
+  const { ours: recordedRules, strange: copiedRules } = locate(route, recordsIn(original, route));
+  return [...recordedRules, ...copiedRules.map((rule) => ({ record: null, rule }))];
 };
 
-const shareText = (share: Share): string => (share === 'absent' ? 'no canary backend' : formatWeight(share));
+const formatCanaryShare = (share: CanaryShare): string =>
+  share === 'absent' ? 'no canary backend' : formatWeight(share);
 
 /**
- * The share that the weights of all routes give the canary: 0 where none has an entry of it. The problem names the rule
- * that lost something of ours, or the two that disagree.
+ * Reads the canary's share of traffic across all routes, which is 0 if none has a canary backend. Fails with a message
+ * that names a rule broken by an outside edit, or two rules that disagree.
  */
 export const currentShare = (
   routes: readonly { readonly route: Route }[],
-  sides: Sides,
+  serviceNames: Sides,
   original: Json | undefined,
 ): Result<BasisPoints, string> => {
-  const shares = new Map<Share, string>();
+  const shares = new Map<CanaryShare, string>();
   for (const { route } of routes) {
     const where = refText(route.ref);
-    for (const { record, rule } of rulesOf(route, original)) {
+    for (const { record, rule } of listRulesWithRecords(route, original)) {
       if (rule === null) return problem(`${where}: the rule originally at ${record?.text} was removed`);
-      const share = ruleShare(rule, record, sides);
+      const share = readRuleCanaryShare(rule, record, serviceNames);
       if (!share.ok) return problem(`${where}: ${share.problem}`);
       if (!shares.has(share.value)) shares.set(share.value, `${where} ${rule.text}`);
     }
   }
   const [first, second] = [...shares];
-  if (first === undefined) return problem(`no rule routes to Service ${sides.service}`);
+  if (first === undefined) return problem(`no rule routes to Service ${serviceNames.service}`);
   return second === undefined
     ? ok(first[0] === 'absent' ? 0 : first[0])
-    : problem(`${first[1]} has ${shareText(first[0])}, ${second[1]} has ${shareText(second[0])}`);
+    : problem(`${first[1]} has ${formatCanaryShare(first[0])}, ${second[1]} has ${formatCanaryShare(second[0])}`);
 };

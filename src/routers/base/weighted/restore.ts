@@ -13,45 +13,53 @@ import { multipliedIn, type RuleChange, removals, returnFor, setWeight } from '.
 import { foreignState, originalsOf } from './record.ts';
 import { ofRole, pairingOf } from './rules.ts';
 
-const putBack = (
+const restoreBackendWeight = (
   backend: Backend,
   { written, counts }: { readonly written: number | null; readonly counts: number },
-  exactly: boolean,
+  shouldOmitAgain: boolean,
 ): readonly Operation[] => {
-  const isSame = written === null ? !exactly : (backend.written ?? written) === written;
+  const isSame = written === null ? !shouldOmitAgain : (backend.written ?? written) === written;
   if (backend.weight === counts && isSame) return [];
   if (written !== null) return [addAt(backend.weightAt, written)];
   return backend.written === null ? [] : [removeAt(backend.weightAt)];
 };
 
 /**
- * Takes the canary's entries out of a rule and puts its weights back. Where somebody changed a multiplied weight of
- * another backend, the rule stays multiplied: the proportions are right, and a guess would not be.
+ * Plans the removal of a rule's canary backends and restores its original weights. If another backend's scaled weight
+ * was edited, the rule stays scaled, because that keeps its proportions correct.
  */
 export const restoreFor = (
   route: Route,
   rule: Rule,
   record: RuleRecord | null,
-  { dialect, sides }: { readonly dialect: Dialect; readonly sides: Sides },
+  { dialect: adapter, sides: serviceNames }: { readonly dialect: Dialect; readonly sides: Sides },
 ): RuleChange => {
   const canaries = ofRole(rule, 'canary');
   const stables = ofRole(rule, 'stable');
   if (stables.length === 0)
-    return { relies: canaries, operations: canaries.flatMap((one) => dialect.rename(one, sides)), hasCanary: false };
-  const relies = [...stables, ...canaries, ...multipliedIn(rule, record)];
-  const isOpened = record !== null && record.form !== null && canonical(rule.form) !== canonical(record.form);
-  const closed = isOpened ? (dialect.close?.(rule, record, route.object) ?? null) : null;
-  if (closed !== null) return { relies, operations: closed, hasCanary: false };
-  // With a fixed sum, stable's original weight may no longer fit.
-  const isRelative = limitsFor(dialect, route.object).sum === undefined;
-  const weights =
-    record !== null && isRelative && !wouldEmpty(rule, record)
-      ? restoredWeights(rule, record, dialect)
-      : returnedWeights(route, rule, { dialect, sides });
-  return { relies, operations: [...weights, ...removals(route, rule, dialect)], hasCanary: false };
+    return {
+      relies: canaries,
+      operations: canaries.flatMap((backend) => adapter.rename(backend, serviceNames)),
+      hasCanary: false,
+    };
+  const testedBackends = [...stables, ...canaries, ...multipliedIn(rule, record)];
+  const hasFormChanged = record !== null && record.form !== null && canonical(rule.form) !== canonical(record.form);
+  const formOperations = hasFormChanged ? (adapter.close?.(rule, record, route.object) ?? null) : null;
+  if (formOperations !== null) return { relies: testedBackends, operations: formOperations, hasCanary: false };
+  // If the weights have a fixed total, stable's original weight may not fit it any more.
+  const isRelative = limitsFor(adapter, route.object).sum === undefined;
+  const weightOperations =
+    record !== null && isRelative && !areAllOriginalWeightsZero(rule, record)
+      ? restoreOriginalRuleWeights(rule, record, adapter)
+      : buildStableRollbackOperations(route, rule, { dialect: adapter, sides: serviceNames });
+  return {
+    relies: testedBackends,
+    operations: [...weightOperations, ...removals(route, rule, adapter)],
+    hasCanary: false,
+  };
 };
 
-const returnedWeights = (
+const buildStableRollbackOperations = (
   route: Route,
   rule: Rule,
   context: { readonly dialect: Dialect; readonly sides: Sides },
@@ -60,54 +68,61 @@ const returnedWeights = (
     ofRole(rule, 'stable').some(({ weightAt }) => path === weightAt),
   );
 
-/** Whether nobody would get anything: of stable's entries somebody has left only such as had no weight at the start. */
-const wouldEmpty = (rule: Rule, record: RuleRecord): boolean => {
+/**
+ * Returns true if restoring would leave every backend at weight 0. That happens if an outside edit kept only backends
+ * that had no weight at the start.
+ */
+const areAllOriginalWeightsZero = (rule: Rule, record: RuleRecord): boolean => {
   const stables = ofRole(rule, 'stable');
   const originals = originalsOf(record, stables);
-  const others = ofRole(rule, 'foreign').map(
+  const foreignWeights = ofRole(rule, 'foreign').map(
     (backend) => record.foreign.find(({ key }) => key === backend.key)?.counts ?? backend.weight,
   );
-  const all = [...stables.map((stable, index) => originals[index]?.counts ?? stable.weight), ...others];
-  return all.every((weight) => weight === 0);
+  const weights = [...stables.map((stable, index) => originals[index]?.counts ?? stable.weight), ...foreignWeights];
+  return weights.every((weight) => weight === 0);
 };
 
 /**
- * Whether weights would count less than they did if they were absent again: the rule had one entry, which got everything
- * without a weight, or all shared alike without any, and somebody added another since.
+ * Returns true if backends would lose traffic when their weights are omitted again. That happens if the rule relied on
+ * default weights, and another backend was added during the rollout.
  */
-const wouldLose = (rule: Rule, record: RuleRecord, { noneIfAbsent }: Dialect): boolean =>
+const wouldOmittedWeightsLoseTraffic = (rule: Rule, record: RuleRecord, { noneIfAbsent }: Dialect): boolean =>
   noneIfAbsent === true &&
   (ofRole(rule, 'stable').length > record.stable.length ||
-    ofRole(rule, 'foreign').some(({ key }) => !record.foreign.some((known) => known.key === key))) &&
+    ofRole(rule, 'foreign').some(({ key }) => !record.foreign.some((originalWeight) => originalWeight.key === key))) &&
   [...record.stable, ...record.foreign].some(({ written, counts }) => counts > (written ?? 0));
 
-/** Stable's weight with that of the canary, as it counts now. */
-const keptWeight = (rule: Rule, index: number): readonly Operation[] => {
+/** Sets stable's weight to the current sum of the stable and canary weights. */
+const mergeCanaryWeightIntoStable = (rule: Rule, index: number): readonly Operation[] => {
   const pair = pairingOf(rule).pairs[index];
   if (pair === undefined || pair.stable.written === null) return [];
   return setWeight(pair.stable, pair.stable.weight + (pair.canary?.weight ?? 0));
 };
 
-/** A weight that was absent becomes absent again, although it may read the same, where the canary had an entry. */
-const restoredWeights = (rule: Rule, record: RuleRecord, dialect: Dialect): readonly Operation[] => {
-  const exactly = ofRole(rule, 'canary').length > 0;
-  const foreign = multipliedIn(rule, record);
-  const changed = foreign.some((backend) => foreignState(record, backend) === 'changed');
-  const multiple = changed ? (record.factor ?? 1) : 1;
-  if (wouldLose(rule, record, dialect)) return ofRole(rule, 'stable').flatMap((_, index) => keptWeight(rule, index));
+/**
+ * Restores a rule's original weights. If the rule has a canary backend, a weight that was omitted is removed again,
+ * even if its value equals the default.
+ */
+const restoreOriginalRuleWeights = (rule: Rule, record: RuleRecord, adapter: Dialect): readonly Operation[] => {
+  const shouldOmitAgain = ofRole(rule, 'canary').length > 0;
+  const scaledBackends = multipliedIn(rule, record);
+  const isForeignWeightEdited = scaledBackends.some((backend) => foreignState(record, backend) === 'changed');
+  const scaleFactor = isForeignWeightEdited ? (record.factor ?? 1) : 1;
+  if (wouldOmittedWeightsLoseTraffic(rule, record, adapter))
+    return ofRole(rule, 'stable').flatMap((_, index) => mergeCanaryWeightIntoStable(rule, index));
   const stables = ofRole(rule, 'stable');
   const originals = originalsOf(record, stables);
-  const stable = stables.flatMap((backend, index) => {
+  const stableOperations = stables.flatMap((backend, index) => {
     const original = originals[index] ?? record.stable.at(-1) ?? { written: null, counts: 1 };
-    const counts = original.counts * multiple;
-    return putBack(backend, multiple === 1 ? original : { written: counts, counts }, exactly);
+    const counts = original.counts * scaleFactor;
+    return restoreBackendWeight(backend, scaleFactor === 1 ? original : { written: counts, counts }, shouldOmitAgain);
   });
-  if (changed) return stable;
+  if (isForeignWeightEdited) return stableOperations;
   return [
-    ...stable,
-    ...foreign.flatMap((backend) => {
-      const known = record.foreign.find(({ key }) => key === backend.key);
-      return known === undefined ? [] : putBack(backend, known, exactly);
+    ...stableOperations,
+    ...scaledBackends.flatMap((backend) => {
+      const originalWeight = record.foreign.find(({ key }) => key === backend.key);
+      return originalWeight === undefined ? [] : restoreBackendWeight(backend, originalWeight, shouldOmitAgain);
     }),
   ];
 };

@@ -26,16 +26,16 @@ import { currentShare, fits, isCoarse, locate, recordOf, recordsIn, recordsOf } 
 import { restoreFor } from './restore.ts';
 import { hasStable, isExpressible, namesCanary, ofRole, partsOf, readRoute } from './rules.ts';
 
-const splitFindings = (route: Route, rule: Rule, target: Target, dialect: Dialect): readonly Finding[] => {
-  const limits = limitsFor(dialect, route.object);
+const checkRuleCanBeSplit = (route: Route, rule: Rule, target: Target, adapter: Dialect): readonly Finding[] => {
+  const limits = limitsFor(adapter, route.object);
   const stable = ofRole(rule, 'stable');
-  const others = ofRole(rule, 'foreign').filter(({ weight }) => weight > 0);
+  const otherBackends = ofRole(rule, 'foreign').filter(({ weight }) => weight > 0);
   if (stable.every(({ weight }) => weight === 0))
     return [
       routeFinding(
         'route-already-split',
         route,
-        `: ${rule.text} sends no traffic to Service ${target.service}, which has weight 0${others.length === 0 ? '' : ` or no weight. Its requests go to ${someOf(others.map(({ name }) => name))}`}`,
+        `: ${rule.text} sends no traffic to Service ${target.service}, which has weight 0${otherBackends.length === 0 ? '' : ` or no weight. Its requests go to ${someOf(otherBackends.map(({ name }) => name))}`}`,
         'Shift traffic back to the stable Service first, or set `deployment` to the Deployment that gets the traffic.',
       ),
     ];
@@ -47,7 +47,7 @@ const splitFindings = (route: Route, rule: Rule, target: Target, dialect: Dialec
         `: ${rule.text} has ${rule.backends.length} backends and the limit is ${limits.maxBackends}, so the canary cannot be added`,
       ),
     ];
-  if (others.length > 0 && isShared(route, target))
+  if (otherBackends.length > 0 && isShared(route, target))
     return [
       routeFinding(
         'route-used-by-other-rollout',
@@ -62,7 +62,7 @@ const splitFindings = (route: Route, rule: Rule, target: Target, dialect: Dialec
       routeFinding(
         'route-weights-inexact',
         route,
-        `: ${rule.text} shares traffic with ${others.map(({ name }) => name).join(', ')}. Its weights must add up to ${limits.sum.total}, so the canary weight cannot be set exactly`,
+        `: ${rule.text} shares traffic with ${otherBackends.map(({ name }) => name).join(', ')}. Its weights must add up to ${limits.sum.total}, so the canary weight cannot be set exactly`,
         'Make stable the only backend of the rule, or give the canary its own rule.',
       ),
     ];
@@ -76,25 +76,25 @@ const splitFindings = (route: Route, rule: Rule, target: Target, dialect: Dialec
       ),
     ];
   if (record.factor === null || record.factor === 1) return [];
-  const note = `${rule.text} also routes to ${others.map(({ name }) => name).join(', ') || 'a second port'}. Its weights are multiplied by ${record.factor} during the rollout and restored afterwards`;
-  const coarse = `${rule.text} supports only whole percentages because the maximum weight is ${limits.relative?.largest}`;
+  const scalingNote = `${rule.text} also routes to ${otherBackends.map(({ name }) => name).join(', ') || 'a second port'}. Its weights are multiplied by ${record.factor} during the rollout and restored afterwards`;
+  const granularityNote = `${rule.text} supports only whole percentages because the maximum weight is ${limits.relative?.largest}`;
   return [
-    routeFinding('route-weights-scaled', route, `: ${note}`),
+    routeFinding('route-weights-scaled', route, `: ${scalingNote}`),
     ...(limits.relative?.coarser !== undefined && isCoarse(record)
-      ? [routeFinding('route-whole-percents', route, `: ${coarse}`, 'Use whole numbers in `weights`.')]
+      ? [routeFinding('route-whole-percents', route, `: ${granularityNote}`, 'Use whole numbers in `weights`.')]
       : []),
   ];
 };
 
-const weightOf = (backends: Rule['backends']): number => backends.reduce((sum, { weight }) => sum + weight, 0);
+const sumWeights = (backends: Rule['backends']): number => backends.reduce((sum, { weight }) => sum + weight, 0);
 
 /**
- * Refused at weight 0 too. Whoever ends a rollout knows the canary's entry by its Service alone, and removes it; and the chart
- * that has this one would set it back to 0 in the middle of a step.
+ * Reports a canary backend that is already in the route, even at weight 0. Cleanup identifies the canary backend by its
+ * Service alone and would remove it. The chart that defines it could also reset it to 0 in the middle of a step.
  */
-const foreignEntry = (route: Route, rule: Rule, { service, canaryService }: Target): Finding => {
-  const weight = weightOf(ofRole(rule, 'canary'));
-  const split = `already routes to Service ${canaryService}`;
+const buildCanaryBackendExistsFinding = (route: Route, rule: Rule, { service, canaryService }: Target): Finding => {
+  const weight = sumWeights(ofRole(rule, 'canary'));
+  const clause = `already routes to Service ${canaryService}`;
   if (weight === 0)
     return routeFinding(
       'route-canary-backend-exists',
@@ -106,22 +106,22 @@ const foreignEntry = (route: Route, rule: Rule, { service, canaryService }: Targ
     return routeFinding(
       'route-canary-backend-exists',
       route,
-      `: ${rule.text} ${split} instead of Service ${service}`,
+      `: ${rule.text} ${clause} instead of Service ${service}`,
       `Remove the backend ${canaryService}, or the rule, once its traffic can go to ${service}. Use \`preview\` to route testers to the canary.`,
     );
   return routeFinding(
     'route-canary-backend-exists',
     route,
-    `: ${rule.text} ${split}, with weight ${weight} of ${weightOf(rule.backends)}`,
+    `: ${rule.text} ${clause}, with weight ${weight} of ${sumWeights(rule.backends)}`,
     `Remove the backend ${canaryService} once its traffic can go to ${service}. The rollout adds its own.`,
   );
 };
 
-const startFindings = (route: Route, target: Target, dialect: Dialect): readonly Finding[] => {
-  const ours = route.rules.filter(hasStable);
-  const split = route.rules.filter((rule) => ofRole(rule, 'canary').length > 0);
-  if (split.length > 0) return split.map((rule) => foreignEntry(route, rule, target));
-  if (ours.length === 0)
+const checkRouteBeforeRollout = (route: Route, target: Target, adapter: Dialect): readonly Finding[] => {
+  const stableRules = route.rules.filter(hasStable);
+  const canaryRules = route.rules.filter((rule) => ofRole(rule, 'canary').length > 0);
+  if (canaryRules.length > 0) return canaryRules.map((rule) => buildCanaryBackendExistsFinding(route, rule, target));
+  if (stableRules.length === 0)
     return [
       leadsElsewhere(
         route,
@@ -129,55 +129,70 @@ const startFindings = (route: Route, target: Target, dialect: Dialect): readonly
         route.rules.flatMap(({ backends }) => backends.map(({ name }) => name)),
       ),
     ];
-  return ours.flatMap((rule) => splitFindings(route, rule, target, dialect));
+  return stableRules.flatMap((rule) => checkRuleCanBeSplit(route, rule, target, adapter));
 };
 
-/** During the rollout: rules that lead to stable and that we do not write. */
-const laterFindings = (route: Route, target: Target, original: Json | undefined): readonly Finding[] => {
-  const warn = (rule: Rule, text: string): Finding => routeFinding('route-changed', route, `: ${rule.text} ${text}`);
+/** Warns during the rollout about rules that route to stable but are not part of the traffic split. */
+const checkRouteDuringRollout = (route: Route, target: Target, original: Json | undefined): readonly Finding[] => {
+  const buildRouteChangedFinding = (rule: Rule, text: string): Finding =>
+    routeFinding('route-changed', route, `: ${rule.text} ${text}`);
   if (original !== undefined) {
-    const { added } = locate(route, recordsIn(original, route));
-    return added.map((rule) => warn(rule, 'was added during the rollout. Its traffic stays on stable'));
+    const { added: addedRules } = locate(route, recordsIn(original, route));
+    return addedRules.map((rule) =>
+      buildRouteChangedFinding(rule, 'was added during the rollout. Its traffic stays on stable'),
+    );
   }
-  const lacks = (rule: Rule): boolean => hasStable(rule) && ofRole(rule, 'canary').length === 0;
+  const lacksCanaryBackend = (rule: Rule): boolean => hasStable(rule) && ofRole(rule, 'canary').length === 0;
   if (!route.rules.some((rule) => ofRole(rule, 'canary').length > 0)) return [];
   return route.rules
-    .filter(lacks)
+    .filter(lacksCanaryBackend)
     .map((rule) =>
-      warn(
+      buildRouteChangedFinding(
         rule,
         `has no backend for Service ${target.canaryService}, because the rule was added or edited. Its traffic stays on stable`,
       ),
     );
 };
 
-const isNotFound = ({ severity, code }: Finding): boolean => severity === 'error' && code === 'route-not-found';
+const isRouteNotFoundError = ({ severity, code }: Finding): boolean =>
+  severity === 'error' && code === 'route-not-found';
 
-/** Whether every route of the target can be worked with. */
-const checkRoutes = (dialectOf: DialectOf, cache: ObjectCache, target: Target, original?: Json): readonly Finding[] =>
+/** Checks that each of the rollout's routes can be split by weight. */
+const checkWeightedRoutes = (
+  findAdapter: DialectOf,
+  cache: ObjectCache,
+  target: Target,
+  original?: Json,
+): readonly Finding[] =>
   target.routes.flatMap((ref) => {
-    const dialect = dialectOf(ref);
-    const route = readRoute(cache, ref, dialect, target);
+    const adapter = findAdapter(ref);
+    const route = readRoute(cache, ref, adapter, target);
     if (!route.ok) return [finding(route.problem.rule, refText(ref), route.problem.text)];
-    if (dialect === null) return [];
+    if (adapter === null) return [];
     if (target.service === null || target.canaryService === null)
       return [routeFinding('route-needs-service', route.value, ' needs a Service that selects the stable pods')];
-    const claimed = isClaimed(route.value, target);
-    const own = dialect.check?.(route.value, target, claimed) ?? [];
-    const common = claimed ? laterFindings(route.value, target, original) : startFindings(route.value, target, dialect);
-    // A dialect that knows why no rule leads to the Service has said so.
-    const isExplained = own.some(isNotFound);
-    return [...objectFindings(route.value), ...own, ...common.filter((one) => !(isExplained && isNotFound(one)))];
+    const isRolloutStarted = isClaimed(route.value, target);
+    const adapterFindings = adapter.check?.(route.value, target, isRolloutStarted) ?? [];
+    const commonFindings = isRolloutStarted
+      ? checkRouteDuringRollout(route.value, target, original)
+      : checkRouteBeforeRollout(route.value, target, adapter);
+    // If the adapter has explained why no rule routes to the Service, the generic finding is dropped.
+    const isExplained = adapterFindings.some(isRouteNotFoundError);
+    return [
+      ...objectFindings(route.value),
+      ...adapterFindings,
+      ...commonFindings.filter((commonFinding) => !(isExplained && isRouteNotFoundError(commonFinding))),
+    ];
   });
 
-/** The owned fields, as a reader would look for them. */
-const fieldsIn = (route: Route, dialect: Dialect, target: Target): readonly string[] =>
+/** Lists the paths of the fields that the rollout writes in a route, for display in a plan. */
+const listWrittenRouteFields = (route: Route, adapter: Dialect, target: Target): readonly string[] =>
   route.rules.filter(hasStable).flatMap((rule) => {
-    const { factor } = recordOf(rule, limitsFor(dialect, route.object));
-    return dialect.fields(rule, target, (factor ?? 1) > 1);
+    const { factor } = recordOf(rule, limitsFor(adapter, route.object));
+    return adapter.fields(rule, target, (factor ?? 1) > 1);
   });
 
-/** The `Sides` for reading a route outside a rollout. */
+/** Builds the `ServiceNames` for reading a route outside a rollout, when there is no canary Service. */
 export const sidesOf = ({ namespace, name, subsets }: StableService): Sides => ({
   namespace,
   service: name,
@@ -186,232 +201,248 @@ export const sidesOf = ({ namespace, name, subsets }: StableService): Sides => (
   ...(subsets && { subsets }),
 });
 
-/** The weights that a plan would be made of count here too; what cannot be split for its form leads to what it names. */
+/**
+ * Returns true if the route sends traffic to stable, through a backend with a weight above 0 or outside its rules. A
+ * route that cannot be parsed counts if it names the Service.
+ */
 export const leadsBy = (
-  dialect: Pick<Dialect, 'rules' | 'leads'>,
+  adapter: Pick<Dialect, 'rules' | 'leads'>,
   object: KubeObject,
   service: StableService,
 ): boolean => {
-  const sides = sidesOf(service);
-  const rules = dialect.rules(object, sides);
-  const isUsed = rules.ok && rules.value.some((rule) => ofRole(rule, 'stable').some(({ weight }) => weight > 0));
-  const past = dialect.leads?.(object, sides) ?? null;
-  return isUsed || (past ?? (!rules.ok && namesService(object, service)));
+  const serviceNames = sidesOf(service);
+  const rules = adapter.rules(object, serviceNames);
+  const hasWeightedStableBackend =
+    rules.ok && rules.value.some((rule) => ofRole(rule, 'stable').some(({ weight }) => weight > 0));
+  const routesOutsideRules = adapter.leads?.(object, serviceNames) ?? null;
+  return hasWeightedStableBackend || (routesOutsideRules ?? (!rules.ok && namesService(object, service)));
 };
 
-const leadsToWith =
-  (dialectOf: DialectOf, unsplit: readonly Unsplit[]): TrafficRouter['leadsTo'] =>
+const createRoutesToServicePredicate =
+  (findAdapter: DialectOf, unsplit: readonly Unsplit[]): TrafficRouter['leadsTo'] =>
   (object, service) => {
-    const other = unsplit.find(({ kind }) => isOfKind(object, kind));
-    const dialect = dialectOf(object);
-    if (other !== undefined) return other.leads(object, service);
-    return dialect === null || dialect.isOf?.(object) === false ? null : leadsBy(dialect, object, service);
+    const unsplittable = unsplit.find(({ kind }) => isOfKind(object, kind));
+    const adapter = findAdapter(object);
+    if (unsplittable !== undefined) return unsplittable.leads(object, service);
+    return adapter === null || adapter.isOf?.(object) === false ? null : leadsBy(adapter, object, service);
   };
 
-/** Defines a router whose routes hold the weights. */
+/** Defines a router that sets weights directly in the user's routes. */
 export interface WeightedRouter {
   readonly name: string;
   readonly title: string;
-  /** One a kind. */
+  /** One adapter for each route kind that the router supports. */
   readonly dialects: readonly Dialect[];
   readonly unsplit?: readonly Unsplit[];
   readonly rung: Capabilities['rung'];
   readonly settleMs: Capabilities['settleMs'];
   readonly settleOf?: (routes: readonly Route[]) => number;
   readonly writes: TrafficRouter['writes'];
-  /** RBAC permissions besides those on its kinds. */
+  /** RBAC permissions that the router needs in addition to those for its route kinds. */
   readonly permissions?: readonly Permission[];
-  /** Other objects that `checkRelated` needs. Each poll reads them too, so they are few. */
+  /** Lists the other objects that `checkRelated` needs. Keep the list short, because every poll reads them too. */
   readonly reads?: (target: Target) => readonly ReadRef[];
-  /** Findings that need more than the route itself: before the first write, and during the rollout. */
+  /** Runs the checks that need more than the route itself, both before the first write and during the rollout. */
   readonly checkRelated?: (cache: ObjectCache, target: Target) => readonly Finding[];
 }
 
-const capabilitiesOf = ({ dialects, rung, settleMs }: WeightedRouter): Capabilities => ({
+const buildWeightedRouterCapabilities = ({ dialects: adapters, rung, settleMs }: WeightedRouter): Capabilities => ({
   unit: 'requests',
-  granularity: Math.max(...dialects.map(({ limits }) => 10_000 / partsOf(limits))),
+  granularity: Math.max(...adapters.map(({ limits }) => 10_000 / partsOf(limits))),
   rung,
   settleMs,
-  zeroWeightEntry: dialects.every(({ zeroWeightEntry }) => zeroWeightEntry),
+  zeroWeightEntry: adapters.every(({ zeroWeightEntry }) => zeroWeightEntry),
   allTraffic: true,
   header: false,
   cookie: false,
   mirror: false,
 });
 
-interface Opened {
+interface RouteWithAdapter {
   readonly dialect: Dialect;
   readonly route: Route;
 }
 
-const openAll = (dialectOf: DialectOf, cache: ObjectCache, target: Target): Result<readonly Opened[], string> => {
-  const opened: Opened[] = [];
+const parseAllRoutes = (
+  findAdapter: DialectOf,
+  cache: ObjectCache,
+  target: Target,
+): Result<readonly RouteWithAdapter[], string> => {
+  const parsedRoutes: RouteWithAdapter[] = [];
   for (const ref of target.routes) {
-    const dialect = dialectOf(ref);
-    const route = readRoute(cache, ref, dialect, target);
+    const adapter = findAdapter(ref);
+    const route = readRoute(cache, ref, adapter, target);
     if (!route.ok) return problem(route.problem.text);
-    if (dialect !== null) opened.push({ dialect, route: route.value });
+    if (adapter !== null) parsedRoutes.push({ dialect: adapter, route: route.value });
   }
-  return ok(opened);
+  return ok(parsedRoutes);
 };
 
-/** The routes that can be parsed. Rollback and restore are best effort for each. */
-const readable = (dialectOf: DialectOf, cache: ObjectCache, target: Target): readonly Opened[] =>
+/** Lists the routes that can be parsed. Rollback and restore skip the others instead of failing. */
+const listParsableRoutes = (findAdapter: DialectOf, cache: ObjectCache, target: Target): readonly RouteWithAdapter[] =>
   target.routes.flatMap((ref) => {
-    const dialect = dialectOf(ref);
-    const route = readRoute(cache, ref, dialect, target);
-    return route.ok && dialect !== null ? [{ dialect, route: route.value }] : [];
+    const adapter = findAdapter(ref);
+    const route = readRoute(cache, ref, adapter, target);
+    return route.ok && adapter !== null ? [{ dialect: adapter, route: route.value }] : [];
   });
 
-const unsupported = ({ canary, cohort, mirror }: Traffic, dialects: readonly Dialect[]): string | null => {
+const describeUnsupportedTraffic = (
+  { canary, cohort, mirror }: Traffic,
+  adapters: readonly Dialect[],
+): string | null => {
   if (cohort !== null || mirror > 0) return 'header routing, cookie routing and mirroring cannot be set as weights';
-  return dialects.every(({ limits }) => isExpressible(canary, limits))
+  return adapters.every(({ limits }) => isExpressible(canary, limits))
     ? null
     : `a weight of ${canary / 100}% is not supported`;
 };
 
-const changesFor = (
-  { dialect, route }: Opened,
+const planRouteWeightChanges = (
+  { dialect: adapter, route }: RouteWithAdapter,
   target: Target,
   canary: BasisPoints,
   original: Json,
 ): Result<readonly RuleChange[], string> => {
   const records = recordsIn(original, route);
-  const { ours, strange } = locate(route, records);
-  const [copied] = strange;
+  const { ours: recordedRules, strange: copiedRules } = locate(route, records);
+  const [copiedRule] = copiedRules;
   if (records.length === 0) return problem('its original weights are unknown');
-  if (copied !== undefined)
-    return problem(`${copied.text} was added with a backend for Service ${target.canaryService}`);
+  if (copiedRule !== undefined)
+    return problem(`${copiedRule.text} was added with a backend for Service ${target.canaryService}`);
   const changes: RuleChange[] = [];
-  for (const { record, rule } of ours) {
+  for (const { record, rule } of recordedRules) {
     if (rule === null) return problem(`the rule originally at ${record.text} was removed`);
-    const change = changeFor(route, rule, record, { dialect, sides: target, canary });
+    const change = changeFor(route, rule, record, { dialect: adapter, sides: target, canary });
     if (!change.ok) return change;
     changes.push(change.value);
   }
   return ok(changes);
 };
 
-const candidatesOf =
-  (dialectOf: DialectOf): TrafficRouter['candidates'] =>
+const createRouteDetector =
+  (findAdapter: DialectOf): TrafficRouter['candidates'] =>
   (objects, service) =>
     objects.flatMap((object): readonly ObjectRef[] => {
-      const dialect = dialectOf(object);
-      if (dialect === null || dialect.isOf?.(object) === false) return [];
-      const rules = dialect.rules(object, sidesOf(service));
-      const leads = rules.ok && rules.value.some(hasStable);
-      return leads ? [refIn(object, dialect.kind, service.namespace)] : [];
+      const adapter = findAdapter(object);
+      if (adapter === null || adapter.isOf?.(object) === false) return [];
+      const rules = adapter.rules(object, sidesOf(service));
+      const routesToStable = rules.ok && rules.value.some(hasStable);
+      return routesToStable ? [refIn(object, adapter.kind, service.namespace)] : [];
     });
 
-const verifyWith =
-  (dialectOf: DialectOf, rung: WeightedRouter['rung']): TrafficRouter['verify'] =>
-  (cache, target, want, original) => {
-    const routes = openAll(dialectOf, cache, target);
+const createTrafficVerifier =
+  (findAdapter: DialectOf, verificationLevel: WeightedRouter['rung']): TrafficRouter['verify'] =>
+  (cache, target, desiredTraffic, original) => {
+    const routes = parseAllRoutes(findAdapter, cache, target);
     if (!routes.ok) return { kind: 'pending', waitingFor: routes.problem };
     const share = currentShare(routes.value, target, original);
     if (!share.ok) return { kind: 'pending', waitingFor: share.problem };
-    if (share.value !== want.canary)
+    if (share.value !== desiredTraffic.canary)
       return {
         kind: 'pending',
-        waitingFor: `the canary weight to reach ${formatWeight(want.canary)} (currently ${formatWeight(share.value)})`,
+        waitingFor: `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
       };
-    const verdicts = routes.value.flatMap(({ dialect, route }) => dialect.status?.(route) ?? []);
-    return leastSure(verdicts) ?? { kind: 'reached', rung };
+    const verifications = routes.value.flatMap(({ dialect: adapter, route }) => adapter.status?.(route) ?? []);
+    return leastSure(verifications) ?? { kind: 'reached', rung: verificationLevel };
   };
 
-const planWith =
-  (dialectOf: DialectOf, dialects: readonly Dialect[]): TrafficRouter['plan'] =>
-  (cache, target, want, guard, original) => {
-    const wrong = unsupported(want, dialects);
-    const routes = openAll(dialectOf, cache, target);
-    if (wrong !== null) return problem(wrong);
+const createTrafficPlanner =
+  (findAdapter: DialectOf, adapters: readonly Dialect[]): TrafficRouter['plan'] =>
+  (cache, target, desiredTraffic, guard, original) => {
+    const unsupportedReason = describeUnsupportedTraffic(desiredTraffic, adapters);
+    const routes = parseAllRoutes(findAdapter, cache, target);
+    if (unsupportedReason !== null) return problem(unsupportedReason);
     if (!routes.ok) return routes;
     const requests = [];
-    for (const opened of routes.value) {
-      const { dialect, route } = opened;
-      const changes = changesFor(opened, target, want.canary, original);
+    for (const parsedRoute of routes.value) {
+      const { dialect: adapter, route } = parsedRoute;
+      const changes = planRouteWeightChanges(parsedRoute, target, desiredTraffic.canary, original);
       if (!changes.ok) return problem(`${refText(route.ref)}: ${changes.problem}`);
-      requests.push(...forwardPatch(route, dialect, target, guard.holder, changes.value));
+      requests.push(...forwardPatch(route, adapter, target, guard.holder, changes.value));
     }
     return ok(requests);
   };
 
-const restoreWith =
-  (dialectOf: DialectOf): TrafficRouter['restore'] =>
+const createRouteRestorer =
+  (findAdapter: DialectOf): TrafficRouter['restore'] =>
   (cache, target, original, guard) =>
-    readable(dialectOf, cache, target).flatMap(({ dialect, route }) => {
-      const { ours, strange } = locate(route, recordsIn(original, route));
-      const rules = [...ours, ...strange.map((rule) => ({ record: null, rule }))];
+    listParsableRoutes(findAdapter, cache, target).flatMap(({ dialect: adapter, route }) => {
+      const { ours: recordedRules, strange: copiedRules } = locate(route, recordsIn(original, route));
+      const rules = [...recordedRules, ...copiedRules.map((rule) => ({ record: null, rule }))];
       const changes = rules.flatMap(({ record, rule }) =>
-        rule === null ? [] : [restoreFor(route, rule, record, { dialect, sides: target })],
+        rule === null ? [] : [restoreFor(route, rule, record, { dialect: adapter, sides: target })],
       );
-      return forwardPatch(route, dialect, target, guard.holder, changes);
+      return forwardPatch(route, adapter, target, guard.holder, changes);
     });
 
-/** A router for objects that hold the weights of their backends, by the dialects of its kinds. */
+/** Creates a router for route kinds that hold their backends' weights, from one adapter for each kind. */
 export const weightedRouter = (definition: WeightedRouter): TrafficRouter => {
-  const { name, title, dialects, unsplit = [], rung, writes, settleOf } = definition;
-  const kinds = dialects.map(({ kind }) => kind);
-  const dialectOf: DialectOf = (route) =>
-    dialects.find(({ kind }) => kind.kind === route.kind && groupOf(kind) === groupOf(route)) ?? null;
+  const { name, title, dialects: adapters, unsplit = [], rung, writes, settleOf } = definition;
+  const kinds = adapters.map(({ kind }) => kind);
+  const findAdapter: DialectOf = (route) =>
+    adapters.find(({ kind }) => kind.kind === route.kind && groupOf(kind) === groupOf(route)) ?? null;
   return {
     name,
     title,
     kinds,
     unsplit: unsplit.map(({ kind }) => kind),
     writes,
-    abilities: capabilitiesOf(definition),
+    abilities: buildWeightedRouterCapabilities(definition),
     permissions: [...kindPermissions(kinds), ...(definition.permissions ?? [])],
-    candidates: candidatesOf(dialectOf),
-    leadsTo: leadsToWith(dialectOf, unsplit),
+    candidates: createRouteDetector(findAdapter),
+    leadsTo: createRoutesToServicePredicate(findAdapter, unsplit),
     reads: (target) => [...target.routes, ...(definition.reads?.(target) ?? [])],
     check: (cache, target, original) => [
-      ...checkRoutes(dialectOf, cache, target, original),
+      ...checkWeightedRoutes(findAdapter, cache, target, original),
       ...(definition.checkRelated?.(cache, target) ?? []),
     ],
     original: (cache, target) =>
       Object.fromEntries(
         target.routes.map((ref) => {
-          const dialect = dialectOf(ref);
-          const route = readRoute(cache, ref, dialect, target);
+          const adapter = findAdapter(ref);
+          const route = readRoute(cache, ref, adapter, target);
           return [
             refKey(ref),
-            route.ok && dialect !== null ? recordsOf(route.value, limitsFor(dialect, route.value.object)) : [],
+            route.ok && adapter !== null ? recordsOf(route.value, limitsFor(adapter, route.value.object)) : [],
           ];
         }),
       ),
     current: (cache, target, original) => {
-      const routes = openAll(dialectOf, cache, target);
+      const routes = parseAllRoutes(findAdapter, cache, target);
       const share = routes.ok ? currentShare(routes.value, target, original) : routes;
       return share.ok ? ok(weightOnly(share.value)) : share;
     },
-    plan: planWith(dialectOf, dialects),
+    plan: createTrafficPlanner(findAdapter, adapters),
     wayBack: (cache, target, guard) =>
-      readable(dialectOf, cache, target).flatMap(({ dialect, route }) => {
-        const changes = route.rules.map((rule) => returnFor(route, rule, { dialect, sides: target }));
-        return backwardPatch(route, dialect, guard.wayBack, changes, true);
+      listParsableRoutes(findAdapter, cache, target).flatMap(({ dialect: adapter, route }) => {
+        const changes = route.rules.map((rule) => returnFor(route, rule, { dialect: adapter, sides: target }));
+        return backwardPatch(route, adapter, guard.wayBack, changes, true);
       }),
     returns: (cache, target, guard) =>
-      readable(dialectOf, cache, target).flatMap(({ dialect, route: now }) => {
-        const route = dialect.zeroWeightEntry ? now : entered(now, dialect, target, guard.holder);
-        const changes = route.rules.map((rule) => returnFor(route, rule, { dialect, sides: target, set: fixWeight }));
-        return backwardPatch(route, dialect, guard.wayBack, changes, false);
+      listParsableRoutes(findAdapter, cache, target).flatMap(({ dialect: adapter, route: currentRoute }) => {
+        const route = adapter.zeroWeightEntry ? currentRoute : entered(currentRoute, adapter, target, guard.holder);
+        const changes = route.rules.map((rule) =>
+          returnFor(route, rule, { dialect: adapter, sides: target, set: fixWeight }),
+        );
+        return backwardPatch(route, adapter, guard.wayBack, changes, false);
       }),
-    restore: restoreWith(dialectOf),
+    restore: createRouteRestorer(findAdapter),
     unread: (cache, target) =>
       target.routes.filter((ref) => {
         const object = objectIn(cache, ref);
-        return object !== null && namesCanary(object, target) && !readRoute(cache, ref, dialectOf(ref), target).ok;
+        return object !== null && namesCanary(object, target) && !readRoute(cache, ref, findAdapter(ref), target).ok;
       }),
-    verify: verifyWith(dialectOf, rung),
+    verify: createTrafficVerifier(findAdapter, rung),
     ...(settleOf === undefined
       ? {}
-      : { settleMs: (cache, target) => settleOf(readable(dialectOf, cache, target).map(({ route }) => route)) }),
+      : {
+          settleMs: (cache, target) =>
+            settleOf(listParsableRoutes(findAdapter, cache, target).map(({ route }) => route)),
+        }),
     fields: (cache, target) =>
       Object.fromEntries(
-        readable(dialectOf, cache, target).map(({ dialect, route }) => [
+        listParsableRoutes(findAdapter, cache, target).map(({ dialect: adapter, route }) => [
           refKey(route.ref),
-          fieldsIn(route, dialect, target),
+          listWrittenRouteFields(route, adapter, target),
         ]),
       ),
   };
