@@ -135,7 +135,7 @@ const reportPromoteAtLastStepConflicts = (
 };
 
 /**
- * `image` may be empty because GitHub drops job outputs that contain a secret:
+ * The `image` input may be empty because GitHub drops job outputs that contain a secret:
  * https://docs.github.com/en/enterprise-server@3.15/actions/writing-workflows/choosing-what-your-workflow-does/passing-information-between-jobs
  */
 const DROPPED_OUTPUT_HINT =

@@ -1,4 +1,4 @@
-// Normalises the ways in which an input can be written: quotes, lists, short forms, booleans.
+// Normalises the different ways to write an input: surrounding quotes, list syntax, shorthands and boolean synonyms.
 import { fieldsOf, isFields, listOf, textOf } from '../util/shape.ts';
 import { intendedNumber } from './hints/numbers.ts';
 import { inputNamed } from './inputs/inputs.ts';
@@ -18,29 +18,36 @@ import {
 } from './text/tree.ts';
 
 /**
- * Images in the JSON that build tools print, as `IMAGE` or `CONTAINER=IMAGE`; null: there is none in it.
+ * Extracts images from the JSON that build tools print, as `IMAGE` or `CONTAINER=IMAGE`. Returns null if it has none.
+ * These formats are supported:
  *
- * - `json` of docker/metadata-action has `tags`: https://github.com/docker/metadata-action#outputs
- * - `metadata` of docker/build-push-action has `image.name`, several with commas, and `containerimage.digest`:
- *   https://docs.docker.com/reference/cli/docker/buildx/build/#metadata-file
- * - that of docker/bake-action has the same for each target: https://docs.docker.com/reference/cli/docker/buildx/bake/#metadata-file
- * - a map from containers to images is what people write themselves.
+ * - The `json` output of docker/metadata-action, which has `tags`: https://github.com/docker/metadata-action#outputs
+ * - The `metadata` output of docker/build-push-action, which has a comma-separated `image.name` and
+ * `containerimage.digest`: https://docs.docker.com/reference/cli/docker/buildx/build/#metadata-file
+ * - The `metadata` output of docker/bake-action, which has the same fields for each target:
+ * https://docs.docker.com/reference/cli/docker/buildx/bake/#metadata-file
+ * - A map from container names to images, written by the user.
  */
-const imagesInJson = (text: string): readonly string[] | null => {
-  const content = parsed(text);
+const extractImagesFromJson = (text: string): readonly string[] | null => {
+  const content = parseJsonOrNull(text);
   if (!isFields(content)) return null;
-  const own = built(content);
-  if (own !== null) return own;
-  const members = Object.entries(content).map(([name, value]) => ({ name, images: textOf(value) ?? built(value) }));
-  const named = members.flatMap(({ name, images }) => {
-    // Of one target the name says nothing: it may be `default`.
-    const isOnly = members.length === 1 && typeof images !== 'string';
-    return (typeof images === 'string' ? [images] : (images ?? [])).map((one) => (isOnly ? one : `${name}=${one}`));
+  const topLevelImages = extractImagesFromBuildMetadata(content);
+  if (topLevelImages !== null) return topLevelImages;
+  const members = Object.entries(content).map(([name, value]) => ({
+    name,
+    images: textOf(value) ?? extractImagesFromBuildMetadata(value),
+  }));
+  const imageLines = members.flatMap(({ name, images }) => {
+    // The name of a single bake target is not used as a container name, because it may just be `default`.
+    const isSingleTarget = members.length === 1 && typeof images !== 'string';
+    return (typeof images === 'string' ? [images] : (images ?? [])).map((image) =>
+      isSingleTarget ? image : `${name}=${image}`,
+    );
   });
-  return named.length === 0 ? null : named;
+  return imageLines.length === 0 ? null : imageLines;
 };
 
-const parsed = (text: string): unknown => {
+const parseJsonOrNull = (text: string): unknown => {
   try {
     return JSON.parse(text);
   } catch {
@@ -48,116 +55,156 @@ const parsed = (text: string): unknown => {
   }
 };
 
-const built = (value: unknown): readonly string[] | null => {
+const extractImagesFromBuildMetadata = (value: unknown): readonly string[] | null => {
   const { tags, 'image.name': names, 'containerimage.digest': digest } = fieldsOf(value);
-  const pushed = listOf(tags).flatMap((tag) => textOf(tag) ?? []);
-  if (pushed.length > 0) return pushed;
-  const mark = textOf(digest) === null ? '' : `@${textOf(digest)}`;
+  const pushedTags = listOf(tags).flatMap((tag) => textOf(tag) ?? []);
+  if (pushedTags.length > 0) return pushedTags;
+  const digestSuffix = textOf(digest) === null ? '' : `@${textOf(digest)}`;
   return (
     textOf(names)
       ?.split(',')
-      .map((name) => `${name.trim()}${mark}`) ?? null
+      .map((name) => `${name.trim()}${digestSuffix}`) ?? null
   );
 };
 
-/** The config file may have a list there, and so may an input: `toJSON(…)` of an expression, or lines with `- `. */
-const LISTS = ['image', 'apply', 'followers', 'migrations', 'route', 'weights', 'allow', 'copy', 'approvers'];
-const AS_LIST = /^\s*(?:\[[\s\S]*\]|(?:-\s+\S.*\s*)+)$/;
+/**
+ * These inputs accept a list, both in the config file and in the workflow. In a workflow it is the result of
+ * `toJSON(…)`, or lines that start with `- `.
+ */
+const LIST_INPUTS = ['image', 'apply', 'followers', 'migrations', 'route', 'weights', 'allow', 'copy', 'approvers'];
+const LIST_SYNTAX = /^\s*(?:\[[\s\S]*\]|(?:-\s+\S.*\s*)+)$/;
 
-/** Normalises an input: strips surrounding quotes, and parses list syntax. */
+/**
+ * Parses an input's text into a tree, stripping surrounding quotes and parsing list syntax. Secrets, `helm` and CA
+ * inputs are kept exactly as written.
+ */
 export const typedInput = (name: string, text: string): Tree => {
   if (inputNamed(name)?.secret === true || name === 'helm' || name.endsWith('-ca')) return inputTree(name, text);
-  const bare = unquoted(text);
-  const images = name === 'image' && bare.trim().startsWith('{') ? imagesInJson(bare) : null;
+  const unquotedText = unquoted(text);
+  const images = name === 'image' && unquotedText.trim().startsWith('{') ? extractImagesFromJson(unquotedText) : null;
   if (images !== null)
-    return { kind: 'list', items: images.map((one) => inputTree(name, one)), place: inputTree(name, text).place };
-  const list = LISTS.includes(name) && AS_LIST.test(bare) ? listIn(name, bare) : null;
-  return list ?? normalisedChoice(name, inputTree(name, bare));
+    return { kind: 'list', items: images.map((image) => inputTree(name, image)), place: inputTree(name, text).place };
+  const list =
+    LIST_INPUTS.includes(name) && LIST_SYNTAX.test(unquotedText) ? parseScalarList(name, unquotedText) : null;
+  return list ?? normalisedChoice(name, inputTree(name, unquotedText));
 };
 
-/** Lists of maps. YAML inside an input has positions of its own. */
+/**
+ * The inputs whose value is a YAML list of maps. They are parsed as YAML, with line and column numbers relative to the
+ * input.
+ */
 export const YAML_INPUTS = ['metrics', 'steps', 'checks', 'load'];
 
-/** Normalises unambiguous list forms: a single entry without `- `, a repeated input name, or bare words and numbers. */
+/**
+ * Converts other unambiguous forms of a YAML input to a list of maps: a single entry without `- `, a repeated input
+ * name, or bare words and numbers.
+ */
 export const asList = (name: string, tree: Tree): Tree => {
   if (!YAML_INPUTS.includes(name)) return tree;
-  const own = (tree.kind === 'scalar' ? parseWithin(tree) : null) ?? tree;
-  const [only, ...others] = own.kind === 'map' ? own.entries : [];
-  if (only?.key === name && others.length === 0) return asList(name, relocated(only.value, withoutKey(name)));
-  const short = (one: Tree): readonly Tree[] => (one.kind === 'scalar' ? (SHORT[name]?.(one) ?? [one]) : [one]);
-  const items = own.kind === 'list' ? own.items : own.kind === 'map' ? [itemOf(name, own)] : short(own);
-  if (own.kind === 'scalar' && items[0] === own) return own;
-  const whole = items
-    .flatMap(short)
-    .map((one) => (name === 'checks' && one.kind === 'map' ? normalisedCheck(one) : one));
-  return { kind: 'list', items: whole.map(withoutQuotes), place: own.place };
+  const parsedTree = (tree.kind === 'scalar' ? parseWithin(tree) : null) ?? tree;
+  const [firstEntry, ...otherEntries] = parsedTree.kind === 'map' ? parsedTree.entries : [];
+  if (firstEntry?.key === name && otherEntries.length === 0)
+    return asList(name, relocated(firstEntry.value, createRepeatedKeyStripper(name)));
+  const expandShorthand = (item: Tree): readonly Tree[] =>
+    item.kind === 'scalar' ? (SHORTHAND_EXPANDERS[name]?.(item) ?? [item]) : [item];
+  const items =
+    parsedTree.kind === 'list'
+      ? parsedTree.items
+      : parsedTree.kind === 'map'
+        ? [toFirstListItem(name, parsedTree)]
+        : expandShorthand(parsedTree);
+  if (parsedTree.kind === 'scalar' && items[0] === parsedTree) return parsedTree;
+  const expandedItems = items
+    .flatMap(expandShorthand)
+    .map((item) => (name === 'checks' && item.kind === 'map' ? normaliseCheckEntry(item) : item));
+  return { kind: 'list', items: expandedItems.map(coerceEntryValues), place: parsedTree.place };
 };
 
-const withoutKey =
+const createRepeatedKeyStripper =
   (name: string) =>
   (place: Place): Place => ({ ...place, path: place.path.replace(`${name}.${name}`, name) });
 
-const itemOf = (name: string, tree: MapTree): Tree =>
+const toFirstListItem = (name: string, tree: MapTree): Tree =>
   relocated(tree, (place) => ({ ...place, path: `${name}[0]${place.path.slice(name.length)}` }));
 
-const entryFor = (key: string, tree: ScalarTree, value: string | number, place: Place): MapTree => {
+const buildSingleEntryMap = (key: string, tree: ScalarTree, value: string | number, place: Place): MapTree => {
   const scalar = { ...tree, value, text: String(value), place };
   return { kind: 'map', entries: [{ key, place, value: scalar }], place };
 };
 
-/** `metrics: auto` and `- auto` name a preset. */
-const presetIn = (tree: ScalarTree): readonly MapTree[] | null =>
-  /^[a-z][a-z-]*$/i.test(tree.text.trim()) ? [entryFor('preset', tree, tree.text.trim(), tree.place)] : null;
+/** Expands a bare word, as in `metrics: auto` or `- auto`, to a `preset` entry. */
+const expandPresetShorthand = (tree: ScalarTree): readonly MapTree[] | null =>
+  /^[a-z][a-z-]*$/i.test(tree.text.trim()) ? [buildSingleEntryMap('preset', tree, tree.text.trim(), tree.place)] : null;
 
-/** `steps: 10, 50` and `- 10` are weights, each held for the usual time. */
-const weightsIn = (tree: ScalarTree): readonly MapTree[] | null => {
+/** Expands bare numbers, as in `steps: 10, 50` or `- 10`, to steps with that weight and the default interval. */
+const expandWeightShorthand = (tree: ScalarTree): readonly MapTree[] | null => {
   const parts = piecesOf(tree);
   return parts.length > 0 && parts.every(({ text }) => /^\d+(?:\.\d+)?%?$/.test(text))
-    ? parts.map(({ text, place }) => entryFor('weight', tree, text, place))
+    ? parts.map(({ text, place }) => buildSingleEntryMap('weight', tree, text, place))
     : null;
 };
 
-const NUMBERS = ['rate', 'min-size', 'status', 'min', 'max', 'bound', 'burn-rate', 'failure-limit', 'failed-checks'];
-const FLAGS = ['latency', 'dry-run', 'approval'];
+const NUMERIC_KEYS = [
+  'rate',
+  'min-size',
+  'status',
+  'min',
+  'max',
+  'bound',
+  'burn-rate',
+  'failure-limit',
+  'failed-checks',
+];
+const BOOLEAN_KEYS = ['latency', 'dry-run', 'approval'];
 
-/** Templates often quote numbers, as in `max: "0.05"`. */
-const withoutQuotes = (item: Tree): Tree =>
-  item.kind === 'map' ? { ...item, entries: item.entries.map((one) => ({ ...one, value: typed(one, item) })) } : item;
+/**
+ * Converts the string values in a list entry to numbers and booleans, because templates often quote them, as in `max:
+ * "0.05"`.
+ */
+const coerceEntryValues = (item: Tree): Tree =>
+  item.kind === 'map'
+    ? { ...item, entries: item.entries.map((entry) => ({ ...entry, value: coerceFieldValue(entry, item) })) }
+    : item;
 
-/** `slo: 99.9`, as Sloth writes objectives, can only be a percentage. */
-const asObjective = (tree: Tree): Tree => {
+/** Treats an SLO number of 1 or more as a percentage. For example, Sloth writes objectives as `slo: 99.9`. */
+const coerceSloToPercentage = (tree: Tree): Tree => {
   if (tree.kind !== 'scalar' || !/^\d{1,2}(?:\.\d+)?$/.test(tree.text.trim()) || Number(tree.text) < 1) return tree;
   const text = `${tree.text.trim()}%`;
   return { ...tree, value: text, text };
 };
 
-const typed = ({ key, value: tree }: Entry, item: MapTree): Tree => {
-  if (key === 'slo') return asObjective(tree);
+const coerceFieldValue = ({ key, value: tree }: Entry, item: MapTree): Tree => {
+  if (key === 'slo') return coerceSloToPercentage(tree);
   if (tree.kind !== 'scalar' || typeof tree.value !== 'string') return tree;
   const text = tree.value.trim();
-  const number = NUMBERS.includes(key) ? intendedNumber(key, text, item) : null;
+  const number = NUMERIC_KEYS.includes(key) ? intendedNumber(key, text, item) : null;
   if (number !== null) return { ...tree, value: number, text };
-  const flag = FLAGS.includes(key) ? matchingChoice(text.toLowerCase(), ['true', 'false']) : null;
+  const flag = BOOLEAN_KEYS.includes(key) ? findMatchingChoice(text.toLowerCase(), ['true', 'false']) : null;
   return flag === null ? tree : { ...tree, value: flag === 'true', text: flag };
 };
 
-/** null: it only looks like one, and is read as it stands. */
-const listIn = (name: string, text: string): ListTree | null => {
+/** Parses text as a YAML list of scalars. Returns null if it only looks like one, so that it is read as plain text. */
+const parseScalarList = (name: string, text: string): ListTree | null => {
   const { tree, issues } = parseYaml(name, text, '');
-  const isPlain = tree?.kind === 'list' && tree.items.length > 0 && tree.items.every(({ kind }) => kind === 'scalar');
-  return isPlain && issues.length === 0 ? tree : null;
+  const isScalarList =
+    tree?.kind === 'list' && tree.items.length > 0 && tree.items.every(({ kind }) => kind === 'scalar');
+  return isScalarList && issues.length === 0 ? tree : null;
 };
 
-/** One of a closed list of values, whatever its capitals; and the words that YAML 1.1 has for `true` and `false`. */
+/**
+ * Normalises the value of a choice input. It ignores case and separators, and accepts YAML 1.1's words for `true` and
+ * `false`.
+ */
 export const normalisedChoice = (name: string, tree: Tree): Tree => {
-  const allowed = inputNamed(name)?.allowed ?? null;
-  if (allowed === null || tree.kind !== 'scalar' || typeof tree.value !== 'string') return tree;
-  const value = matchingChoice(tree.text.trim().toLowerCase(), allowed);
+  const choices = inputNamed(name)?.allowed ?? null;
+  if (choices === null || tree.kind !== 'scalar' || typeof tree.value !== 'string') return tree;
+  const value = findMatchingChoice(tree.text.trim().toLowerCase(), choices);
   return value === null ? tree : { ...tree, value, text: value };
 };
 
-// https://yaml.org/type/bool.html, and what people say.
-const WORDS: Readonly<Record<string, readonly string[]>> = {
+// Synonyms for boolean values: everyday words such as `always` and `never`, and the words of YAML 1.1 from
+// https://yaml.org/type/bool.html
+const BOOLEAN_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   yes: ['true'],
   on: ['true'],
   always: ['true'],
@@ -168,77 +215,90 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   false: ['off'],
 };
 
-/** `Blue/Green`, `dry_run` and `100%` are one of the list but for their marks. */
-const withoutMarks = (text: string): string => text.replaceAll(/[\s_/%-]/g, '');
+/** Removes spaces and punctuation, so that `Blue/Green`, `dry_run` and `100%` match their valid choices. */
+const stripSeparators = (text: string): string => text.replaceAll(/[\s_/%-]/g, '');
 
-const matchingChoice = (lower: string, allowed: readonly string[]): string | null =>
-  [lower, ...(WORDS[lower] ?? [])].find((word) => allowed.includes(word)) ??
-  allowed.find((word) => withoutMarks(word) === withoutMarks(lower)) ??
+const findMatchingChoice = (lowerCaseText: string, choices: readonly string[]): string | null =>
+  [lowerCaseText, ...(BOOLEAN_SYNONYMS[lowerCaseText] ?? [])].find((word) => choices.includes(word)) ??
+  choices.find((word) => stripSeparators(word) === stripSeparators(lowerCaseText)) ??
   null;
 
-/** A word between two paths, or a comma that belongs to neither. */
-const BETWEEN = /,?\s+|,(?=\/)|,$/;
-const METHOD = /^(?:GET|HEAD)$/i;
-const HEAD_AS_GET = '`HEAD` checks are sent as `GET`. Remove the method';
-/** `:8080/healthz`, as a probe or a port that was forwarded has it. */
-const WITH_PORT = /^(?:https?:\/\/localhost)?:([\w-]+)(\/.*)$/i;
+/** Matches the separator between two check paths: whitespace, or a comma that is not part of a path. */
+const PATH_SEPARATOR = /,?\s+|,(?=\/)|,$/;
+const GET_OR_HEAD = /^(?:GET|HEAD)$/i;
+const HEAD_AS_GET_WARNING = '`HEAD` checks are sent as `GET`. Remove the method';
+/** Matches a path with a port, such as `:8080/healthz`, as copied from a probe or a port-forward URL. */
+const PORT_AND_PATH = /^(?:https?:\/\/localhost)?:([\w-]+)(\/.*)$/i;
 
-const entryOf = (key: string, tree: ScalarTree, text: string): Entry => ({
+const buildStringEntry = (key: string, tree: ScalarTree, text: string): Entry => ({
   key,
   place: tree.place,
   value: { ...tree, value: text, text },
 });
 
-/** In a smoke test command, only the URL is validated as a path. */
-const COMMAND = /^\s*(?:curl|wget)\s.*?(https?:\/\/[^\s"']+).*$/gm;
+/** Matches a pasted curl or wget command. Only its URL is kept, and is then validated as a check's path. */
+const CURL_OR_WGET_COMMAND = /^\s*(?:curl|wget)\s.*?(https?:\/\/[^\s"']+).*$/gm;
 
-/** It may send or expect more than a check does, so it is never taken for one. */
-const isCommand = ({ text }: ScalarTree): boolean => text.search(COMMAND) >= 0;
+/**
+ * A curl or wget command is never converted to a valid check, because it may send or expect more than a check supports.
+ */
+const hasCurlOrWgetCommand = ({ text }: ScalarTree): boolean => text.search(CURL_OR_WGET_COMMAND) >= 0;
 
-/** Checks that are bare paths, which may be listed one per line. */
-const pathsIn = (tree: ScalarTree): readonly MapTree[] =>
+/** Expands bare paths in `checks`, separated by whitespace or commas, to entries with a `path` key. */
+const expandCheckPathShorthand = (tree: ScalarTree): readonly MapTree[] =>
   tree.text
-    .replace(COMMAND, '$1')
-    .split(BETWEEN)
+    .replace(CURL_OR_WGET_COMMAND, '$1')
+    .split(PATH_SEPARATOR)
     .filter((word) => word !== '')
     .flatMap((path, index, words): readonly MapTree[] => {
-      if (METHOD.test(path)) return [];
+      if (GET_OR_HEAD.test(path)) return [];
       const isHead = words[index - 1]?.toUpperCase() === 'HEAD';
-      const [, port, behind] = (isCommand(tree) ? null : WITH_PORT.exec(path)) ?? [];
+      const [, port, pathAfterPort] = (hasCurlOrWgetCommand(tree) ? null : PORT_AND_PATH.exec(path)) ?? [];
       const entries =
-        port === undefined || behind === undefined
-          ? [entryOf('path', tree, path)]
-          : [entryOf('path', tree, behind), entryOf('port', tree, port)];
-      return [{ kind: 'map', entries, place: tree.place, ...(isHead && { warning: HEAD_AS_GET }) }];
+        port === undefined || pathAfterPort === undefined
+          ? [buildStringEntry('path', tree, path)]
+          : [buildStringEntry('path', tree, pathAfterPort), buildStringEntry('port', tree, port)];
+      return [{ kind: 'map', entries, place: tree.place, ...(isHead && { warning: HEAD_AS_GET_WARNING }) }];
     });
 
-/** `/a /b` and `POST /cart`. A method is never dropped: it may be a write. */
-const requestsIn = (tree: ScalarTree): readonly MapTree[] | null => {
-  const found = [...tree.text.matchAll(/(?:\b([A-Za-z]+)\s+(?=\/))?(\S+?),?(?=\s|$)/g)];
-  if (typeof tree.value !== 'string' || found.length === 0) return null;
-  return found.map(([, method, path = '']) => ({
+/**
+ * Expands `load` shorthands such as `/a /b` or `POST /cart`. The HTTP method is always kept, because the request may be
+ * a write.
+ */
+const expandLoadShorthand = (tree: ScalarTree): readonly MapTree[] | null => {
+  const matches = [...tree.text.matchAll(/(?:\b([A-Za-z]+)\s+(?=\/))?(\S+?),?(?=\s|$)/g)];
+  if (typeof tree.value !== 'string' || matches.length === 0) return null;
+  return matches.map(([, method, path = '']) => ({
     kind: 'map',
-    entries: [entryOf('path', tree, path), ...(method === undefined ? [] : [entryOf('method', tree, method)])],
+    entries: [
+      buildStringEntry('path', tree, path),
+      ...(method === undefined ? [] : [buildStringEntry('method', tree, method)]),
+    ],
     place: tree.place,
   }));
 };
 
-/** A probe's scheme becomes part of its port, as in `https:8443`. Other schemes are left for validation to reject. */
-const probeEntries = ({ entries }: MapTree): readonly Entry[] => {
+/**
+ * Converts a container probe's `httpGet` to the keys of a check. An HTTPS scheme becomes part of the port, as in
+ * `https:8443`, and unknown schemes are left for validation to reject.
+ */
+const convertHttpProbeToCheckEntries = ({ entries }: MapTree): readonly Entry[] => {
   const [scheme, port] = ['scheme', 'port'].map((name) => entries.find(({ key }) => key === name)?.value);
-  const word = scheme?.kind === 'scalar' ? scheme.text.toLowerCase() : null;
-  const others = entries.filter(({ key }) => key !== 'scheme');
-  if (word === 'http') return others;
-  if (word !== 'https' || port?.kind !== 'scalar') return entries;
-  return others.map((one) => (one.key === 'port' ? entryOf('port', port, `https:${port.text}`) : one));
+  const schemeName = scheme?.kind === 'scalar' ? scheme.text.toLowerCase() : null;
+  const entriesWithoutScheme = entries.filter(({ key }) => key !== 'scheme');
+  if (schemeName === 'http') return entriesWithoutScheme;
+  if (schemeName !== 'https' || port?.kind !== 'scalar') return entries;
+  return entriesWithoutScheme.map((entry) =>
+    entry.key === 'port' ? buildStringEntry('port', port, `https:${port.text}`) : entry,
+  );
 };
 
-/** `httpGet: {path, port}`, the probe of a container, and `/healthz: 200`. */
-const normalisedCheck = (check: MapTree): MapTree => {
-  const entries = check.entries.flatMap((one): readonly Entry[] => {
-    const { key, value, place } = one;
-    if (key === 'httpGet' && value.kind === 'map') return probeEntries(value);
-    if (!key.startsWith('/') || value.kind !== 'scalar') return [one];
+/** Normalises two alternative forms of a check: a container probe's `httpGet: {path, port}`, and `/healthz: 200`. */
+const normaliseCheckEntry = (check: MapTree): MapTree => {
+  const entries = check.entries.flatMap((entry): readonly Entry[] => {
+    const { key, value, place } = entry;
+    if (key === 'httpGet' && value.kind === 'map') return convertHttpProbeToCheckEntries(value);
+    if (!key.startsWith('/') || value.kind !== 'scalar') return [entry];
     return [
       { key: 'path', place, value: { ...value, value: key, text: key, place } },
       ...(value.value === null ? [] : [{ key: 'status', place, value }]),
@@ -247,10 +307,10 @@ const normalisedCheck = (check: MapTree): MapTree => {
   return { ...check, entries };
 };
 
-/** The short form of a list entry. */
-const SHORT: Readonly<Record<string, (tree: ScalarTree) => readonly MapTree[] | null>> = {
-  metrics: presetIn,
-  steps: weightsIn,
-  checks: pathsIn,
-  load: requestsIn,
+/** Maps each YAML list input to the function that expands its scalar shorthand into entries. */
+const SHORTHAND_EXPANDERS: Readonly<Record<string, (tree: ScalarTree) => readonly MapTree[] | null>> = {
+  metrics: expandPresetShorthand,
+  steps: expandWeightShorthand,
+  checks: expandCheckPathShorthand,
+  load: expandLoadShorthand,
 };

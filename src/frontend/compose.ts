@@ -55,7 +55,7 @@ import type { FrontEndLog, Invocation } from './invocation.ts';
 import { writePage } from './page/write.ts';
 import { createRecordReporter } from './records/deployment-records.ts';
 
-interface Named {
+interface ClusterLabel {
   readonly cluster?: string;
 }
 
@@ -65,67 +65,75 @@ export interface Reporting {
   readonly reporters: Reporters;
   readonly reports: FanOut;
   readonly outbox: Outbox;
-  /** null: no notifications are configured. */
-  readonly notifier: ReturnType<typeof receiversOf>;
+  /** The reporter for Slack and other notification targets, or null if none is configured. */
+  readonly notifier: ReturnType<typeof createRunNotifier>;
   readonly github: GitHubClient | null;
-  /** Whoever makes the job wait for GitHub says so here. */
+  /** The time limits for GitHub API calls. Code that blocks the job on GitHub must run inside its `during`. */
   readonly waits: Waits;
   readonly settings: Settings;
-  /** Some reporters read from the cluster, once there is a connection. */
+  /** Passes the cluster connection to the reporters that read from the cluster. */
   readonly connected: (cluster: Cluster) => void;
   readonly fleet: Fleet;
-  /** The name of the cluster in reports; nothing where it has none. */
-  readonly named: Named;
+  /** The cluster's name in reports, or an empty object if `cluster-name` is unset. */
+  readonly named: ClusterLabel;
 }
 
-/** What releases and commands have in common. */
-type Asked = Pick<Spec | ControlSpec, 'application' | 'namespace' | 'deployment' | 'podLogs' | 'sources'> &
+/** The spec fields that releases and control commands, such as `abort`, have in common. */
+type CommonSpec = Pick<Spec | ControlSpec, 'application' | 'namespace' | 'deployment' | 'podLogs' | 'sources'> &
   Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs' | 'load'>>;
 
-const reportSettingsOf = (run: Invocation, settings: Settings, asked: Asked | null, named: Named): ReportSettings => {
-  // What was refused as a name is still in the inputs as it was written.
-  const written = (name: string): string | null => {
+const buildReportSettings = (
+  run: Invocation,
+  settings: Settings,
+  spec: CommonSpec | null,
+  clusterLabel: ClusterLabel,
+): ReportSettings => {
+  // If the configuration was rejected, reports use the raw input. An invalid name may be a misplaced secret, so it is
+  // redacted.
+  const getRedactedInput = (name: string): string | null => {
     const value = run.inputs.values[name];
-    return value === undefined || isDnsSubdomain(value) ? (value ?? null) : hideWritten(run)(value);
+    return value === undefined || isDnsSubdomain(value) ? (value ?? null) : createInputRedactor(run)(value);
   };
   return {
     target: {
-      namespace: asked?.namespace ?? written('namespace'),
-      deployment: asked?.deployment ?? written('deployment') ?? '',
-      ...named,
+      namespace: spec?.namespace ?? getRedactedInput('namespace'),
+      deployment: spec?.deployment ?? getRedactedInput('deployment') ?? '',
+      ...clusterLabel,
     },
     clusters: settings.clusters,
     services: settings.services,
     comment: settings.comment,
     commitStatus: settings.commitStatus,
-    podLogs: asked?.podLogs ?? 'off',
-    steers: asked !== null && !('images' in asked),
+    podLogs: spec?.podLogs ?? 'off',
+    steers: spec !== null && !('images' in spec),
   };
 };
 
-const noReporters = (): Reporters => ({ all: [], commentUrl: () => null, reportPath: () => null });
+const createEmptyReporters = (): Reporters => ({ all: [], commentUrl: () => null, reportPath: () => null });
 
 export const reportingOf = (
   run: Invocation,
   settings: Settings,
-  asked: Asked | null,
+  spec: CommonSpec | null,
   allow: readonly string[] = [],
 ): Reporting => {
   const { context, log } = run;
-  const waits = createWaits();
+  const timeouts = createWaits();
   const github =
-    settings.githubToken === null ? null : createClient({ token: settings.githubToken, apiUrl: context.apiUrl, waits });
+    settings.githubToken === null
+      ? null
+      : createClient({ token: settings.githubToken, apiUrl: context.apiUrl, waits: timeouts });
   const warn = (text: string): void => log.warning(text);
-  const clusterMark = createClusterId();
-  const named: Named = settings.clusterName === undefined ? {} : { cluster: settings.clusterName };
-  const reportSettings = reportSettingsOf(run, settings, asked, named);
+  const clusterId = createClusterId();
+  const clusterLabel: ClusterLabel = settings.clusterName === undefined ? {} : { cluster: settings.clusterName };
+  const reportSettings = buildReportSettings(run, settings, spec, clusterLabel);
   const outbox = createOutbox({
     client: github,
     settings: reportSettings,
-    clusterMark: clusterMark.of,
-    sending: (unsent) => run.post?.saveUnsent(unsent),
+    clusterMark: clusterId.of,
+    sending: (unsentReports) => run.post?.saveUnsent(unsentReports),
   });
-  const reporters = (run.skipsGitHub === true ? noReporters : buildReporters)({
+  const reporters = (run.skipsGitHub === true ? createEmptyReporters : buildReporters)({
     client: outbox.client,
     context,
     settings: reportSettings,
@@ -133,12 +141,12 @@ export const reportingOf = (
     warn,
     clusterMark: outbox.clusterMark,
   });
-  const fleet = createFleet({ ...run, client: github, settings, workload: asked?.workload, now: systemClock.now });
-  const notifier = receiversOf(run, settings, fleet.kept);
-  const all = [outbox.reporter, ...reporters.all, fleet.records, ...(notifier === null ? [] : [notifier])];
-  const reports = fanOut(all, warn);
-  const connected = (cluster: Cluster): void => {
-    clusterMark.connected(cluster);
+  const fleet = createFleet({ ...run, client: github, settings, workload: spec?.workload, now: systemClock.now });
+  const notifier = createRunNotifier(run, settings, fleet.kept);
+  const allReporters = [outbox.reporter, ...reporters.all, fleet.records, ...(notifier === null ? [] : [notifier])];
+  const reports = fanOut(allReporters, warn);
+  const onConnected = (cluster: Cluster): void => {
+    clusterId.connected(cluster);
     fleet.connected(cluster);
   };
   return {
@@ -149,20 +157,24 @@ export const reportingOf = (
     outbox,
     notifier,
     github,
-    waits,
+    waits: timeouts,
     settings,
-    connected,
-    named,
+    connected: onConnected,
+    named: clusterLabel,
     fleet,
   };
 };
 
-const receiversOf = ({ environment, context, cancelled, log }: Invocation, { receivers }: Settings, named: Named) =>
+const createRunNotifier = (
+  { environment, context, cancelled, log }: Invocation,
+  { receivers }: Settings,
+  clusterLabel: ClusterLabel,
+) =>
   openReceivers({
     ...(receivers ?? { values: {}, headers: {} }),
     environment,
     cancelled,
-    run: { ...runOf(context), ...named },
+    run: { ...runOf(context), ...clusterLabel },
     http: createHttp({ environment }),
     clock: systemClock,
     warn: (text) => log.warning(text),
@@ -170,7 +182,7 @@ const receiversOf = ({ environment, context, cancelled, log }: Invocation, { rec
 
 export const token = (): string => randomBytes(12).toString('hex');
 
-const hideWritten = ({ inputs }: Invocation) =>
+const createInputRedactor = ({ inputs }: Invocation) =>
   hiderOf({ inputs: inputs.values, unknownInputs: inputs.unknown, file: null });
 
 export const connectTo = (
@@ -179,21 +191,23 @@ export const connectTo = (
   holder: string,
 ): ReturnType<typeof connect> => {
   const { environment, log } = run;
-  const connected = (run.connect ?? connect)({
+  const connection = (run.connect ?? connect)({
     kubeconfig: settings.kubeconfig,
     context: settings.context,
     environment,
-    // Tells runs apart in audit logs without giving away the holder, which proves to the lock who we are.
+    // The hash distinguishes runs in the API server's audit log without revealing the holder id, which proves ownership
+    // of the lock.
     userAgent: `canary-rollout/${shortHash(holder)}`,
     proxyFor: (url) => proxyFor(url, environment),
   });
-  // It names the context that was asked for, whatever that is.
-  if (!connected.ok) return problem({ ...connected.problem, message: hideWritten(run)(connected.problem.message) });
-  log.headline(`canary-rollout: ${connected.value.chosenBy}`);
-  early.warn(connected.value.warnings);
+  // The error is redacted because it quotes the `context` input, which may hold a misplaced secret.
+  if (!connection.ok)
+    return problem({ ...connection.problem, message: createInputRedactor(run)(connection.problem.message) });
+  log.headline(`canary-rollout: ${connection.value.chosenBy}`);
+  early.warn(connection.value.warnings);
   const logDelete = (text: string): void =>
     log.entry({ at: systemClock.now(), group: 'Cluster', level: 'debug', text });
-  return ok(withGuardedDeletes(connected.value, logDelete));
+  return ok(withGuardedDeletes(connection.value, logDelete));
 };
 
 export interface Ids {
@@ -201,11 +215,14 @@ export interface Ids {
   readonly rolloutId: string;
 }
 
-/** By reporters of its own: those of the job drop a snapshot for a newer one, and nobody waits for them. */
-const reportOther = async (
+/**
+ * Reports a rollout that this job does not run, and returns true if that succeeded without warnings. It uses separate
+ * reporters, because the job's own reporters replace a pending update with a newer one, and are not awaited.
+ */
+const reportOtherRollout = async (
   run: Invocation,
   settings: Settings,
-  asked: Asked,
+  spec: CommonSpec,
   cluster: Cluster,
   rollout: Rollout,
 ): Promise<boolean> => {
@@ -214,23 +231,24 @@ const reportOther = async (
     isComplete = false;
     run.log.warning(text);
   };
-  // The job's own reporters notify receivers, and a warning about their variables is no trouble of GitHub.
+  // OpenTelemetry is disabled here, because the job's own reporters send the notifications. A warning about its
+  // environment variables must not count as a failed GitHub report.
   const environment = { ...run.environment, OTEL_SDK_DISABLED: 'true' };
-  const reporting = reportingOf({ ...run, environment, log: { ...run.log, warning } }, settings, asked);
+  const reporting = reportingOf({ ...run, environment, log: { ...run.log, warning } }, settings, spec);
   reporting.connected(cluster);
   const outcome = { kind: 'finished', rollout } as const;
-  const show = (one: Reporter): Promise<void> =>
-    rollout.finishedAt === null ? one.report(rollout, []) : one.conclude(outcome, [], []);
+  const sendReport = (reporter: Reporter): Promise<void> =>
+    rollout.finishedAt === null ? reporter.report(rollout, []) : reporter.conclude(outcome, [], []);
   const reporters = [...reporting.reporters.all, reporting.fleet.records].filter(({ name }) => name !== 'summary');
   await fanOut(
-    reporters.map((one) => ({ ...one, conclude: () => show(one) })),
+    reporters.map((reporter) => ({ ...reporter, conclude: () => sendReport(reporter) })),
     warning,
   ).conclude(outcome, [], []);
   return isComplete;
 };
 
-/** The front end, as the commands see it. */
-export const hostOf = (run: Invocation, reporting: Reporting, asked: Asked, cluster: Cluster, ids: Ids): Host => {
+/** Builds the `Host` through which commands access the front end's log, files, identity and reporters. */
+export const hostOf = (run: Invocation, reporting: Reporting, spec: CommonSpec, cluster: Cluster, ids: Ids): Host => {
   reporting.connected(cluster);
   return {
     log: {
@@ -243,7 +261,7 @@ export const hostOf = (run: Invocation, reporting: Reporting, asked: Asked, clus
     cancelled: run.cancelled,
     files: {
       readForController: () => askedIn(configureAs(run, 'followed')),
-      saveRun: (saved) => run.post?.saveRun(saved),
+      saveRun: (savedRun) => run.post?.saveRun(savedRun),
     },
     identity: {
       run: { ...runOf(run.context), ...reporting.fleet.kept },
@@ -252,7 +270,7 @@ export const hostOf = (run: Invocation, reporting: Reporting, asked: Asked, clus
     },
     reporters: {
       progress: (rollout) => reporting.reports.report(rollout, reporting.journal.entries()),
-      reportOther: (rollout) => reportOther(run, reporting.settings, asked, cluster, rollout),
+      reportOther: (rollout) => reportOtherRollout(run, reporting.settings, spec, cluster, rollout),
       notifier: reporting.notifier,
       ...(run.watch && { watch: run.watch }),
     },
@@ -262,42 +280,43 @@ export const hostOf = (run: Invocation, reporting: Reporting, asked: Asked, clus
 export const adaptersOf = (
   run: Invocation,
   reporting: Reporting,
-  asked: Asked,
+  spec: CommonSpec,
   cluster: ConnectedCluster,
 ): Adapters => {
-  const files = openFiles(run, asked, cluster);
+  const files = openApplicationSource(run, spec, cluster);
   return {
     cluster: withHiddenLogs(cluster, files.secrets),
     routers,
     refused: REFUSED_ROUTES,
     checks: CLUSTER_RULES,
-    workload: WORKLOADS.find(({ name }) => name === asked.workload) ?? deploymentWorkload,
+    workload: WORKLOADS.find(({ name }) => name === spec.workload) ?? deploymentWorkload,
     workloads: WORKLOADS,
     controllers: CONTROLLERS,
-    // From the inputs, never from the saved state: more people may be able to write that.
-    watchdog: jobWatchdog(asked.watchdog ?? null),
-    jobs: asked.jobs ?? [],
-    load: createLoadSender(asked.load ?? null, { cluster, http: createHttp({ environment: run.environment }) }),
+    // The watchdog's settings come from the inputs and never from the saved state, which more people may be able to
+    // write.
+    watchdog: jobWatchdog(spec.watchdog ?? null),
+    jobs: spec.jobs ?? [],
+    load: createLoadSender(spec.load ?? null, { cluster, http: createHttp({ environment: run.environment }) }),
     files,
-    source: sourceOf(run, asked, cluster),
-    readsLogs: asked.podLogs !== 'off',
+    source: createMetricsSource(run, spec, cluster),
+    readsLogs: spec.podLogs !== 'off',
     presets: PRESETS,
-    ...workflowsOf(run, reporting),
+    ...createWorkflowDependencies(run, reporting),
     clock: systemClock,
-    storeOf: (target) => storeOf(cluster, target),
+    storeOf: (target) => openRolloutStateStore(cluster, target),
     listOpen: (namespace, signal) => listOpen(cluster, namespace, signal),
   };
 };
 
-const openFiles = (
+const openApplicationSource = (
   { context, environment, namedPaths = [], log }: Invocation,
-  asked: Asked,
+  spec: CommonSpec,
   cluster: ConnectedCluster,
 ): Application =>
   openApplication({
     cluster,
     clock: systemClock,
-    spec: asked.application,
+    spec: spec.application,
     context: cluster.context,
     tools: createTools({
       workspace: context.workspace ?? process.cwd(),
@@ -306,11 +325,15 @@ const openFiles = (
       namedPaths,
       kubeconfig: cluster.exportKubeconfig,
     }),
-    // The journal, which reports repeat, is filled by the host's log and not by this one.
+    // These errors go only to the job log. They bypass the rollout's event journal, whose entries are repeated in
+    // reports.
     logOnly: (text) => log.entry({ at: systemClock.now(), group: 'Application', level: 'error', text }),
   });
 
-const workflowsOf = ({ context, environment }: Invocation, { github }: Reporting): Pick<Dependencies, 'workflows'> => {
+const createWorkflowDependencies = (
+  { context, environment }: Invocation,
+  { github }: Reporting,
+): Pick<Dependencies, 'workflows'> => {
   const { apiUrl, repository } = context;
   if (github === null || repository === null) return {};
   const serverUrl = environment['GITHUB_SERVER_URL'] ?? 'https://github.com';
@@ -320,20 +343,27 @@ const workflowsOf = ({ context, environment }: Invocation, { github }: Reporting
   };
 };
 
-const sourceOf = ({ environment, mask }: Invocation, { sources }: Asked, cluster: Cluster): Dependencies['source'] => {
-  const { credentialEnds, ...ways } = createAuthenticators({
+const createMetricsSource = (
+  { environment, mask }: Invocation,
+  { sources }: CommonSpec,
+  cluster: Cluster,
+): Dependencies['source'] => {
+  const { credentialEnds, ...authenticators } = createAuthenticators({
     http: createHttp({ environment }),
     clock: systemClock,
     environment,
     readFile: readJobFile,
     mask,
   });
-  const source = createSources(sources, { ...ways, cluster, clock: systemClock });
-  const rest = source && withDirectScrape(source, sources, { cluster, clock: systemClock });
-  return { ...withEndpoints(rest, { ...ways, web: sources.web, cluster, clock: systemClock }), credentialEnds };
+  const source = createSources(sources, { ...authenticators, cluster, clock: systemClock });
+  const scrapingSource = source && withDirectScrape(source, sources, { cluster, clock: systemClock });
+  return {
+    ...withEndpoints(scrapingSource, { ...authenticators, web: sources.web, cluster, clock: systemClock }),
+    credentialEnds,
+  };
 };
 
-const storeOf = (cluster: Cluster, { namespace, deployment }: OpenRollout): StateStore =>
+const openRolloutStateStore = (cluster: Cluster, { namespace, deployment }: OpenRollout): StateStore =>
   createStateStore({
     cluster,
     namespace,
@@ -343,17 +373,23 @@ const storeOf = (cluster: Cluster, { namespace, deployment }: OpenRollout): Stat
     routeKinds: routers.flatMap(({ kinds }) => kinds),
   });
 
-/** What runs where: deployment records, and the page. */
+/** Reports which version runs in which cluster, through GitHub deployment records and the status page. */
 export interface Fleet {
-  /** What a rollout keeps of this run's inputs, for whichever run ends it. */
+  /**
+   * The inputs of this run that are saved with the rollout, so that a later run that finishes it reports in the same
+   * way.
+   */
   readonly kept: Pick<Run, 'cluster' | 'clusters' | 'services' | 'environment' | 'isRecorded'>;
   readonly records: Reporter;
   connected(cluster: Cluster): void;
-  /** Writes the page where one is asked for. The outcome is another only where that failed. */
+  /**
+   * Writes the status page if `page` is set. Returns the outcome unchanged, or a rejection if the page could not be
+   * written.
+   */
   page(spec: ControlSpec, outcome: Outcome): Promise<Outcome>;
 }
 
-interface Parts {
+interface FleetReportingOptions {
   readonly context: RunContext;
   readonly log: FrontEndLog;
   readonly client: GitHubClient | null;
@@ -362,7 +398,13 @@ interface Parts {
   readonly now: () => Ms;
 }
 
-const keptOf = ({ clusterName, clusters, services, environment, isRecorded }: Settings): Fleet['kept'] => ({
+const pickSavedRunSettings = ({
+  clusterName,
+  clusters,
+  services,
+  environment,
+  isRecorded,
+}: Settings): Fleet['kept'] => ({
   ...(clusterName === undefined ? {} : { cluster: clusterName }),
   ...(clusters === undefined ? {} : { clusters }),
   ...(services === undefined ? {} : { services }),
@@ -370,24 +412,34 @@ const keptOf = ({ clusterName, clusters, services, environment, isRecorded }: Se
   ...(isRecorded === undefined ? {} : { isRecorded }),
 });
 
-export const createFleet = ({ context, log, client, settings, workload, now }: Parts): Fleet => {
-  const kept = keptOf(settings);
+export const createFleet = ({ context, log, client, settings, workload, now }: FleetReportingOptions): Fleet => {
+  const savedSettings = pickSavedRunSettings(settings);
   const logging = { info: (text: string): void => log.headline(text), warn: (text: string): void => log.warning(text) };
-  const place = { ...kept, repository: runOf(context).repository };
+  const deploymentSite = { ...savedSettings, repository: runOf(context).repository };
   const isKnative = workload === knativeWorkload.name;
-  const isServer = isEnterpriseServer(context.apiUrl);
+  const isEnterprise = isEnterpriseServer(context.apiUrl);
   let cluster: Cluster | null = null;
   return {
-    kept,
-    records: createRecordReporter({ ...logging, client, cluster: () => cluster, place, isKnative, isServer }),
-    connected: (found) => {
-      cluster = found;
+    kept: savedSettings,
+    records: createRecordReporter({
+      ...logging,
+      client,
+      cluster: () => cluster,
+      place: deploymentSite,
+      isKnative,
+      isServer: isEnterprise,
+    }),
+    connected: (connectedCluster) => {
+      cluster = connectedCluster;
     },
     page: async (spec, outcome) => {
       const { page, clusterName: name, clusters = [] } = settings;
       if (page === undefined || name === undefined) return outcome;
-      const expected = clusters.flat();
-      return writePage({ ...logging, ...page, client, context, cluster, name, expected, spec, now: now() }, outcome);
+      const expectedClusters = clusters.flat();
+      return writePage(
+        { ...logging, ...page, client, context, cluster, name, expected: expectedClusters, spec, now: now() },
+        outcome,
+      );
     },
   };
 };

@@ -14,38 +14,45 @@ import { REFUSED_ROUTES, WORDS_INSTEAD } from '../routers/refused.ts';
 import { readWorkspaceFile } from './files/workspace-file.ts';
 import type { Invocation } from './invocation.ts';
 
-/** `${{ github.workspace }}/k8s/web.yaml` names a file of the workspace too. */
+/**
+ * Converts an absolute path inside the workspace, such as `${{ github.workspace }}/k8s/web.yaml`, to a relative one.
+ * Other paths are returned unchanged.
+ */
 export const withinWorkspace = (path: string, workspace: string): string =>
   path.startsWith(`${workspace}${sep}`) ? relative(workspace, path) : path;
 
-/** The config file: the one named, or the usual one when it is there. */
-const readFile = ({
+/** Reads the config file that the `config` input names, or else the default config file if it exists. */
+const loadConfigFile = ({
   inputs,
   context,
   namedPaths = [],
 }: Invocation): Pick<ConfigText, 'file' | 'spareFile'> & { readonly issue: ConfigFinding | null } => {
-  const named = inputs.values['config'];
+  const configInput = inputs.values['config'];
   const workspace = context.workspace ?? process.cwd();
-  const found = DEFAULT_CONFIG_PATHS.filter((one) => readWorkspaceFile(workspace, one).kind !== 'missing');
-  const [path, spareFile] = named === undefined ? found : [withinWorkspace(unquoted(named), workspace)];
+  const existingPaths = DEFAULT_CONFIG_PATHS.filter(
+    (candidatePath) => readWorkspaceFile(workspace, candidatePath).kind !== 'missing',
+  );
+  const [path, spareFile] =
+    configInput === undefined ? existingPaths : [withinWorkspace(unquoted(configInput), workspace)];
   if (path === undefined) return { file: null, issue: null };
-  const isNamed = namedPaths.includes(path);
-  const wrong = isNamed ? null : pathProblem(path);
-  const [root, inRoot] = isNamed ? [dirname(path), basename(path)] : [workspace, path];
-  const read = wrong === null ? readWorkspaceFile(root, inRoot) : ({ kind: 'refused', why: wrong } as const);
-  if (read.kind === 'read')
-    return { file: { path, text: read.text }, issue: null, ...(spareFile === undefined ? {} : { spareFile }) };
+  const isUserNamedPath = namedPaths.includes(path);
+  const pathError = isUserNamedPath ? null : pathProblem(path);
+  const [root, pathInRoot] = isUserNamedPath ? [dirname(path), basename(path)] : [workspace, path];
+  const result =
+    pathError === null ? readWorkspaceFile(root, pathInRoot) : ({ kind: 'refused', why: pathError } as const);
+  if (result.kind === 'read')
+    return { file: { path, text: result.text }, issue: null, ...(spareFile === undefined ? {} : { spareFile }) };
   const message =
-    read.kind === 'missing'
-      ? missingFile(path, 'Check that the repository is checked out before this step', (one) =>
-          readWorkspaceFile(workspace, one),
+    result.kind === 'missing'
+      ? missingFile(path, 'Check that the repository is checked out before this step', (candidatePath) =>
+          readWorkspaceFile(workspace, candidatePath),
         )
-      : read.why;
+      : result.why;
   return { file: null, issue: findingAt('invalid-config-file', atInput('config'), message) };
 };
 
-/** Whole applications are in it, as `kustomize build` prints them. */
-const MANIFEST_KIB = 1_024;
+/** The size limit for `manifest` allows for a whole application, as printed by `kustomize build`. */
+const MAX_MANIFEST_KIB = 1_024;
 
 export const CATALOGUE: Catalogue = {
   routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: groupOf(kind) })),
@@ -57,26 +64,31 @@ export const CATALOGUE: Catalogue = {
   stores: VENDORS,
 };
 
-/** What is wrong for a release of our own may be right for one that an engine carries out: the cluster tells which it is. */
+/**
+ * Parses the configuration. If it is invalid for this action's own rollout, it is parsed again for Flagger or Argo
+ * Rollouts, because only the cluster shows which of them runs the release.
+ */
 export const configure = (run: Invocation): ConfigRead => {
-  const own = configureAs(run, 'own');
-  return 'issues' in own ? unlessFollowed(own, configureAs(run, 'followed')) : own;
+  const nativeResult = configureAs(run, 'own');
+  return 'issues' in nativeResult ? unlessFollowed(nativeResult, configureAs(run, 'followed')) : nativeResult;
 };
 
-export const configureAs = (run: Invocation, as: 'own' | 'followed'): ConfigRead => {
-  const { issue, ...files } = readFile(run);
-  // None belongs there, and whoever put one there has published it already.
+export const configureAs = (run: Invocation, mode: 'own' | 'followed'): ConfigRead => {
+  const { issue, ...files } = loadConfigFile(run);
+  // Credentials do not belong in the config file, and any that are committed there have already leaked. They are still
+  // masked in the log.
   run.mask(credentialsIn(files.file?.text ?? ''));
   const { values, unknown } = run.inputs;
   const workspace = run.context.workspace ?? process.cwd();
   const { temporary } = run.context;
-  // azure/k8s-bake wrote there before 4.1.1: https://github.com/Azure/k8s-bake/pull/289
+  // Manifests may also be in the runner's temporary folder, where azure/k8s-bake before 4.1.1 writes them:
+  // https://github.com/Azure/k8s-bake/pull/289
   const isTemporary = (path: string): boolean => temporary !== null && path.startsWith(`${temporary}${sep}`);
-  const isOfJob = (path: string): boolean => isTemporary(path) || run.namedPaths?.includes(path) === true;
-  const workspaceFile = (path: string) => {
-    if (!isOfJob(path)) return readWorkspaceFile(workspace, path, MANIFEST_KIB);
+  const isJobFile = (path: string): boolean => isTemporary(path) || run.namedPaths?.includes(path) === true;
+  const readInputFile = (path: string) => {
+    if (!isJobFile(path)) return readWorkspaceFile(workspace, path, MAX_MANIFEST_KIB);
     const root = isTemporary(path) ? (temporary ?? '') : dirname(path);
-    return readWorkspaceFile(root, relative(root, path), MANIFEST_KIB);
+    return readWorkspaceFile(root, relative(root, path), MAX_MANIFEST_KIB);
   };
   const { manifest } = values;
   const inputs =
@@ -87,15 +99,15 @@ export const configureAs = (run: Invocation, as: 'own' | 'followed'): ConfigRead
       unknownInputs: unknown,
       ...files,
       fileIssue: issue,
-      workspaceFile,
-      isOfJob,
+      workspaceFile: readInputFile,
+      isOfJob: isJobFile,
       findConversions: run.findConversions,
-      follows: as === 'followed',
+      follows: mode === 'followed',
     },
     CATALOGUE,
   );
 };
 
-/** null: it could not be read. */
-export const askedIn = (read: ConfigRead): Spec | ControlSpec | null =>
-  'spec' in read ? read.spec : 'control' in read ? read.control : null;
+/** Returns the spec of the release or control command, or null if the configuration is invalid. */
+export const askedIn = (result: ConfigRead): Spec | ControlSpec | null =>
+  'spec' in result ? result.spec : 'control' in result ? result.control : null;

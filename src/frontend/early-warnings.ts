@@ -1,4 +1,5 @@
-// Warnings about the configuration and the kubeconfig. They are logged at once, before there is an outcome to hold them.
+// Logs warnings about the configuration and the kubeconfig immediately, before the run has an outcome to attach them
+// to.
 import { withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, warningText } from '../findings/finding.ts';
 import { renderFinding } from '../findings/position.ts';
@@ -6,16 +7,16 @@ import type { Invocation } from './invocation.ts';
 
 export interface EarlyWarnings {
   readonly warn: (findings: readonly Finding[]) => void;
-  /** For `result`. */
+  /** The warnings logged so far, to be included in the `result` output. */
   readonly logged: readonly Finding[];
 }
 
 export const earlyWarnings = ({ log }: Invocation, allow: readonly string[] = []): EarlyWarnings => {
   const logged: Finding[] = [];
   const warn = (findings: readonly Finding[]): void => {
-    for (const one of withoutAcknowledged(findings, allow)) {
-      logged.push(one);
-      log.warning(one.at === undefined ? warningText(one) : renderFinding(one));
+    for (const warning of withoutAcknowledged(findings, allow)) {
+      logged.push(warning);
+      log.warning(warning.at === undefined ? warningText(warning) : renderFinding(warning));
     }
   };
   return { warn, logged };

@@ -1,4 +1,4 @@
-// Runs one command, from its inputs to its outcome. The front end reports the outcome.
+// Runs one command, from its inputs to its outcome. The action or the CLI then reports that outcome.
 import { systemClock } from '../adapters/clock.ts';
 import { runControl, runRelease } from '../commands/dispatch.ts';
 import { findActor, mayNotRelease } from '../github/actor.ts';
@@ -23,35 +23,42 @@ export const newIds = (): Ids => ({ holder: token(), rolloutId: token() });
 export interface Executed {
   readonly reporting: Reporting;
   readonly ended: Released;
-  /** null: the configuration is invalid. */
+  /** The parsed spec, or null if the configuration is invalid. */
   readonly asked: Spec | ControlSpec | null;
 }
 
-/** Every command but `migrate`. */
+/** Runs any command except `migrate`. */
 export const execute = async (invocation: Invocation, ids: Ids = newIds()): Promise<Executed> => {
   const { run, read } = await configureWithConversions(invocation);
-  const asked = askedIn(read);
-  const reporting = reportingOf(run, read.settings, asked, read.allow);
-  // That one is true only once it is known that no controller analyses the canary.
+  const spec = askedIn(read);
+  const reporting = reportingOf(run, read.settings, spec, read.allow);
+  // The `metrics-not-configured` warning is deferred, because it does not apply if Flagger or Argo Rollouts analyses
+  // the canary.
   reporting.early.warn(read.warnings.filter(({ rule }) => rule !== 'metrics-not-configured'));
-  if ('control' in read) return { reporting, asked, ended: await command(run, reporting, read.control, ids) };
-  const ended =
+  if ('control' in read)
+    return { reporting, asked: spec, ended: await runControlCommandAndReply(run, reporting, read.control, ids) };
+  const result =
     'spec' in read
-      ? await releaseOrReject(run, reporting, read.spec, ids)
-      : await answered(run, reporting, run.inputs.values['command'] ?? 'run', misconfigured(read.issues));
-  return { reporting, asked, ended };
+      ? await authoriseAndRunRelease(run, reporting, read.spec, ids)
+      : await replyWithRejection(run, reporting, run.inputs.values['command'] ?? 'run', misconfigured(read.issues));
+  return { reporting, asked: spec, ended: result };
 };
 
-const releaseOrReject = async (run: Invocation, reporting: Reporting, spec: Spec, ids: Ids): Promise<Released> => {
+const authoriseAndRunRelease = async (
+  run: Invocation,
+  reporting: Reporting,
+  spec: Spec,
+  ids: Ids,
+): Promise<Released> => {
   const { github, waits } = reporting;
   if (spec.command === 'rollback') {
     const actor = await findActor(run.context, github, spec.command);
     if (!('ok' in actor))
-      return answered(run, reporting, spec.command, rejection(actor.refused.code, actor.refused.text));
+      return replyWithRejection(run, reporting, spec.command, rejection(actor.refused.code, actor.refused.text));
   }
   const context = await waits.during(async () => withPullRequest(github, await resolveContext(github, run.context)));
-  const stranger = spec.command === 'run' ? await mayNotRelease(context, github) : null;
-  if (stranger !== null) return released(rejection(stranger.code, stranger.text));
+  const denial = spec.command === 'run' ? await mayNotRelease(context, github) : null;
+  if (denial !== null) return released(rejection(denial.code, denial.text));
   const cluster = connectTo(run, reporting, ids.holder);
   if (!cluster.ok && spec.followed?.isKindNamed === false) return released(misconfigured(spec.followed.otherwise));
   if (!cluster.ok) return released(unconnected(cluster.problem));
@@ -64,46 +71,60 @@ const releaseOrReject = async (run: Invocation, reporting: Reporting, spec: Spec
   });
 };
 
-const threadOf = (run: Invocation, reporting: Reporting, word: string): Thread => {
+const openReplyThread = (run: Invocation, reporting: Reporting, commandName: string): Thread => {
   const warn = (text: string): void => run.log.warning(text);
   return openThread({
     ...reporting.named,
     client: reporting.outbox.replyClient,
     context: run.context,
-    command: word,
+    command: commandName,
     now: systemClock.now,
     warn,
   });
 };
 
-/** What was refused before anything was proven is answered too, where a comment asked for it. */
-const answered = async (run: Invocation, reporting: Reporting, word: string, outcome: Outcome): Promise<Released> => {
-  if (word !== 'run' && word !== 'plan')
-    await reporting.waits.during(() => threadOf(run, reporting, word).conclude(outcome));
+/**
+ * Replies to a command from a pull request comment that was rejected early, for example because of an invalid
+ * configuration or an unauthorised user.
+ */
+const replyWithRejection = async (
+  run: Invocation,
+  reporting: Reporting,
+  commandName: string,
+  outcome: Outcome,
+): Promise<Released> => {
+  if (commandName !== 'run' && commandName !== 'plan')
+    await reporting.waits.during(() => openReplyThread(run, reporting, commandName).conclude(outcome));
   return released(outcome);
 };
 
-// --- commands -----------------------------------------------------------------
-
-/** A command on open rollouts: proven first, when it came by a comment, and answered there. */
-const command = async (run: Invocation, reporting: Reporting, spec: ControlSpec, ids: Ids): Promise<Released> => {
-  const thread = threadOf(run, reporting, spec.command);
-  const ended = await commanded(run, reporting, spec, ids, () => thread.seen());
-  await reporting.waits.during(() => thread.conclude(ended.outcome));
-  return { ...ended, outcome: await reporting.fleet.page(spec, ended.outcome) };
-};
-
-const commanded = async (
+/**
+ * Runs a command on existing rollouts. If it came from a pull request comment, its author is authorised first, and the
+ * outcome is posted as a reply.
+ */
+const runControlCommandAndReply = async (
   run: Invocation,
   reporting: Reporting,
   spec: ControlSpec,
   ids: Ids,
-  proven: () => void,
+): Promise<Released> => {
+  const thread = openReplyThread(run, reporting, spec.command);
+  const result = await authoriseAndRunControlCommand(run, reporting, spec, ids, () => thread.seen());
+  await reporting.waits.during(() => thread.conclude(result.outcome));
+  return { ...result, outcome: await reporting.fleet.page(spec, result.outcome) };
+};
+
+const authoriseAndRunControlCommand = async (
+  run: Invocation,
+  reporting: Reporting,
+  spec: ControlSpec,
+  ids: Ids,
+  onAuthorised: () => void,
 ): Promise<Released> => {
   const github = reporting.github && patient(reporting.github, run.cancelled, run.log.headline);
   const actor = await findActor(run.context, github, spec.command);
   if (!('ok' in actor)) return released(rejection(actor.refused.code, actor.refused.text));
-  proven();
+  onAuthorised();
   const cluster = connectTo(run, reporting, ids.holder);
   if (!cluster.ok) return released(unconnected(cluster.problem));
   const { by, comment } = actor.ok;

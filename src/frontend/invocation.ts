@@ -1,4 +1,4 @@
-// What a front end, the GitHub Action or the CLI, passes to the code that both share.
+// The types that a front end, the GitHub Action or the CLI, passes to their shared code.
 import type { RunContext } from '../github/context.ts';
 import type { Unsent } from '../github/outbox.ts';
 import type { connect } from '../kube/client/cluster.ts';
@@ -7,14 +7,17 @@ import type { Environment, Log, SavedRun } from '../ports/host.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 
 export interface Inputs {
-  /** Trimmed values by input name. Empty inputs are left out. */
+  /** The trimmed input values by name. Empty inputs are omitted. */
   readonly values: Readonly<Record<string, string>>;
-  /** Names that are not inputs, in lower case: keys of `with:`, or variables of the job. */
+  /**
+   * The lowercase names that are not declared inputs. They are unknown `with:` keys, or `INPUT_*` environment variables
+   * of the job.
+   */
   readonly unknown: readonly string[];
 }
 
 export interface FrontEndLog extends Log {
-  /** A line outside of the rollout's event log. */
+  /** Prints a log line that is not part of the rollout's event log. */
   headline(text: string): void;
 }
 
@@ -24,21 +27,24 @@ export interface Invocation {
   readonly inputs: Inputs;
   readonly log: FrontEndLog;
   readonly cancelled: AbortSignal;
-  /** Hides secrets that are found later, such as exchanged tokens, from all further output. */
+  /** Masks secrets that are obtained at run time, such as exchanged OIDC tokens, in all further output. */
   readonly mask: (secrets: readonly string[]) => void;
-  /** Saves what a post step needs if this process is killed. Absent: there is no post step. */
+  /**
+   * Saves the state that the action's post step needs if this process is killed. Unset if the front end has no post
+   * step.
+   */
   readonly post?: {
     readonly saveRun: (saved: SavedRun) => void;
     readonly saveUnsent: (unsent: Unsent | null) => void;
   };
-  /** Absolute paths that the user typed. They may be outside the workspace. */
+  /** The absolute paths that the user passed explicitly on the command line. They may be outside the workspace. */
   readonly namedPaths?: readonly string[];
-  /** Looks up what kubectl or Helm made of a manifest that the config layer cannot read. */
+  /** Returns the conversion by kubectl or Helm of a manifest that the built-in parser rejects. */
   readonly findConversions?: FindConversions;
-  /** Replaces the default connection, to add kubectl's flags. */
+  /** Replaces the default way to connect to the cluster, so that the CLI can apply kubectl's flags. */
   readonly connect?: typeof connect;
-  /** No job summary, comment or commit status is written, and none is missed. */
+  /** If true, the job summary, pull request comment and commit status are skipped without a warning. */
   readonly skipsGitHub?: boolean;
-  /** Receives every state of a rollout that this process runs. */
+  /** Called with every state update of a rollout that this process runs. */
   readonly watch?: (rollout: Rollout) => void;
 }

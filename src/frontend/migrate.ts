@@ -20,107 +20,119 @@ import { readWorkspaceFile } from './files/workspace-file.ts';
 import { yamlFilesIn } from './files/workspace-folder.ts';
 import type { Invocation } from './invocation.ts';
 
-const CLUSTER = 'cluster';
-/** What `helm template` prints of a whole platform. */
-const LARGEST_KIB = 16_384;
+const CLUSTER_SOURCE = 'cluster';
+/** The size limit for a file to migrate allows for the `helm template` output of a whole platform. */
+const MAX_SOURCE_FILE_KIB = 16_384;
 
-const mistake = (message: string): ConfigFinding => findingAt('migrate-source-not-found', atInput('from'), message);
+const buildSourceNotFoundFinding = (message: string): ConfigFinding =>
+  findingAt('migrate-source-not-found', atInput('from'), message);
 
-const filesAt = (workspace: string, given: string): Result<readonly string[], string> => {
-  const written = given === workspace ? '.' : withinWorkspace(given, workspace) || '.';
-  if (written === CLUSTER)
+const resolveMigrationFiles = (workspace: string, inputPath: string): Result<readonly string[], string> => {
+  const relativePath = inputPath === workspace ? '.' : withinWorkspace(inputPath, workspace) || '.';
+  if (relativePath === CLUSTER_SOURCE)
     return problem('`cluster` cannot be combined with paths. For a folder of that name, use `./cluster`');
-  const wrong = pathProblem(written, 'the files to migrate');
-  if (wrong !== null) return problem(wrong);
-  const path = posix.normalize(written.replaceAll('\\', '/'));
-  const all = path.includes('*')
-    ? yamlFilesIn(workspace, '.')?.filter((one) => posix.matchesGlob(one, path))
+  const pathError = pathProblem(relativePath, 'the files to migrate');
+  if (pathError !== null) return problem(pathError);
+  const path = posix.normalize(relativePath.replaceAll('\\', '/'));
+  const yamlFiles = path.includes('*')
+    ? yamlFilesIn(workspace, '.')?.filter((file) => posix.matchesGlob(file, path))
     : yamlFilesIn(workspace, path);
-  if (all?.length) return ok(all);
-  const read = all === null ? readWorkspaceFile(workspace, path, LARGEST_KIB) : null;
-  if (read?.kind === 'read') return ok([path]);
+  if (yamlFiles?.length) return ok(yamlFiles);
+  const fileResult = yamlFiles === null ? readWorkspaceFile(workspace, path, MAX_SOURCE_FILE_KIB) : null;
+  if (fileResult?.kind === 'read') return ok([path]);
   return problem(
-    read?.kind === 'refused'
-      ? read.why
+    fileResult?.kind === 'refused'
+      ? fileResult.why
       : `No YAML file found at ${quote(path)} in the workspace. Check that the repository is checked out before this step`,
   );
 };
 
-const fromFiles = ({ context }: Invocation, paths: readonly string[]): Result<Found, Outcome> => {
+const readMigrationSourcesFromFiles = ({ context }: Invocation, paths: readonly string[]): Result<Found, Outcome> => {
   const workspace = context.workspace ?? process.cwd();
-  const all = paths.map((path) => filesAt(workspace, path));
-  const issues = all.flatMap((one) => (one.ok ? [] : [mistake(one.problem)]));
+  const results = paths.map((path) => resolveMigrationFiles(workspace, path));
+  const issues = results.flatMap((result) => (result.ok ? [] : [buildSourceNotFoundFinding(result.problem)]));
   if (issues.length > 0) return problem(misconfigured(issues));
-  const readOne = (path: string): Read => {
-    const read = readWorkspaceFile(workspace, path, LARGEST_KIB);
-    if (read.kind === 'read') return readSources({ path, text: read.text });
-    return { sources: [], skipped: read.kind === 'refused' ? [{ place: path, why: read.why }] : [] };
+  const readSourceFile = (path: string): Read => {
+    const fileResult = readWorkspaceFile(workspace, path, MAX_SOURCE_FILE_KIB);
+    if (fileResult.kind === 'read') return readSources({ path, text: fileResult.text });
+    return { sources: [], skipped: fileResult.kind === 'refused' ? [{ place: path, why: fileResult.why }] : [] };
   };
-  return ok(together([...new Set(all.flatMap((one) => (one.ok ? one.value : [])))].map(readOne)));
+  return ok(together([...new Set(results.flatMap((result) => (result.ok ? result.value : [])))].map(readSourceFile)));
 };
 
-const fromCluster = async (
+const readMigrationSourcesFromCluster = async (
   run: Invocation,
   settings: Settings,
   namespace: string | null,
 ): Promise<Result<Found, Outcome>> => {
   const cluster = connectTo(run, { settings, early: earlyWarnings(run) }, token());
   if (!cluster.ok) return problem(unconnected(cluster.problem));
-  const where = namespace === '*' ? '' : (namespace ?? cluster.value.defaultNamespace);
-  const found = await readCluster(
+  const searchNamespace = namespace === '*' ? '' : (namespace ?? cluster.value.defaultNamespace);
+  const sources = await readCluster(
     cluster.value,
-    where,
+    searchNamespace,
     routeKinds.map(({ kind }) => kind),
     run.cancelled,
   );
-  if (found.kind === 'ok') return ok(found.value);
+  if (sources.kind === 'ok') return ok(sources.value);
   return problem(
-    found.kind === 'forbidden'
-      ? rejection('forbidden', `${found.message}. \`migrate\` needs the \`list\` permission on these resources`)
-      : rejection('cluster-unreachable', found.message),
+    sources.kind === 'forbidden'
+      ? rejection('forbidden', `${sources.message}. \`migrate\` needs the \`list\` permission on these resources`)
+      : rejection('cluster-unreachable', sources.message),
   );
 };
 
-/** As the workflow that runs it names this action. */
-const actionOf = ({ environment }: Invocation): string => {
-  const own = `${environment['GITHUB_ACTION_REPOSITORY'] ?? ''}@${environment['GITHUB_ACTION_REF'] ?? ''}`;
-  return /^[\w.-]+\/[\w.-]+@[\w./-]+$/.test(own) ? own : 'OWNER/canary-rollout@v1';
+/**
+ * Returns this action's `OWNER/REPO@REF` as the running workflow references it, or a placeholder if that is unknown.
+ */
+const getActionReference = ({ environment }: Invocation): string => {
+  const reference = `${environment['GITHUB_ACTION_REPOSITORY'] ?? ''}@${environment['GITHUB_ACTION_REF'] ?? ''}`;
+  return /^[\w.-]+\/[\w.-]+@[\w./-]+$/.test(reference) ? reference : 'OWNER/canary-rollout@v1';
 };
 
 export const translated = async (run: Invocation): Promise<Result<Translation, Outcome>> => {
   const { values, unknown } = run.inputs;
-  // Ignore the config file: it belongs to an already migrated release, and its `deployment` would filter out the
-  // others.
-  const read = readSpec({ inputs: values, unknownInputs: unknown, file: null }, CATALOGUE);
-  for (const warning of read.warnings) run.log.warning(renderFinding(warning));
-  if (!('control' in read)) return problem(misconfigured('issues' in read ? read.issues : []));
-  const { namespace, deployment } = read.control;
+  // The config file is ignored, because it belongs to an already migrated release, and its `deployment` would filter
+  // out all others.
+  const config = readSpec({ inputs: values, unknownInputs: unknown, file: null }, CATALOGUE);
+  for (const warning of config.warnings) run.log.warning(renderFinding(warning));
+  if (!('control' in config)) return problem(misconfigured('issues' in config ? config.issues : []));
+  const { namespace, deployment } = config.control;
   const paths = piecesOf(inputTree('from', values['from']?.trim() || '.')).map(({ text }) => text);
-  const isLive = paths.join().toLowerCase() === CLUSTER;
-  const found = isLive ? await fromCluster(run, read.settings, namespace) : fromFiles(run, paths);
-  if (!found.ok) return found;
-  const asked = {
+  const readsCluster = paths.join().toLowerCase() === CLUSTER_SOURCE;
+  const sources = readsCluster
+    ? await readMigrationSourcesFromCluster(run, config.settings, namespace)
+    : readMigrationSourcesFromFiles(run, paths);
+  if (!sources.ok) return sources;
+  const options = {
     deployment,
     namespace: namespace === '*' ? null : namespace,
-    action: actionOf(run),
+    action: getActionReference(run),
     catalogue: CATALOGUE,
   };
-  const translation = translate(found.value, asked);
+  const translation = translate(sources.value, options);
   if (translation.migrations.length > 0) return ok(translation);
-  const which = `${deployment === null ? '' : ` for ${quote(deployment)}`}${asked.namespace === null ? '' : ` in ${quote(asked.namespace)}`}`;
-  const next = isLive ? "Use `namespace: '*'` to search all namespaces" : 'Set `from` to other files, or to `cluster`';
-  const nothing = mistake(`No Canary, Rollout or k8s-deploy step found${which}. ${next}`);
+  const filterText = `${deployment === null ? '' : ` for ${quote(deployment)}`}${options.namespace === null ? '' : ` in ${quote(options.namespace)}`}`;
+  const advice = readsCluster
+    ? "Use `namespace: '*'` to search all namespaces"
+    : 'Set `from` to other files, or to `cluster`';
+  const notFoundFinding = buildSourceNotFoundFinding(
+    `No Canary, Rollout or k8s-deploy step found${filterText}. ${advice}`,
+  );
   return problem(
-    misconfigured([nothing, ...translation.skipped.map(({ place, why }) => mistake(`\`${place}\`: ${why}`))]),
+    misconfigured([
+      notFoundFinding,
+      ...translation.skipped.map(({ place, why }) => buildSourceNotFoundFinding(`\`${place}\`: ${why}`)),
+    ]),
   );
 };
 
-export const migrationOutcome = (made: Result<Translation, Outcome>): Outcome =>
-  made.ok
+export const migrationOutcome = (translation: Result<Translation, Outcome>): Outcome =>
+  translation.ok
     ? {
         kind: 'accepted',
-        reason: { code: 'translated', text: headlineOf(made.value), metric: null },
+        reason: { code: 'translated', text: headlineOf(translation.value), metric: null },
         rollouts: [],
         failed: false,
       }
-    : made.problem;
+    : translation.problem;

@@ -96,7 +96,7 @@ const parseHeadersInLine = (line: string): readonly string[] => {
   if (options.length === 0) return splitHeaderAssignments(unquoted(line)).map(normaliseHeaderLine);
   const headers = options.map(normaliseHeaderLine);
   const login = CURL_USER_OPTION.exec(line.replace(CURL_HEADER_OPTION, ''))?.slice(1).find(Boolean);
-  // As in curl, an explicit `Authorization` header takes precedence over the one that `-u` would generate:
+  // An explicit `Authorization` header takes precedence over the header that `-u` would generate, as it does in curl:
   // https://curl.se/docs/manpage.html#-H
   const hasAuthorizationHeader = headers.some((header) => /^authorization:/i.test(header));
   return login === undefined || hasAuthorizationHeader ? headers : [formatBasicAuthHeader(login), ...headers];

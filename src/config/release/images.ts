@@ -6,105 +6,136 @@ import { unquoted } from '../text/quotes.ts';
 import { type Part, piecesOf, type Reports, type Tree } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
 
-/** Image prefixes used by skopeo, Helm, pod status and the ECR login. */
-const SCHEME = /^(?:https?|docker|docker-pullable|oci):\/\/(?=[^/])/;
+/** Matches the URL schemes that skopeo, Helm, pod status and the ECR login put before an image. */
+const IMAGE_SCHEME_PREFIX = /^(?:https?|docker|docker-pullable|oci):\/\/(?=[^/])/;
 
 /**
- * An output `digest` begins with `sha256:` by itself: https://github.com/docker/build-push-action/issues/461. Whoever writes
- * that once more, joins it with `:` or has cut it off can only mean the digest.
+ * Fixes a digest whose `sha256:` prefix is doubled or missing, or that is joined with `:` instead of `@`. This is
+ * common because a build step's `digest` output already includes the prefix:
+ * https://github.com/docker/build-push-action/issues/461
  */
-const withDigest = (image: string): string =>
+const fixDigestSyntax = (image: string): string =>
   isReference(image) ? image : image.replace(/(?:@|[:@](?:sha256:)+)([0-9a-f]{64})$/, '@sha256:$1');
 
-/** Builders print what they have built so: https://github.com/GoogleContainerTools/skaffold/issues/1153 */
+/**
+ * Matches a JSON object, which is how builders such as Skaffold print the images that they built:
+ * https://github.com/GoogleContainerTools/skaffold/issues/1153
+ */
 const JSON_OBJECT = /^\s*\{\s*"[^"\n]*"\s*:\s*[[{]/;
-const FROM_JSON =
+const JSON_OBJECT_MESSAGE =
   'This is a JSON object, not an image. Extract the image with `fromJSON(…)` in the expression, or with `jq -r` in an earlier step';
 
-type Report = Reports['report'];
+type ReportError = Reports['report'];
 
-/** `deployment/web web=IMAGE` is what `kubectl set image` is given. */
-const containerProblem = (container: string, image: string): string => {
+/**
+ * Explains why the text before `=` is not a container name. Users often paste `kubectl set image` arguments, such as
+ * `deployment/web web=IMAGE`.
+ */
+const describeInvalidContainerName = (container: string, image: string): string => {
+  // Kustomize's image syntax has the old image before `=`, where a container name is expected here:
   // https://kubectl.docs.kubernetes.io/references/kustomize/kustomization/images/
   if (/^[\w.:-]+(?:\/[\w.:-]+)+$/.test(container) && !/^deploy(?:ments?)?(?:\.apps)?\//i.test(container))
     return `${quote(container)} is not a container name. Unlike in Kustomize, the part before \`=\` names a container, not the old image. Use just ${quote(image)}`;
-  const last = container.split(/\s+/).at(-1) ?? '';
-  return /\b(?:deploy(?:ments?)?|image)\b.*\s/i.test(container) && isDnsLabel(last)
-    ? `${quote(`${container}=${image}`)} includes \`kubectl\` arguments. Use ${quote(`${last}=${image}`)}`
+  const lastWord = container.split(/\s+/).at(-1) ?? '';
+  return /\b(?:deploy(?:ments?)?|image)\b.*\s/i.test(container) && isDnsLabel(lastWord)
+    ? `${quote(`${container}=${image}`)} includes \`kubectl\` arguments. Use ${quote(`${lastWord}=${image}`)}`
     : `Invalid container name. ${nameProblem(container, 'label')}`;
 };
 
-const readLine = (part: Part, report: Report): ImageChange | null => {
-  const equals = part.text.indexOf('=');
-  const before = equals < 0 ? '' : part.text.slice(0, equals).trim();
-  // `*=IMAGE`, as kubectl takes it for all containers: which one runs this image is found as without it.
-  const container = equals < 0 || before === '*' ? null : before;
-  const written = unquoted(part.text.slice(equals + 1))
+const readImageEntry = (part: Part, report: ReportError): ImageChange | null => {
+  const equalsIndex = part.text.indexOf('=');
+  const prefix = equalsIndex < 0 ? '' : part.text.slice(0, equalsIndex).trim();
+  // kubectl's `*=IMAGE` for all containers is treated like a bare image, so the container is detected automatically.
+  const container = equalsIndex < 0 || prefix === '*' ? null : prefix;
+  const rawImage = unquoted(part.text.slice(equalsIndex + 1))
     .trim()
-    .replace(SCHEME, '');
-  const image = LIST_AS_TEXT.test(written) ? written : withLowerCase(withDigest(written));
-  const wrongContainer = container === null || isDnsLabel(container) ? null : containerProblem(container, image);
-  const wrongImage = imageProblem(image);
-  if (wrongContainer !== null) report(part.place, wrongContainer);
-  if (wrongImage !== null) report(part.place, wrongImage);
-  return wrongContainer === null && wrongImage === null ? { container, image } : null;
+    .replace(IMAGE_SCHEME_PREFIX, '');
+  const image = LIST_AS_TEXT.test(rawImage) ? rawImage : withLowerCase(fixDigestSyntax(rawImage));
+  const containerError =
+    container === null || isDnsLabel(container) ? null : describeInvalidContainerName(container, image);
+  const imageError = imageProblem(image);
+  if (containerError !== null) report(part.place, containerError);
+  if (imageError !== null) report(part.place, imageError);
+  return containerError === null && imageError === null ? { container, image } : null;
 };
 
-/** `web: ghcr.io/acme/web:1`, as in a map; a port of the registry has no space before it. */
-const asAssigned = ({ text, place }: Part): Part => ({ text: text.replace(/^([a-z0-9-]+):\s+(?=\S+$)/, '$1='), place });
+/**
+ * Rewrites the map style `web: ghcr.io/acme/web:1` as `web=ghcr.io/acme/web:1`. A registry's port does not match,
+ * because no space follows its colon.
+ */
+const toContainerAssignment = ({ text, place }: Part): Part => ({
+  text: text.replace(/^([a-z0-9-]+):\s+(?=\S+$)/, '$1='),
+  place,
+});
 
-/** `web=IMAGE proxy=IMAGE`, as kubectl takes them, or tags with spaces between them: on one line each is whole by itself. */
-const apart = (part: Part): readonly Part[] => {
+/**
+ * Splits several images on one line, such as kubectl's `web=IMAGE proxy=IMAGE` or space-separated tags. The line is
+ * split only if every piece is a complete image reference.
+ */
+const splitSpaceSeparatedImages = (part: Part): readonly Part[] => {
   const pieces = part.text.split(/\s+/);
-  const isNamed = pieces.every((piece) => piece.includes('='));
-  const isWhole = (piece: string): boolean =>
-    piece.includes(isNamed ? '=' : '/') && isReference(piece.replace(/^[a-z0-9-]+=/, isNamed ? '' : '='));
-  return pieces.length > 1 && pieces.every(isWhole) ? pieces.map((text) => ({ ...part, text })) : [part];
+  const hasContainerNames = pieces.every((piece) => piece.includes('='));
+  const isCompleteImage = (piece: string): boolean =>
+    piece.includes(hasContainerNames ? '=' : '/') &&
+    isReference(piece.replace(/^[a-z0-9-]+=/, hasContainerNames ? '' : '='));
+  return pieces.length > 1 && pieces.every(isCompleteImage) ? pieces.map((text) => ({ ...part, text })) : [part];
 };
 
-/** A bare image, several tags of one, or one `container=image` per line. null after reporting every mistake. */
+/**
+ * Parses the `image` input, which is one image, several tags of one image, or a `container=image` on each line. Reports
+ * every error, and returns null if there is any.
+ */
 export const readImages = (
   tree: Tree,
   { report, warn }: Pick<Reports, 'report' | 'warn'>,
 ): readonly ImageChange[] | null => {
   if (tree.kind === 'scalar' && JSON_OBJECT.test(tree.text)) {
-    report(tree.place, FROM_JSON);
+    report(tree.place, JSON_OBJECT_MESSAGE);
     return null;
   }
-  const parts = piecesOf(tree).map(asAssigned).flatMap(apart);
+  const parts = piecesOf(tree).map(toContainerAssignment).flatMap(splitSpaceSeparatedImages);
   if (parts.length === 0) {
     report(tree.place, 'The image is empty');
     return null;
   }
-  const read = parts.map((part) => ({ part, image: readLine(part, report) }));
-  const images = read.flatMap(({ image }) => image ?? []);
+  const entries = parts.map((part) => ({ part, image: readImageEntry(part, report) }));
+  const images = entries.flatMap(({ image }) => image ?? []);
   for (const warning of images.flatMap(({ image }) => imageWarning(image) ?? [])) warn('image-name-suspect', warning);
   if (images.length !== parts.length) {
-    // Lines without any container may be tags of one image.
-    if (parts.some(({ text }) => text.includes('='))) reportTwice(read, report);
+    // Missing container names are only reported if some line has one, because lines without any may be tags of one
+    // image.
+    if (parts.some(({ text }) => text.includes('='))) reportAmbiguousContainers(entries, report);
     return null;
   }
-  for (const { image } of images) if (/:[^/]*[-_.]$/.test(image)) warn('image-tag-truncated', cutTag(image));
-  const bare = images.filter(({ container }) => container === null).map(({ image }) => image);
-  if (bare.length === images.length && bare.length > 1) return oneOfEach(bare, warn) ?? twoDigests(tree, report);
-  return reportTwice(read, report) ? null : images;
+  for (const { image } of images)
+    if (/:[^/]*[-_.]$/.test(image)) warn('image-tag-truncated', describeTruncatedTag(image));
+  const unnamedImages = images.filter(({ container }) => container === null).map(({ image }) => image);
+  if (unnamedImages.length === images.length && unnamedImages.length > 1)
+    return selectOneTagPerRepository(unnamedImages, warn) ?? reportConflictingDigests(tree, report);
+  return reportAmbiguousContainers(entries, report) ? null : images;
 };
 
-/** `sha-` without its commit may have been pushed by the same expression. */
-const cutTag = (image: string): string =>
+/**
+ * Builds the warning for a tag such as `sha-`, whose variable was probably empty. It is not an error, because the build
+ * may have pushed that same tag.
+ */
+const describeTruncatedTag = (image: string): string =>
   `The tag of ${quote(image)} ends with ${quote(image.slice(-1))}. Check whether a variable after it is empty`;
 
-const twoDigests = (tree: Tree, report: Report): null => {
+const reportConflictingDigests = (tree: Tree, report: ReportError): null => {
   report(tree.place, '`image` lists two digests for one image. Keep only the one to release');
   return null;
 };
 
-/** Keeps one image per repository. If several remain, the Deployment's current images decide. */
-const oneOfEach = (images: readonly string[], warn: Reports['warn']): readonly ImageChange[] | null => {
+/**
+ * Keeps one image for each repository. If several repositories remain, they are later matched against the Deployment's
+ * current images.
+ */
+const selectOneTagPerRepository = (images: readonly string[], warn: Reports['warn']): readonly ImageChange[] | null => {
   const groups = Map.groupBy(images, repositoryOf);
-  if (![...groups.values()].every(isOneImage)) return null;
-  const chosen = [...groups.values()].map((tags) => {
-    const image = tagToRelease(tags);
+  if (![...groups.values()].every(areTagsOfOneImage)) return null;
+  const selectedImages = [...groups.values()].map((tags) => {
+    const image = selectMostImmutableTag(tags);
     if (tags.length > 1)
       warn(
         'image-several-tags',
@@ -112,70 +143,79 @@ const oneOfEach = (images: readonly string[], warn: Reports['warn']): readonly I
       );
     return image;
   });
-  warnOfSameName(chosen, warn);
-  return chosen.map((image) => ({ container: null, image }));
+  warnOfSameNamedImages(selectedImages, warn);
+  return selectedImages.map((image) => ({ container: null, image }));
 };
 
-/** Images with the same last name are taken for copies in several registries. With different tags they may not be. */
-const warnOfSameName = (images: readonly string[], warn: Reports['warn']): void => {
-  const versionOf = (image: string): string => wholeName(image).slice(repositoryOf(image).length);
-  for (const same of Map.groupBy(images, (image) => repositoryOf(image).split('/').at(-1)).values())
-    if (new Set(same.map(versionOf)).size > 1)
+/**
+ * Images with the same last path segment are treated as copies in different registries. Warns if their tags differ,
+ * because they may then be different builds.
+ */
+const warnOfSameNamedImages = (images: readonly string[], warn: Reports['warn']): void => {
+  const getTagOrDigest = (image: string): string => wholeName(image).slice(repositoryOf(image).length);
+  for (const sameNamedImages of Map.groupBy(images, (image) => repositoryOf(image).split('/').at(-1)).values())
+    if (new Set(sameNamedImages.map(getTagOrDigest)).size > 1)
       warn(
         'image-same-name',
-        `${same.map(quote).join(' and ')} have the same name but different versions. Only images from a repository that a container already uses are released. Use \`container=image\` to choose`,
+        `${sameNamedImages.map(quote).join(' and ')} have the same name but different versions. Only images from a repository that a container already uses are released. Use \`container=image\` to choose`,
       );
 };
 
-interface ReadLine {
+interface ImageEntry {
   readonly part: Part;
   readonly image: ImageChange | null;
 }
 
-/** Whether anything was reported. */
-const reportTwice = (read: readonly ReadLine[], report: Report): boolean => {
-  const seen = new Set<string>();
-  const wrong = read.filter(({ part, image }) => {
+/**
+ * Reports a container with two images, and images that lack a container name when there are several. Returns true if it
+ * reported anything.
+ */
+const reportAmbiguousContainers = (entries: readonly ImageEntry[], report: ReportError): boolean => {
+  const seenContainers = new Set<string>();
+  const invalidEntries = entries.filter(({ part, image }) => {
     if (image === null) return false;
     const { container } = image;
-    if (container === null && read.length > 1)
+    if (container === null && entries.length > 1)
       report(
         part.place,
         `${quote(part.text)} needs a container name, because there are multiple images. Use \`container=image\`. If one image was pushed to several registries, list only the one that the cluster pulls from`,
       );
-    const isTwice = container !== null && seen.has(container);
-    if (isTwice) report(part.place, `Container ${quote(container)} has two images`);
-    if (container !== null) seen.add(container);
-    return isTwice || (container === null && read.length > 1);
+    const isDuplicate = container !== null && seenContainers.has(container);
+    if (isDuplicate) report(part.place, `Container ${quote(container)} has two images`);
+    if (container !== null) seenContainers.add(container);
+    return isDuplicate || (container === null && entries.length > 1);
   });
-  return wrong.length > 0;
+  return invalidEntries.length > 0;
 };
 
-const digestOf = (image: string): string | null => /@(.*)$/.exec(image)?.[1] ?? null;
-const tagOf = (image: string): string => /:([^/:]*)$/.exec(image.replace(/@.*$/, ''))?.[1] ?? 'latest';
+const getImageDigest = (image: string): string | null => /@(.*)$/.exec(image)?.[1] ?? null;
+const getImageTag = (image: string): string => /:([^/:]*)$/.exec(image.replace(/@.*$/, ''))?.[1] ?? 'latest';
 
 /**
- * Whether they are names of one image, as the output `tags` of docker/metadata-action has them: one repository, and no two
- * digests. https://github.com/docker/metadata-action#outputs
+ * Returns true if all references have the same repository and no conflicting digests, like the `tags` output of
+ * docker/metadata-action: https://github.com/docker/metadata-action#outputs
  */
-const isOneImage = (images: readonly string[]): boolean => {
-  const digests = images.flatMap((image) => digestOf(image) ?? []);
+const areTagsOfOneImage = (images: readonly string[]): boolean => {
+  const digests = images.flatMap((image) => getImageDigest(image) ?? []);
   return new Set(images.map(repositoryOf)).size === 1 && new Set(digests).size <= 1;
 };
 
-/** Ordered from immutable to most mutable, because pods that start later must pull the same image. */
-const LASTING: readonly ((image: string) => boolean)[] = [
-  (image) => digestOf(image) !== null,
-  // A commit: `sha-860c190`, or its whole hash.
-  (image) => /(?:^|[-_.])(?=[a-f]*\d)[0-9a-f]{7,40}$/.test(tagOf(image)),
-  (image) => /^v?\d+\.\d+\.\d+/.test(tagOf(image)),
-  (image) => tagOf(image) !== 'latest',
+/**
+ * The kinds of image reference, from immutable to most mutable. The most immutable one is released, because pods that
+ * start later must pull the same image.
+ */
+const TAG_PREFERENCES: readonly ((image: string) => boolean)[] = [
+  (image) => getImageDigest(image) !== null,
+  // Matches a tag that ends in a commit hash, such as `sha-860c190` or the full hash.
+  (image) => /(?:^|[-_.])(?=[a-f]*\d)[0-9a-f]{7,40}$/.test(getImageTag(image)),
+  (image) => /^v?\d+\.\d+\.\d+/.test(getImageTag(image)),
+  (image) => getImageTag(image) !== 'latest',
 ];
 
-const tagToRelease = (images: readonly string[]): string => {
-  for (const lasts of LASTING) {
-    const found = images.find(lasts);
-    if (found !== undefined) return found;
+const selectMostImmutableTag = (images: readonly string[]): string => {
+  for (const isPreferred of TAG_PREFERENCES) {
+    const preferredImage = images.find(isPreferred);
+    if (preferredImage !== undefined) return preferredImage;
   }
   return images[0] ?? '';
 };

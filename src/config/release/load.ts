@@ -1,4 +1,4 @@
-// Parses `load`, `load-headers` and `load-url`.
+// Parses the inputs for generated load: `load`, `load-headers` and `load-url`.
 import {
   isSafeMethod,
   LOAD_METHODS,
@@ -23,19 +23,22 @@ import { entryOf, type MapTree, type ScalarTree } from '../text/tree.ts';
 import { quote, suggestion } from '../text/words.ts';
 import { portOf, statusOf, withinOf } from './checks.ts';
 
-/** Entries without `rate` share this. */
-const DEFAULT_RATE = 5;
+/** The requests per second that are divided among the `load` entries without a `rate`. */
+const DEFAULT_TOTAL_RATE = 5;
 
-const methodOf = (given: ScalarTree | null, { report }: Reading): LoadMethod => {
-  const text = given?.text.trim().toUpperCase() ?? 'GET';
-  const method = LOAD_METHODS.find((one) => one === text);
-  if (given !== null && method === undefined)
-    report(given.place, `Unsupported method ${quote(given.text)}${suggestion(text, LOAD_METHODS)}`);
+const readLoadMethod = (node: ScalarTree | null, { report }: Reading): LoadMethod => {
+  const text = node?.text.trim().toUpperCase() ?? 'GET';
+  const method = LOAD_METHODS.find((candidate) => candidate === text);
+  if (node !== null && method === undefined)
+    report(node.place, `Unsupported method ${quote(node.text)}${suggestion(text, LOAD_METHODS)}`);
   return method ?? 'POST';
 };
 
-/** A wrong path is not quoted: it may be a URL with credentials. */
-const pathProblem = (path: string): string | null => {
+/**
+ * Explains why a `load` path is invalid, or returns null. The message does not quote the path, which may be a URL with
+ * credentials.
+ */
+const findLoadPathProblem = (path: string): string | null => {
   if (/^https?:/i.test(path))
     return '`path` cannot be a URL. Use only its path, and set `load-url` to send it to that host';
   return isPodPath(path)
@@ -43,89 +46,88 @@ const pathProblem = (path: string): string | null => {
     : '`path` is not an HTTP path such as `/api/orders?limit=1`. Percent-encode special characters';
 };
 
-const readRequest = (tree: MapTree, defaultRate: number, reading: Reading): LoadRequest => {
-  const { report } = reading;
-  const scalar = (key: string): ScalarTree | null => {
+const readLoadRequest = (tree: MapTree, defaultRate: number, reader: Reading): LoadRequest => {
+  const { report } = reader;
+  const getScalar = (key: string): ScalarTree | null => {
     const value = entryOf(tree, key)?.value;
-    return value?.kind === 'scalar' && !reading.broken(value.place.path) ? value : null;
+    return value?.kind === 'scalar' && !reader.broken(value.place.path) ? value : null;
   };
-  const number = (key: string): number | null => {
-    const value = scalar(key)?.value;
+  const getNumber = (key: string): number | null => {
+    const value = getScalar(key)?.value;
     return typeof value === 'number' ? value : null;
   };
   reportKeys(tree, 'load', LOAD_KEYS, report);
-  const [path, body, method] = [scalar('path'), scalar('body'), methodOf(scalar('method'), reading)];
+  const [path, body, method] = [getScalar('path'), getScalar('body'), readLoadMethod(getScalar('method'), reader)];
   if (entryOf(tree, 'path') === null && !isMisspelt(tree, ['path'], LOAD_KEYS))
     report(tree.place, 'A request needs `path`');
-  const problem = path === null ? null : pathProblem(path.text.trim());
+  const problem = path === null ? null : findLoadPathProblem(path.text.trim());
   if (path !== null && problem !== null) report(path.place, problem);
   if (body !== null && isSafeMethod(method))
     report(body.place, `\`body\` is the request body, which ${method} does not have. Remove it, or set \`method\``);
   return {
     method,
     path: path?.text.trim() ?? '/',
-    ...portOf(scalar('port'), reading),
+    ...portOf(getScalar('port'), reader),
     body: body?.text ?? null,
-    rate: number('rate') ?? defaultRate,
-    status: statusOf(scalar('status'), reading),
-    withinMs: withinOf(scalar('within'), SECOND, 30 * SECOND, reading) ?? 5 * SECOND,
-    minSize: number('min-size'),
-    comparesLatency: scalar('latency')?.value !== false,
+    rate: getNumber('rate') ?? defaultRate,
+    status: statusOf(getScalar('status'), reader),
+    withinMs: withinOf(getScalar('within'), SECOND, 30 * SECOND, reader) ?? 5 * SECOND,
+    minSize: getNumber('min-size'),
+    comparesLatency: getScalar('latency')?.value !== false,
   };
 };
 
-/** The URL is never quoted. */
-const readUrl = (given: ScalarTree, reading: Reading): string => {
-  const url = given.text.trim().replace(/\/+$/, '');
+/** Reads `load-url`. Error messages never quote the URL, which may hold credentials. */
+const readLoadUrl = (node: ScalarTree, reader: Reading): string => {
+  const url = node.text.trim().replace(/\/+$/, '');
   if (!/^https?:\/\/[^/@?#\s]+(?:\/[^?#\s]*)?$/i.test(url) || !URL.canParse(url)) {
-    reading.report(
-      given.place,
+    reader.report(
+      node.place,
       'Invalid URL. Use `https://HOST` without a query, and pass credentials in `load-headers`',
     );
     return '';
   }
-  if (reading.given('preview') === null && !reading.unread('preview'))
-    reading.report(
-      given.place,
+  if (reader.given('preview') === null && !reader.unread('preview'))
+    reader.report(
+      node.place,
       '`load-url` needs `preview` to address the new version. Add `preview: header x-canary=always`, or remove `load-url`',
     );
   return url;
 };
 
-const headersOf = (reading: Reading, url: string | null): LoadSpec['headers'] => {
-  const given = scalarOf(reading, 'load-headers');
-  const headers = given === null ? [] : (readHeaders(given, reading.report) ?? []);
-  if (given !== null && url === null && headers.some(([name]) => KEPT.test(name) || /^host$/i.test(name)))
-    reading.report(
-      given.place,
+const readLoadHeaders = (reader: Reading, url: string | null): LoadSpec['headers'] => {
+  const node = scalarOf(reader, 'load-headers');
+  const headers = node === null ? [] : (readHeaders(node, reader.report) ?? []);
+  if (node !== null && url === null && headers.some(([name]) => KEPT.test(name) || /^host$/i.test(name)))
+    reader.report(
+      node.place,
       'The API server does not forward `Authorization`, `Host` or impersonation headers to pods. Use another header, or set `load-url`',
     );
   if (url !== null && goesInClear(url, headers))
-    reading.warn('credentials-over-http', 'Credentials are sent to `load-url` unencrypted, over `http://`');
+    reader.warn('credentials-over-http', 'Credentials are sent to `load-url` unencrypted, over `http://`');
   return headers;
 };
 
-export const readLoad = (reading: Reading): Pick<Spec, 'load'> => {
-  const { report } = reading;
-  const [tree, address] = [soundOf(reading, 'load'), scalarOf(reading, 'load-url')];
-  if (reading.given('load') === null && !reading.unread('load'))
-    for (const given of [address, scalarOf(reading, 'load-headers')])
-      if (given !== null)
-        report(given.place, 'This input requires `load`. Add the requests to send, such as `load: /`');
+export const readLoad = (reader: Reading): Pick<Spec, 'load'> => {
+  const { report } = reader;
+  const [tree, address] = [soundOf(reader, 'load'), scalarOf(reader, 'load-url')];
+  if (reader.given('load') === null && !reader.unread('load'))
+    for (const node of [address, scalarOf(reader, 'load-headers')])
+      if (node !== null) report(node.place, 'This input requires `load`. Add the requests to send, such as `load: /`');
   if (tree?.kind !== 'list') return {};
   const entries = tree.items.filter((item) => item.kind === 'map');
   if (entries.length > MOST_LOAD_REQUESTS)
     report(tree.place, `Too many requests (${entries.length}). The maximum is ${MOST_LOAD_REQUESTS}`);
-  const unrated = entries.filter((one) => entryOf(one, 'rate') === null).length;
-  // An entry whose `rate` is invalid falls back to this too.
-  const defaultRate = unrated === 0 ? 1 : Math.max(1, Math.floor(DEFAULT_RATE / unrated));
-  const requests = entries.map((one) => readRequest(one, defaultRate, reading));
-  const url = address === null ? null : readUrl(address, reading);
-  const [rate, most] = [totalRate(requests), MOST_LOAD_RATE[url === null ? 'proxy' : 'url']];
-  if (rate > most)
+  const entriesWithoutRate = entries.filter((entry) => entryOf(entry, 'rate') === null).length;
+  // An entry with an invalid `rate` also falls back to the default rate.
+  const defaultRate = entriesWithoutRate === 0 ? 1 : Math.max(1, Math.floor(DEFAULT_TOTAL_RATE / entriesWithoutRate));
+  const requests = entries.map((entry) => readLoadRequest(entry, defaultRate, reader));
+  const url = address === null ? null : readLoadUrl(address, reader);
+  const [rate, maxRate] = [totalRate(requests), MOST_LOAD_RATE[url === null ? 'proxy' : 'url']];
+  if (rate > maxRate)
     report(
       tree.place,
-      `The rates add up to ${rate} requests/s for each version. The maximum ${url === null ? 'through the API server ' : ''}is ${most}. Lower \`rate\`, or run a load test as a Job in \`checks\``,
+      `The rates add up to ${rate} requests/s for each version. The maximum ${url === null ? 'through the API server ' : ''}is ${maxRate}. Lower \`rate\`, or run a load test as a Job in \`checks\``,
     );
-  return { load: { requests, headers: headersOf(reading, url), url } };
+  return { load: { requests, headers: readLoadHeaders(reader, url), url } };
 };

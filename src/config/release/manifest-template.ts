@@ -9,7 +9,7 @@ import type { Place } from '../text/tree.ts';
 import { quote, suggestion } from '../text/words.ts';
 import type { Found } from './manifest-documents.ts';
 
-/** Copies a value as JSON. An absent value becomes null. */
+/** Copies a value as plain JSON data. `undefined` becomes null. */
 export const jsonOf = (value: unknown): Json => {
   if (value === null || value === undefined) return null;
   if (typeof value === 'string' || typeof value === 'boolean') return value;
@@ -19,45 +19,45 @@ export const jsonOf = (value: unknown): Json => {
   return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, jsonOf(member)]));
 };
 
-const LISTS = ['containers', 'initContainers'] as const;
+const CONTAINER_LIST_KEYS = ['containers', 'initContainers'] as const;
 
-type Report = (path: readonly (string | number)[], message: string) => void;
+type ReportAtPath = (path: readonly (string | number)[], message: string) => void;
 
-interface Given {
+interface ImageOverrides {
   readonly images: readonly ImageChange[];
   readonly imagePlace: Place;
 }
 
 /**
- * Sets `image` in the Deployment's containers, like `kustomize edit set image`, and reports the errors that can be
- * found without a cluster.
+ * Applies the `image` input to the containers of a manifest's Deployment, like `kustomize edit set image`. Also returns
+ * the errors that can be found without a cluster.
  */
 export const templateIssues = (
   { content, at }: Found,
-  { images, imagePlace }: Given,
+  { images, imagePlace }: ImageOverrides,
 ): { readonly deployment: { readonly [member: string]: Json }; readonly issues: readonly ConfigFinding[] } => {
   const issues: ConfigFinding[] = [];
-  const report: Report = (path, message) => void issues.push(findingAt('invalid-manifest', at(path), message));
+  const report: ReportAtPath = (path, message) => void issues.push(findingAt('invalid-manifest', at(path), message));
   if (content['kind'] === 'Deployment' && content['apiVersion'] !== 'apps/v1')
     report(['apiVersion'], `Kubernetes no longer serves ${quote(String(content['apiVersion']))}. Use \`apps/v1\``);
   const spec = fieldsOf(content['spec']);
   const template = fieldsOf(spec['template']);
   const podSpec = fieldsOf(template['spec']);
-  checkSelector(spec, template, report);
-  checkTexts(template, report);
-  checkFields(template, report);
-  const names = containerNames(podSpec);
+  reportSelectorMismatch(spec, template, report);
+  reportNonStringLabelsAndAnnotations(template, report);
+  reportPodTemplateFieldErrors(template, report);
+  const names = listContainerNames(podSpec);
   if (names.main.length === 0 && Object.keys(fieldsOf(podSpec['containers'])).length === 0)
     report(['spec', 'template', 'spec', 'containers'], 'The pod template has no containers');
-  const chosen = chooseImages(
-    placed(images, podSpec),
+  const imageByContainer = mapContainersToImages(
+    assignImagesByRepository(images, podSpec),
     names,
     (message) => void issues.push(findingAt('invalid-image', imagePlace, message)),
   );
-  const lists = LISTS.filter((list) => podSpec[list] != null).map((list) => [
+  const lists = CONTAINER_LIST_KEYS.filter((list) => podSpec[list] != null).map((list) => [
     list,
     listOf(podSpec[list]).map((container, index) =>
-      readContainer(fieldsOf(container), ['spec', 'template', 'spec', list, index], chosen, report),
+      applyImageToContainer(fieldsOf(container), ['spec', 'template', 'spec', list, index], imageByContainer, report),
     ),
   ]);
   const deployment = {
@@ -67,41 +67,46 @@ export const templateIssues = (
   return { deployment: fieldsOf(jsonOf(deployment)) as { readonly [member: string]: Json }, issues };
 };
 
-interface Names {
+interface ContainerNames {
   readonly main: readonly string[];
   readonly all: readonly string[];
 }
 
-const containerNames = (podSpec: Fields): Names => {
-  const namesIn = (list: string): readonly string[] =>
+const listContainerNames = (podSpec: Fields): ContainerNames => {
+  const listNames = (list: string): readonly string[] =>
     listOf(podSpec[list]).flatMap((container) => textOf(fieldsOf(container)['name']) ?? []);
-  const main = namesIn('containers');
-  return { main, all: [...main, ...namesIn('initContainers')] };
+  const main = listNames('containers');
+  return { main, all: [...main, ...listNames('initContainers')] };
 };
 
-/** As without a manifest: an image is for the only container of its repository, and the same build in another registry for none. */
-const placed = (images: readonly ImageChange[], podSpec: Fields): readonly ImageChange[] => {
+/**
+ * Assigns each unnamed image to the only container that uses its repository, as is done without a manifest. A copy of
+ * an assigned image in another registry is dropped.
+ */
+const assignImagesByRepository = (images: readonly ImageChange[], podSpec: Fields): readonly ImageChange[] => {
   const containers = listOf(podSpec['containers']).map(fieldsOf);
-  const all = images.map(({ container, image }) => {
-    const [only, ...others] = containers.filter(
-      (one) => repositoryOf(textOf(one['image']) ?? '') === repositoryOf(image),
+  const assignedImages = images.map(({ container, image }) => {
+    const [firstMatch, ...otherMatches] = containers.filter(
+      (candidate) => repositoryOf(textOf(candidate['image']) ?? '') === repositoryOf(image),
     );
-    return { container: container ?? (others.length === 0 ? textOf(only?.['name']) : null), image };
+    return { container: container ?? (otherMatches.length === 0 ? textOf(firstMatch?.['name']) : null), image };
   });
-  const nameOf = ({ image }: ImageChange): string => repositoryOf(image).split('/').at(-1) ?? '';
-  const known = all.filter(({ container }) => container !== null).map(nameOf);
-  return all.filter((one) => one.container !== null || !known.includes(nameOf(one)));
+  const getLastPathSegment = ({ image }: ImageChange): string => repositoryOf(image).split('/').at(-1) ?? '';
+  const assignedNames = assignedImages.filter(({ container }) => container !== null).map(getLastPathSegment);
+  return assignedImages.filter(
+    (change) => change.container !== null || !assignedNames.includes(getLastPathSegment(change)),
+  );
 };
 
-const chooseImages = (
+const mapContainersToImages = (
   images: readonly ImageChange[],
-  { main, all }: Names,
+  { main, all }: ContainerNames,
   report: (message: string) => void,
 ): ReadonlyMap<string, string> => {
-  const chosen = new Map<string, string>();
+  const imageByContainer = new Map<string, string>();
   if (images.length > 1 && images.some(({ container }) => container === null)) {
     report('With `manifest`, multiple images each need a container name. Use `container=image`');
-    return chosen;
+    return imageByContainer;
   }
   for (const { container, image } of images) {
     const name = container ?? (main.length === 1 ? (main[0] ?? null) : null);
@@ -111,54 +116,61 @@ const chooseImages = (
       );
     else if (name !== null && !all.includes(name))
       report(`The manifest has no container ${quote(name)}${suggestion(name, all)}`);
-    else if (name !== null) chosen.set(name, image);
+    else if (name !== null) imageByContainer.set(name, image);
   }
-  return chosen;
+  return imageByContainer;
 };
 
-/** None of these is a valid image. */
-const PLACEHOLDER = /\$[{(]|\{\{|[<>%]|^[A-Z_]+$/;
+/** Matches an unsubstituted placeholder in a container's image. No valid image reference matches. */
+const IMAGE_PLACEHOLDER = /\$[{(]|\{\{|[<>%]|^[A-Z_]+$/;
 
-const readContainer = (
+const applyImageToContainer = (
   container: Fields,
   path: readonly (string | number)[],
-  chosen: ReadonlyMap<string, string>,
-  report: Report,
+  imageByContainer: ReadonlyMap<string, string>,
+  report: ReportAtPath,
 ): Fields => {
   const name = textOf(container['name']) ?? '';
-  checkEnv(container['env'], [...path, 'env'], report);
-  const given = chosen.get(name);
-  if (given !== undefined) return { ...container, image: given };
+  reportNonStringEnvValues(container['env'], [...path, 'env'], report);
+  const imageOverride = imageByContainer.get(name);
+  if (imageOverride !== undefined) return { ...container, image: imageOverride };
   const { image } = container;
-  const where = [...path, 'image'];
-  const [other] = chosen.keys();
+  const imagePath = [...path, 'image'];
+  const [overriddenContainer] = imageByContainer.keys();
   const advice =
-    other === undefined
+    overriddenContainer === undefined
       ? 'Set `image`, or substitute it in an earlier step'
-      : `\`image\` only covers ${quote(other)}. Add the line ${quote(`${name}=IMAGE`)}`;
-  // Containers are merged by their names: https://github.com/kubernetes-sigs/kustomize/issues/5118
-  const patched =
-    other === undefined
+      : `\`image\` only covers ${quote(overriddenContainer)}. Add the line ${quote(`${name}=IMAGE`)}`;
+  // Kustomize merges containers by name, so a patch with a wrong name adds a container without an image:
+  // https://github.com/kubernetes-sigs/kustomize/issues/5118
+  const patchHint =
+    overriddenContainer === undefined
       ? ''
-      : `. If a patch added this container by mistake, rename it to ${quote(other)} in the patch`;
+      : `. If a patch added this container by mistake, rename it to ${quote(overriddenContainer)} in the patch`;
   if (image === undefined || image === null)
-    report(where, `Container ${quote(name)} has no image. ${advice}${patched}`);
+    report(imagePath, `Container ${quote(name)} has no image. ${advice}${patchHint}`);
   else if (typeof image !== 'string')
     report(
-      where,
+      imagePath,
       `The image of container ${quote(name)} is not a string. Render the template first, or put the value in quotes`,
     );
-  else if (PLACEHOLDER.test(image))
-    report(where, `The image ${quote(image)} of container ${quote(name)} is an unsubstituted placeholder. ${advice}`);
+  else if (IMAGE_PLACEHOLDER.test(image))
+    report(
+      imagePath,
+      `The image ${quote(image)} of container ${quote(name)} is an unsubstituted placeholder. ${advice}`,
+    );
   else {
-    const wrong = imageProblem(image);
-    if (wrong !== null) report(where, `Container ${quote(name)}: ${wrong}`);
+    const imageError = imageProblem(image);
+    if (imageError !== null) report(imagePath, `Container ${quote(name)}: ${imageError}`);
   }
   return container;
 };
 
-/** The API server takes texts only, and says it without a line. The value is not shown: it may be a secret. */
-const checkEnv = (env: unknown, path: readonly (string | number)[], report: Report): void => {
+/**
+ * Reports `env` values that are not strings, which the API server would reject without a line number. The message omits
+ * the value, which may be a secret.
+ */
+const reportNonStringEnvValues = (env: unknown, path: readonly (string | number)[], report: ReportAtPath): void => {
   listOf(env).forEach((entry, index) => {
     const { name, value } = fieldsOf(entry);
     if (value != null && typeof value !== 'string')
@@ -166,8 +178,11 @@ const checkEnv = (env: unknown, path: readonly (string | number)[], report: Repo
   });
 };
 
-/** A key without a value, as charts render an empty one, is accepted by the API server. */
-const checkTexts = (template: Fields, report: Report): void => {
+/**
+ * Reports label and annotation values that are not strings. Null is allowed, because charts render empty values that
+ * way and the API server accepts them.
+ */
+const reportNonStringLabelsAndAnnotations = (template: Fields, report: ReportAtPath): void => {
   const metadata = fieldsOf(template['metadata']);
   for (const member of ['labels', 'annotations'])
     for (const [key, value] of Object.entries(fieldsOf(metadata[member])))
@@ -175,25 +190,29 @@ const checkTexts = (template: Fields, report: Report): void => {
         report(['spec', 'template', 'metadata', member, key], `${quote(key)} must be a string. Put it in quotes`);
 };
 
-/** The API server would reject this too, but only after all other checks. `matchExpressions` are left to it. */
-const checkSelector = (spec: Fields, template: Fields, report: Report): void => {
-  const wanted = fieldsOf(fieldsOf(spec['selector'])['matchLabels']);
+/**
+ * Reports `matchLabels` that the pod template's labels do not satisfy. The API server would reject this too, but only
+ * after all other checks. `matchExpressions` are left to the API server.
+ */
+const reportSelectorMismatch = (spec: Fields, template: Fields, report: ReportAtPath): void => {
+  const matchLabels = fieldsOf(fieldsOf(spec['selector'])['matchLabels']);
   const labels = fieldsOf(fieldsOf(template['metadata'])['labels']);
   if (!isFields(spec['selector'])) report(['spec', 'selector'], 'The Deployment has no `spec.selector`');
-  for (const [key, value] of Object.entries(wanted)) {
+  for (const [key, value] of Object.entries(matchLabels)) {
     if (labels[key] === value) continue;
-    const has = labels[key] === undefined ? 'does not have that label' : `has ${quote(String(labels[key]))}`;
+    const actualLabelText =
+      labels[key] === undefined ? 'does not have that label' : `has ${quote(String(labels[key]))}`;
     report(
       ['spec', 'selector', 'matchLabels', key],
-      `The selector requires ${quote(`${key}: ${String(value)}`)}, but the pod template ${has}. Make them match`,
+      `The selector requires ${quote(`${key}: ${String(value)}`)}, but the pod template ${actualLabelText}. Make them match`,
     );
   }
 };
 
-type Path = readonly (string | number)[];
+type FieldPath = readonly (string | number)[];
 
-/** Maps and lists, which the values of charts often hold as texts. */
-const STRUCTURED = [
+/** Pod template fields that must be maps or lists, but that Helm chart values often hold as strings. */
+const MAP_OR_LIST_FIELDS = [
   ...[...OF_METADATA, ...OF_POD, ...OF_CONTAINER].filter(
     (key) => !['serviceAccountName', 'terminationGracePeriodSeconds', 'image'].includes(key),
   ),
@@ -214,14 +233,19 @@ const LIST_FIELDS = [
   'volumeMounts',
 ];
 
-const checkLevel = (fields: Fields, path: Path, own: readonly string[], report: Report): void => {
-  for (const [home, keys] of HOMES)
-    for (const key of keys === own ? [] : keys.filter((one) => fields[one] != null))
-      report([...path, key], `${quote(key)} is not a valid field here. Indent it under \`${home}\``);
-  // An empty one is what the values of charts have for none, and is left to the API server.
-  for (const key of LIST_FIELDS.filter((one) => isFields(fields[one]) && Object.keys(fields[one]).length > 0))
+const reportMisplacedOrMistypedFields = (
+  fields: Fields,
+  path: FieldPath,
+  validKeys: readonly string[],
+  report: ReportAtPath,
+): void => {
+  for (const [parentPath, keys] of HOMES)
+    for (const key of keys === validKeys ? [] : keys.filter((field) => fields[field] != null))
+      report([...path, key], `${quote(key)} is not a valid field here. Indent it under \`${parentPath}\``);
+  // An empty map in place of a list is left to the API server, because chart values often use `{}` to mean none.
+  for (const key of LIST_FIELDS.filter((field) => isFields(fields[field]) && Object.keys(fields[field]).length > 0))
     report([...path, key], `${quote(key)} must be a list, but is a map. Start each entry with \`- \``);
-  for (const key of STRUCTURED.filter((one) => typeof fields[one] === 'string'))
+  for (const key of MAP_OR_LIST_FIELDS.filter((field) => typeof fields[field] === 'string'))
     report(
       [...path, key],
       `${quote(key)} must be a map or list, but is a string. Remove the \`|\` or quotes, or use \`toYaml\` in a Helm chart`,
@@ -232,22 +256,22 @@ const checkLevel = (fields: Fields, path: Path, own: readonly string[], report: 
  * Reports misindented or stringified pod template fields, and ports without a number. The API server rejects them
  * without naming the line or the fix.
  */
-const checkFields = (template: Fields, report: Report): void => {
+const reportPodTemplateFieldErrors = (template: Fields, report: ReportAtPath): void => {
   const path = ['spec', 'template'];
   const podSpec = fieldsOf(template['spec']);
-  checkLevel(template, path, [], report);
-  checkLevel(fieldsOf(template['metadata']), [...path, 'metadata'], OF_METADATA, report);
-  checkLevel(podSpec, [...path, 'spec'], OF_POD, report);
+  reportMisplacedOrMistypedFields(template, path, [], report);
+  reportMisplacedOrMistypedFields(fieldsOf(template['metadata']), [...path, 'metadata'], OF_METADATA, report);
+  reportMisplacedOrMistypedFields(podSpec, [...path, 'spec'], OF_POD, report);
   for (const list of ['containers', 'initContainers'])
     for (const [index, container] of listOf(podSpec[list]).map(fieldsOf).entries()) {
-      const at = [...path, 'spec', list, index];
-      checkLevel(container, at, OF_CONTAINER, report);
-      for (const [place, { containerPort }] of listOf(container['ports']).map(fieldsOf).entries()) {
-        const text = typeof containerPort === 'string' ? ` (got the string ${quote(containerPort)})` : '';
-        if (containerPort == null || text !== '')
+      const containerPath = [...path, 'spec', list, index];
+      reportMisplacedOrMistypedFields(container, containerPath, OF_CONTAINER, report);
+      for (const [portIndex, { containerPort }] of listOf(container['ports']).map(fieldsOf).entries()) {
+        const stringHint = typeof containerPort === 'string' ? ` (got the string ${quote(containerPort)})` : '';
+        if (containerPort == null || stringHint !== '')
           report(
-            [...at, 'ports', place],
-            `The port needs a numeric \`containerPort\`${text}. Use the form \`containerPort: 8080\``,
+            [...containerPath, 'ports', portIndex],
+            `The port needs a numeric \`containerPort\`${stringHint}. Use the form \`containerPort: 8080\``,
           );
       }
     }

@@ -1,4 +1,4 @@
-// Reads `manifest`, and warns of a pod template that has placeholders or a suspect image.
+// Reads the `manifest` input, and warns if its pod template has placeholders or a suspect image.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { type ConfigFinding, findingAt } from '../../findings/position.ts';
@@ -18,76 +18,97 @@ import { nearest, quote, unfilled } from '../text/words.ts';
 import { type Found, readDocuments } from './manifest-documents.ts';
 import { jsonOf, templateIssues } from './manifest-template.ts';
 
-const MOST_FILES = 100;
+const MAX_FOLDER_FILES = 100;
 
-/** https://helm.sh/docs/topics/charts/#the-chart-file-structure */
-const CHART = /(?:^|\/)Chart\.yaml$/;
-/** What it builds may have a Deployment from elsewhere. */
-const KUSTOMIZATION = /(?:^|\/)kustomization\.ya?ml$/;
+/** A folder with a Chart.yaml is a Helm chart: https://helm.sh/docs/topics/charts/#the-chart-file-structure */
+const CHART_FILE = /(?:^|\/)Chart\.yaml$/;
+/**
+ * A kustomization may pull in a Deployment from outside its folder, so such a folder is never reported as having none.
+ */
+const KUSTOMIZATION_FILE = /(?:^|\/)kustomization\.ya?ml$/;
 
 /**
- * Suggests a file to users who pass a folder, as they would to `kubectl apply -f` or `helm upgrade`. `inside` lists
- * its YAML files. `usual` is the fallback message.
+ * Builds the error for a folder passed as `manifest`, as users would pass it to `kubectl apply -f` or `helm upgrade`.
+ * It suggests a file from `yamlFiles` if possible.
  */
-const folderProblem = (
+const describeFolderAsManifest = (
   path: string,
-  inside: readonly string[],
-  usual: string,
+  yamlFiles: readonly string[],
+  fallbackMessage: string,
   { workspaceFile }: Pick<Reading, 'workspaceFile'>,
 ): string => {
-  if (inside.some((file) => CHART.test(file)))
+  if (yamlFiles.some((file) => CHART_FILE.test(file)))
     return `${quote(path)} is a Helm chart. Render it in an earlier step with \`helm template\`, using the release's name and values, and pass the output file`;
-  const files = inside.slice(0, MOST_FILES).map((file) => {
-    const read = workspaceFile(file);
-    return { file, text: read.kind === 'read' ? read.text : null };
+  const files = yamlFiles.slice(0, MAX_FOLDER_FILES).map((file) => {
+    const result = workspaceFile(file);
+    return { file, text: result.kind === 'read' ? result.text : null };
   });
-  const found = files.filter(({ text }) => /^kind: *["']?Deployment\b/m.test(text ?? ''));
-  if (found.length > 0) return `${usual}. Found a Deployment in ${someOf(found.map(({ file }) => quote(file)))}`;
-  const lacking = files.filter(({ file, text }) => text?.includes('Deployment') === false && !KUSTOMIZATION.test(file));
-  return inside.length > 0 && lacking.length === inside.length
+  const deploymentFiles = files.filter(({ text }) => /^kind: *["']?Deployment\b/m.test(text ?? ''));
+  if (deploymentFiles.length > 0)
+    return `${fallbackMessage}. Found a Deployment in ${someOf(deploymentFiles.map(({ file }) => quote(file)))}`;
+  const filesWithoutDeployment = files.filter(
+    ({ file, text }) => text?.includes('Deployment') === false && !KUSTOMIZATION_FILE.test(file),
+  );
+  return yamlFiles.length > 0 && filesWithoutDeployment.length === yamlFiles.length
     ? `${quote(path)} is a folder, and none of its top-level YAML files contains a Deployment. Pass the file that does, and apply other kinds with \`kubectl apply\``
-    : usual;
+    : fallbackMessage;
 };
 
-const MOST_SHOWN = 10;
+const MAX_SHOWN_WARNINGS = 10;
 
-/** Warnings, each with its next step. `given`: the images of the input `image`, which has its own. Values of the environment are not shown. */
-const templateWarnings = (template: Fields, given: readonly string[]): readonly Warning[] => {
+/**
+ * Lists warnings about placeholders and suspect images in a pod template. `inputImages` are skipped, because the
+ * `image` input has its own warnings. Environment variable values are never shown.
+ */
+const listPodTemplateWarnings = (template: Fields, inputImages: readonly string[]): readonly Warning[] => {
   const podSpec = fieldsOf(template['spec']);
   const containers = [...listOf(podSpec['containers']), ...listOf(podSpec['initContainers'])].map(fieldsOf);
-  const as = (rule: RuleId, messages: readonly string[]): readonly Warning[] => messages.map((one) => [rule, one]);
-  const images = containers.flatMap(({ image }) => (typeof image !== 'string' || given.includes(image) ? [] : image));
+  const toWarnings = (rule: RuleId, messages: readonly string[]): readonly Warning[] =>
+    messages.map((message) => [rule, message]);
+  const images = containers.flatMap(({ image }) =>
+    typeof image !== 'string' || inputImages.includes(image) ? [] : image,
+  );
   return [
-    ...as(
+    ...toWarnings(
       'image-name-suspect',
       images.flatMap((image) => imageWarning(image) ?? []),
     ),
-    ...as('manifest-env-placeholder', unfilledVariables(containers)),
-    ...as('manifest-args-placeholder', containers.flatMap(unfilledArguments)),
-    ...as('manifest-env-reference', containers.flatMap(openReferences)),
-  ].slice(0, MOST_SHOWN);
+    ...toWarnings('manifest-env-placeholder', findEnvPlaceholders(containers)),
+    ...toWarnings('manifest-args-placeholder', containers.flatMap(findArgumentPlaceholders)),
+    ...toWarnings('manifest-env-reference', containers.flatMap(findUnresolvedEnvReferences)),
+  ].slice(0, MAX_SHOWN_WARNINGS);
 };
 
-/** Of GitHub, a shell, Azure Pipelines, `sed`, and a guide. `<b>` and `<root/>` are markup. */
-const PLACEHOLDER =
+/**
+ * Matches unsubstituted placeholders in the styles of GitHub Actions, shells, Azure Pipelines, `sed` scripts and
+ * tutorials. Markup such as `<b>` or `<root/>` does not match.
+ */
+const ENV_PLACEHOLDER =
   /\$\{\{|^(?:\$\{\w+\}|\$[A-Z_]+|#\{[\w.]+\}#|__[A-Z_]+__|<<[\w -]+>>|<(?:[A-Z_]{3,}|[A-Za-z]+(?:[-_ ][A-Za-z]+)+)>)$/;
 
-/** Kubernetes only expands `$(NAME)`. The app may expand other forms, so they are not errors. */
-const unfilledVariables = (containers: readonly Fields[]): readonly string[] => {
+/**
+ * Warns about `env` values that are placeholders, because Kubernetes only expands `$(NAME)`. They are not errors,
+ * because the app may expand other forms itself.
+ */
+const findEnvPlaceholders = (containers: readonly Fields[]): readonly string[] => {
   const names = containers
     .flatMap((container) => listOf(container['env']).map(fieldsOf))
-    .filter(({ value }) => PLACEHOLDER.test(textOf(value) ?? ''))
+    .filter(({ value }) => ENV_PLACEHOLDER.test(textOf(value) ?? ''))
     .map(({ name }) => quote(String(name)));
   if (names.length === 0) return [];
   return [
-    `The placeholder in ${names.slice(0, MOST_SHOWN).join(', ')} is not substituted, so the pods would get it literally. Substitute it in an earlier step, or read the value from a Secret`,
+    `The placeholder in ${names.slice(0, MAX_SHOWN_WARNINGS).join(', ')} is not substituted, so the pods would get it literally. Substitute it in an earlier step, or read the value from a Secret`,
   ];
 };
 
+// The following checks apply the Kubernetes rules for `$(NAME)` references:
 // https://kubernetes.io/docs/tasks/inject-data-application/define-interdependent-environment-variables/
 
-/** A shell would fill them in, and takes its script after `-c`. */
-const unfilledArguments = (container: Fields): readonly string[] => {
+/**
+ * Warns about `${NAME}` in a container's command or arguments, which Kubernetes does not expand. A command with `-c` is
+ * skipped, because it probably runs a shell that does.
+ */
+const findArgumentPlaceholders = (container: Fields): readonly string[] => {
   const words = [...listOf(container['command']), ...listOf(container['args'])].map(String);
   const name = /\$\{([A-Z][A-Z0-9_]{0,62})\}/.exec(words.join(' '))?.[1];
   if (name === undefined || words.some((word) => /^-[a-z]*c[a-z]*$/.test(word))) return [];
@@ -96,195 +117,242 @@ const unfilledArguments = (container: Fields): readonly string[] => {
   ];
 };
 
-/** The kubelet adds them: https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables */
-const OF_SERVICES = /_SERVICE_(?:HOST|PORT)|_PORT_\d+_/;
+/**
+ * Matches the environment variables that the kubelet adds for Services:
+ * https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables
+ */
+const SERVICE_ENV_VARIABLE = /_SERVICE_(?:HOST|PORT)|_PORT_\d+_/;
 
-/** What `envFrom` gives is there before all of them. */
-const openReferences = (container: Fields): readonly string[] => {
+/**
+ * Warns about `$(NAME)` references to variables that are undefined or defined later. Containers with `envFrom` are
+ * skipped, because it may define any variable before `env`.
+ */
+const findUnresolvedEnvReferences = (container: Fields): readonly string[] => {
   const env = listOf(container['envFrom']).length > 0 ? [] : listOf(container['env']).map(fieldsOf);
-  const first = new Map(env.map(({ name }, index) => [name, index] as const).toReversed());
+  const firstIndexByName = new Map(env.map(({ name }, index) => [name, index] as const).toReversed());
   return env.flatMap(({ name, value }, index) => {
-    const used = [...(textOf(value) ?? '').matchAll(/(?<!\$)\$\(([A-Z][A-Z0-9_]*)\)/g)].map(([, one = '']) => one);
-    const open = used.find((one) => (first.get(one) ?? Number.POSITIVE_INFINITY) > index && !OF_SERVICES.test(one));
-    if (open === undefined) return [];
-    return first.has(open)
-      ? `${quote(String(name))} refers to ${quote(open)}, which is defined later, so Kubernetes does not expand it. Define that variable first`
+    const referencedNames = [...(textOf(value) ?? '').matchAll(/(?<!\$)\$\(([A-Z][A-Z0-9_]*)\)/g)].map(
+      ([, variable = '']) => variable,
+    );
+    const unresolvedName = referencedNames.find(
+      (variable) =>
+        (firstIndexByName.get(variable) ?? Number.POSITIVE_INFINITY) > index && !SERVICE_ENV_VARIABLE.test(variable),
+    );
+    if (unresolvedName === undefined) return [];
+    return firstIndexByName.has(unresolvedName)
+      ? `${quote(String(name))} refers to ${quote(unresolvedName)}, which is defined later, so Kubernetes does not expand it. Define that variable first`
       : `${quote(String(name))} refers to an undefined variable, so Kubernetes does not expand its \`$(…)\`. Define the variable first, or substitute it in an earlier step`;
   });
 };
 
-/** The target Deployment, and the images to set in it. */
+/** The Deployment to select from the manifest, and the images to set in it. */
 export interface Wanted {
   readonly deployment: string;
-  /** null: not known before the cluster is. */
+  /** The target namespace, or null if it is not known until the kubeconfig is loaded. */
   readonly namespace: string | null;
   readonly images: readonly ImageChange[];
-  /** Where `image` was given. */
+  /** The position of the `image` input, for error messages. */
   readonly imagePlace: Place;
-  /** A Rollout with a template of its own will do too. */
+  /**
+   * True if an external controller runs the release. An Argo Rollout with its own pod template is then accepted too.
+   */
   readonly follows?: boolean;
 }
 
-/** Reads `manifest` and selects the target Deployment. null: not set, or already reported. */
-export const readManifest = (reading: Reading, wanted: Wanted | null): Manifest | null => {
-  const file = readObjects(reading);
-  if (file === null || wanted === null) return null;
-  const manifest = manifestOf(
+/**
+ * Reads `manifest` and selects the target Deployment. Returns null if the input is unset, or if the file or Deployment
+ * could not be found, which is reported.
+ */
+export const readManifest = (reader: Reading, target: Wanted | null): Manifest | null => {
+  const file = readManifestFileObjects(reader);
+  if (file === null || target === null) return null;
+  const manifest = buildManifestSpec(
     file.path,
     file.objects,
-    { ...wanted, follows: reading.follows === true },
-    reading.report,
+    { ...target, follows: reader.follows === true },
+    reader.report,
   );
-  const given = wanted.images.map(({ image }) => image);
-  for (const [rule, message] of manifest === null ? [] : templateWarnings(writtenTemplate(manifest), given))
-    reading.warn(rule, `${quote(file.path)}: ${message}`);
+  const inputImages = target.images.map(({ image }) => image);
+  for (const [rule, message] of manifest === null
+    ? []
+    : listPodTemplateWarnings(writtenTemplate(manifest), inputImages))
+    reader.warn(rule, `${quote(file.path)}: ${message}`);
   return manifest;
 };
 
-const silent = (reading: Reading): Reading => ({ ...reading, report: () => undefined, warn: () => undefined });
+const withoutReporting = (reader: Reading): Reading => ({ ...reader, report: () => undefined, warn: () => undefined });
 
-/** Where `deployment` is left out: the name of the only one in `manifest`. Mistakes are left to `readManifest`. */
-export const onlyDeployment = (reading: Reading, images: readonly ImageChange[]): string | null => {
-  if (reading.given('deployment') !== null || reading.unread('deployment')) return null;
-  const objects = readObjects(silent(reading))?.objects ?? [];
-  const [only, ...others] = objects.filter(({ kind }) => kind === 'Deployment');
-  if (only === undefined || others.length > 0 || runsInstead(objects, images) !== null) return null;
-  return isDnsSubdomain(only.name) ? only.name : null;
+/**
+ * If `deployment` is unset, returns the name of the only Deployment in `manifest`. It reports nothing, because
+ * `readManifestInput` reports the errors.
+ */
+export const onlyDeployment = (reader: Reading, images: readonly ImageChange[]): string | null => {
+  if (reader.given('deployment') !== null || reader.unread('deployment')) return null;
+  const objects = readManifestFileObjects(withoutReporting(reader))?.objects ?? [];
+  const [onlyMatch, ...otherDeployments] = objects.filter(({ kind }) => kind === 'Deployment');
+  if (onlyMatch === undefined || otherDeployments.length > 0 || findOtherWorkloadRunningImage(objects, images) !== null)
+    return null;
+  return isDnsSubdomain(onlyMatch.name) ? onlyMatch.name : null;
 };
 
-/** If the app is a StatefulSet, the only Deployment may be its database, which must not get the app's image. */
-const runsInstead = (objects: readonly Found[], images: readonly ImageChange[]): Found | null => {
+/**
+ * Finds a workload of another kind that runs the released image while no Deployment does. If the app is a StatefulSet,
+ * the only Deployment may be its database, which must not get the app's image.
+ */
+const findOtherWorkloadRunningImage = (objects: readonly Found[], images: readonly ImageChange[]): Found | null => {
   const repositories = images.map(({ image }) => repositoryOf(image));
-  const running = objects.filter(({ content }) => {
+  const workloadsWithImage = objects.filter(({ content }) => {
     const pod = fieldsOf(fieldsOf(fieldsOf(content['spec'])['template'])['spec']);
-    return listOf(pod['containers']).some((one) =>
-      repositories.includes(repositoryOf(textOf(fieldsOf(one)['image']) ?? '')),
+    return listOf(pod['containers']).some((container) =>
+      repositories.includes(repositoryOf(textOf(fieldsOf(container)['image']) ?? '')),
     );
   });
-  // A Job with the image is the app's migration.
-  return running.some(({ kind }) => kind === 'Deployment')
+  // Jobs are ignored, because a Job with the app's image is usually its database migration.
+  return workloadsWithImage.some(({ kind }) => kind === 'Deployment')
     ? null
-    : (running.find(({ kind }) => kind !== 'Job') ?? null);
+    : (workloadsWithImage.find(({ kind }) => kind !== 'Job') ?? null);
 };
 
-/** Explains why `deployment` cannot be inferred from `manifest`. null: the manifest could not be read. */
-export const deploymentsHint = (reading: Reading, images: readonly ImageChange[]): string | null => {
-  const file = readObjects(silent(reading));
+/** Explains why `deployment` cannot be inferred from `manifest`. Returns null if the manifest could not be read. */
+export const deploymentsHint = (reader: Reading, images: readonly ImageChange[]): string | null => {
+  const file = readManifestFileObjects(withoutReporting(reader));
   if (file === null) return null;
   const deployments = file.objects.filter(({ kind }) => kind === 'Deployment');
-  const other = deployments.length === 1 ? runsInstead(file.objects, images) : null;
-  const why =
-    other === null
-      ? heldIn(file.objects, deployments)
-      : `\`image\` belongs to ${quote(other.name)}, not to the Deployment ${quote(deployments[0]?.name ?? '')}. ${notReleased(other)}`;
-  return `. It cannot be inferred from ${quote(file.path)}. ${why}`;
+  const imageOwner = deployments.length === 1 ? findOtherWorkloadRunningImage(file.objects, images) : null;
+  const reason =
+    imageOwner === null
+      ? describeManifestContents(file.objects, deployments)
+      : `\`image\` belongs to ${quote(imageOwner.name)}, not to the Deployment ${quote(deployments[0]?.name ?? '')}. ${describeUnsupportedWorkload(imageOwner)}`;
+  return `. It cannot be inferred from ${quote(file.path)}. ${reason}`;
 };
 
-const heldIn = (objects: readonly Found[], deployments: readonly Found[]): string => {
-  const some = (names: readonly string[]): string =>
-    `${names.slice(0, MOST_NAMES).map(quote).join(', ')}${names.length > MOST_NAMES ? ', …' : ''}`;
-  if (deployments.length > 0) return `Deployments in the manifest: ${some(deployments.map(({ name }) => name))}`;
+const describeManifestContents = (objects: readonly Found[], deployments: readonly Found[]): string => {
+  const formatNames = (names: readonly string[]): string =>
+    `${names.slice(0, MAX_LISTED_NAMES).map(quote).join(', ')}${names.length > MAX_LISTED_NAMES ? ', …' : ''}`;
+  if (deployments.length > 0) return `Deployments in the manifest: ${formatNames(deployments.map(({ name }) => name))}`;
   const kinds = [...new Set(objects.map(({ kind }) => kind))];
-  const others = kinds.length === 0 ? '' : `, only ${some(kinds)}. Apply other kinds with \`kubectl apply\``;
-  return `It contains no Deployments${others}`;
+  const otherKindsText =
+    kinds.length === 0 ? '' : `, only ${formatNames(kinds)}. Apply other kinds with \`kubectl apply\``;
+  return `It contains no Deployments${otherKindsText}`;
 };
 
-const readObjects = (reading: Reading): { readonly path: string; readonly objects: readonly Found[] } | null => {
-  const tree = soundOf(reading, 'manifest');
+const readManifestFileObjects = (
+  reader: Reading,
+): { readonly path: string; readonly objects: readonly Found[] } | null => {
+  const tree = soundOf(reader, 'manifest');
   if (tree?.kind !== 'scalar') return null;
   const path = tree.text.trim();
-  const wrong = path.includes('\n')
+  const pathError = path.includes('\n')
     ? (textForPath(path, 'the manifest') ??
       '`manifest` takes one file, but several paths are listed. Combine them first with `kustomize build`, or with `cat` if each starts with `---`')
     : /[*?]/.test(path)
       ? `\`manifest\` takes one file, but ${quote(path)} is a glob. Combine the files first with \`kustomize build\`, or with \`cat\` if each starts with \`---\``
-      : // Whoever changes the config file in a pull request must not have it read what other steps have left.
-        reading.given('manifest')?.source === 'input' && reading.isOfJob(path)
+      : // Only a workflow input may name a job file outside the workspace. A pull request can change the config file, and must not read other steps' files.
+        reader.given('manifest')?.source === 'input' && reader.isOfJob(path)
         ? null
         : pathProblem(path, 'the manifest');
-  if (wrong !== null) reading.report(tree.place, wrong);
-  if (wrong !== null) return null;
-  const read = reading.workspaceFile(path);
-  if (read.kind !== 'read') {
-    const missing = missingFile(path, 'Check that an earlier step checks out or generates it', reading.workspaceFile);
-    reading.report(
+  if (pathError !== null) reader.report(tree.place, pathError);
+  if (pathError !== null) return null;
+  const result = reader.workspaceFile(path);
+  if (result.kind !== 'read') {
+    const missingMessage = missingFile(
+      path,
+      'Check that an earlier step checks out or generates it',
+      reader.workspaceFile,
+    );
+    reader.report(
       tree.place,
-      read.kind === 'missing' ? missing : folderProblem(path, read.inside ?? [], read.why, reading),
+      result.kind === 'missing'
+        ? missingMessage
+        : describeFolderAsManifest(path, result.inside ?? [], result.why, reader),
     );
     return null;
   }
-  const { objects, issues } = readDocuments(path, read.text, reading);
-  for (const { at, message, rule } of issues) reading.report(at, message, rule);
+  const { objects, issues } = readDocuments(path, result.text, reader);
+  for (const { at, message, rule } of issues) reader.report(at, message, rule);
   return objects === null || issues.length > 0 ? null : { path, objects };
 };
 
-const manifestOf = (file: string, objects: readonly Found[], wanted: Wanted, report: Report): Manifest | null => {
+const buildManifestSpec = (
+  file: string,
+  objects: readonly Found[],
+  target: Wanted,
+  report: Report,
+): Manifest | null => {
   const start: Place = { file, line: 1, column: 1, path: '' };
-  const picked = pick(objects, wanted, start);
-  if (!('content' in picked)) {
-    report(picked.at, picked.message, picked.rule);
+  const selected = selectTargetDeployment(objects, target, start);
+  if (!('content' in selected)) {
+    report(selected.at, selected.message, selected.rule);
     return null;
   }
-  const { deployment, issues } = templateIssues(picked, wanted);
+  const { deployment, issues } = templateIssues(selected, target);
   for (const { at, message, rule } of issues) report(at, message, rule);
-  const placeOf = (...path: readonly string[]) => {
-    const { line, column } = picked.at(path);
+  const getLineAndColumn = (...path: readonly string[]) => {
+    const { line, column } = selected.at(path);
     return { line: line ?? 1, column: column ?? 1 };
   };
   return {
     file,
     deployment,
-    namespace: picked.namespace,
+    namespace: selected.namespace,
     places: {
-      deployment: placeOf(),
-      namespace: placeOf('metadata', 'namespace'),
-      selector: placeOf('spec', 'selector'),
-      template: placeOf('spec', 'template'),
+      deployment: getLineAndColumn(),
+      namespace: getLineAndColumn('metadata', 'namespace'),
+      selector: getLineAndColumn('spec', 'selector'),
+      template: getLineAndColumn('spec', 'template'),
     },
-    others: objects.filter((object) => object !== picked && !isTestOfHelm(object)).map(otherOf),
+    others: objects.filter((object) => object !== selected && !isHelmTestHook(object)).map(toSavedManifestObject),
   };
 };
 
-/** `helm template` prints them, and only `helm test` makes them: https://helm.sh/docs/topics/chart_tests/ */
-const isTestOfHelm = ({ content }: Found): boolean =>
+/**
+ * Detects Helm test hooks, which `helm template` prints but only `helm test` creates:
+ * https://helm.sh/docs/topics/chart_tests/
+ */
+const isHelmTestHook = ({ content }: Found): boolean =>
   /^test(?:-success|-failure)?$/.test(
     textOf(fieldsOf(fieldsOf(content['metadata'])['annotations'])['helm.sh/hook']) ?? '',
   );
 
-const isRollout = ({ kind, content }: Found): boolean =>
+const isRolloutWithOwnTemplate = ({ kind, content }: Found): boolean =>
   kind === 'Rollout' && fieldsOf(content['spec'])['workloadRef'] == null;
 
-const noDeployment = (at: Place, message: string): ConfigFinding =>
+const buildDeploymentNotFoundFinding = (at: Place, message: string): ConfigFinding =>
   findingAt('manifest-deployment-not-found', at, message);
 
-/** The target Deployment, or why it was not found. */
-const pick = (
+/** Returns the manifest's target Deployment, or a finding that explains why it was not found. */
+const selectTargetDeployment = (
   objects: readonly Found[],
   { deployment, namespace, follows }: Wanted,
   start: Place,
 ): Found | ConfigFinding => {
-  const deployments = objects.filter((one) => one.kind === 'Deployment' || (follows === true && isRollout(one)));
-  const named = deployments.filter(({ name }) => name === deployment);
-  const here = named.filter((one) => namespace === null || one.namespace === null || one.namespace === namespace);
-  const [first, second] = here;
-  if (first !== undefined && second !== undefined) return noDeployment(second.at([]), twice(first, second));
+  const deployments = objects.filter(
+    (object) => object.kind === 'Deployment' || (follows === true && isRolloutWithOwnTemplate(object)),
+  );
+  const sameNamed = deployments.filter(({ name }) => name === deployment);
+  const candidates = sameNamed.filter(
+    (object) => namespace === null || object.namespace === null || object.namespace === namespace,
+  );
+  const [first, second] = candidates;
+  if (first !== undefined && second !== undefined)
+    return buildDeploymentNotFoundFinding(second.at([]), describeDuplicateDeployment(first, second));
   if (first !== undefined) return first;
-  const [elsewhere] = named;
-  if (elsewhere !== undefined)
-    return noDeployment(
-      elsewhere.at(['metadata', 'namespace']),
-      `Deployment ${quote(deployment)} is in namespace ${quote(elsewhere.namespace ?? '')}, but the release targets ${quote(namespace ?? '')}. Change one of them`,
+  const [inOtherNamespace] = sameNamed;
+  if (inOtherNamespace !== undefined)
+    return buildDeploymentNotFoundFinding(
+      inOtherNamespace.at(['metadata', 'namespace']),
+      `Deployment ${quote(deployment)} is in namespace ${quote(inOtherNamespace.namespace ?? '')}, but the release targets ${quote(namespace ?? '')}. Change one of them`,
     );
-  return missing(objects, deployments, deployment, start);
+  return explainMissingDeployment(objects, deployments, deployment, start);
 };
 
-const twice = (first: Found, second: Found): string => {
+const describeDuplicateDeployment = (first: Found, second: Found): string => {
   const { line } = first.at([]);
-  const why = first.namespace === second.namespace ? 'Remove one of them' : 'Set `namespace` to choose between them';
-  return `Deployment ${quote(second.name)} is already defined on line ${line}. ${why}`;
+  const advice = first.namespace === second.namespace ? 'Remove one of them' : 'Set `namespace` to choose between them';
+  return `Deployment ${quote(second.name)} is already defined on line ${line}. ${advice}`;
 };
 
-const missing = (
+const explainMissingDeployment = (
   objects: readonly Found[],
   deployments: readonly Found[],
   deployment: string,
@@ -294,35 +362,42 @@ const missing = (
     ({ kind, name, content }) =>
       name === deployment && isFields(fieldsOf(content['spec'])['template']) && kind !== 'Deployment',
   );
-  if (sameName !== undefined) return noDeployment(sameName.at(['kind']), notReleased(sameName));
+  if (sameName !== undefined)
+    return buildDeploymentNotFoundFinding(sameName.at(['kind']), describeUnsupportedWorkload(sameName));
   const names = deployments.map(({ name }) => name);
-  const near = nearest(deployment, names);
-  const other = deployments.find(({ name }) => name === near);
-  if (other !== undefined)
-    return noDeployment(
-      other.at(['metadata', 'name']),
-      `The manifest has no Deployment ${quote(deployment)}. Did you mean ${quote(other.name)}?`,
+  const closestName = nearest(deployment, names);
+  const closestDeployment = deployments.find(({ name }) => name === closestName);
+  if (closestDeployment !== undefined)
+    return buildDeploymentNotFoundFinding(
+      closestDeployment.at(['metadata', 'name']),
+      `The manifest has no Deployment ${quote(deployment)}. Did you mean ${quote(closestDeployment.name)}?`,
     );
-  const known = heldIn(objects, deployments);
+  const contents = describeManifestContents(objects, deployments);
   const isTemplate = names.some((name) => unfilled(name) !== null);
-  const unreplaced = isTemplate
+  const placeholderHint = isTemplate
     ? '. A name contains an unsubstituted placeholder. Run `envsubst` on the file first'
     : '';
-  return noDeployment(start, `The manifest has no Deployment ${quote(deployment)}. ${known}${unreplaced}`);
+  return buildDeploymentNotFoundFinding(
+    start,
+    `The manifest has no Deployment ${quote(deployment)}. ${contents}${placeholderHint}`,
+  );
 };
 
-const notReleased = ({ name, kind, content }: Found): string => {
+const describeUnsupportedWorkload = ({ name, kind, content }: Found): string => {
   const group = groupOf({ apiVersion: textOf(content['apiVersion']) ?? '' });
-  const other = otherWorkload(`${kind}.${group}`);
-  return other === null
+  const workloadKind = otherWorkload(`${kind}.${group}`);
+  return workloadKind === null
     ? `${quote(name)} is a ${kind}. Only Deployments support canary releases from a manifest`
-    : `${onlyDeployments(quote(name), other)}. ${other.advice}`;
+    : `${onlyDeployments(quote(name), workloadKind)}. ${workloadKind.advice}`;
 };
 
-const MOST_NAMES = 10;
+const MAX_LISTED_NAMES = 10;
 
-/** Secrets, and objects that are never compared, are not kept. */
-const COMPARED: Readonly<Record<string, readonly string[]>> = {
+/**
+ * The fields of other manifest objects that are saved, to compare them with the cluster. The content of Secrets and of
+ * unlisted kinds is never saved.
+ */
+const COMPARED_FIELDS_BY_KIND: Readonly<Record<string, readonly string[]>> = {
   'v1 ConfigMap': ['data', 'binaryData'],
   'v1 Service': ['spec'],
   'apps/v1 Deployment': ['spec'],
@@ -333,16 +408,19 @@ const COMPARED: Readonly<Record<string, readonly string[]>> = {
   'gateway.networking.k8s.io/v1 HTTPRoute': ['spec'],
 };
 
-const otherOf = ({ content, kind, name, namespace, at }: Found): ManifestObject => {
+const toSavedManifestObject = ({ content, kind, name, namespace, at }: Found): ManifestObject => {
   const apiVersion = textOf(content['apiVersion']) ?? '';
-  const members = COMPARED[`${apiVersion} ${kind}`];
-  const kept = members?.filter((member) => content[member] != null);
+  const members = COMPARED_FIELDS_BY_KIND[`${apiVersion} ${kind}`];
+  const presentMembers = members?.filter((member) => content[member] != null);
   return {
     apiVersion,
     kind,
     namespace,
     name,
     line: at([]).line ?? 1,
-    content: kept === undefined ? null : Object.fromEntries(kept.map((member) => [member, jsonOf(content[member])])),
+    content:
+      presentMembers === undefined
+        ? null
+        : Object.fromEntries(presentMembers.map((member) => [member, jsonOf(content[member])])),
   };
 };

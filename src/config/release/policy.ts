@@ -1,4 +1,4 @@
-// Pauses, approvals, cancellation and the lock.
+// Reads the inputs for pauses, approvals, cancellation and the rollout lock.
 import type { RolloutPolicy, Spec, Step, Until } from '../../rollout/model/spec.ts';
 import type { BasisPoints, Ms } from '../../util/units.ts';
 import { formatDuration, HOUR, SECOND } from '../text/durations.ts';
@@ -7,32 +7,35 @@ import { type Part, type Place, piecesOf, type Report, type Tree } from '../text
 import { listed, nearest, quote } from '../text/words.ts';
 import { formatPercent, parseWeight } from './steps.ts';
 
-const LONGEST_HOLD: Ms = 24 * HOUR;
+const MAX_HOLD_MS: Ms = 24 * HOUR;
 
 /** Parses the inputs for approvals, pauses, cancellation and recovery. */
-export const readRolloutPolicy = (reading: Reading): RolloutPolicy => {
-  const until = soundOf(reading, 'until');
-  const approvers = soundOf(reading, 'approvers');
+export const readRolloutPolicy = (reader: Reading): RolloutPolicy => {
+  const until = soundOf(reader, 'until');
+  const approvers = soundOf(reader, 'approvers');
   return {
-    until: until === null ? null : readUntil(until, reading.report),
-    holdMs: durationOf(reading, 'hold', HOUR, SECOND, LONGEST_HOLD),
-    onCancel: choiceOf(reading, 'on-cancel', ['rollback', 'keep'], 'rollback'),
-    ...(choiceOf(reading, 'on-failure', ['rollback', 'hold'], 'rollback') === 'hold' && { onFailure: 'hold' as const }),
+    until: until === null ? null : readUntilInput(until, reader.report),
+    holdMs: durationOf(reader, 'hold', HOUR, SECOND, MAX_HOLD_MS),
+    onCancel: choiceOf(reader, 'on-cancel', ['rollback', 'keep'], 'rollback'),
+    ...(choiceOf(reader, 'on-failure', ['rollback', 'hold'], 'rollback') === 'hold' && { onFailure: 'hold' as const }),
     approval: {
-      approvers: approvers === null ? [] : readLogins(approvers, reading.report),
-      selfApproval: flagOf(reading, 'self-approval'),
-      timeoutMs: durationOf(reading, 'approval-timeout', HOUR, SECOND),
+      approvers: approvers === null ? [] : readApproverUsernames(approvers, reader.report),
+      selfApproval: flagOf(reader, 'self-approval'),
+      timeoutMs: durationOf(reader, 'approval-timeout', HOUR, SECOND),
     },
   };
 };
 
-/** What it does about another rollout of the same Deployment. */
-export const readOthers = (reading: Reading): Pick<Spec, 'lockWaitMs' | 'onExpired'> => ({
-  lockWaitMs: durationOf(reading, 'lock-wait', 0, 0),
-  onExpired: choiceOf(reading, 'on-expired', ['resume', 'rollback'], 'resume'),
+/** Reads `lock-wait` and `on-expired`, which decide how to handle another rollout of the same Deployment. */
+export const readOthers = (reader: Reading): Pick<Spec, 'lockWaitMs' | 'onExpired'> => ({
+  lockWaitMs: durationOf(reader, 'lock-wait', 0, 0),
+  onExpired: choiceOf(reader, 'on-expired', ['resume', 'rollback'], 'resume'),
 });
 
-/** The rollout would time out first, with a misleading reason. */
+/**
+ * Warns if `approval-timeout` is not shorter than `timeout`, because the rollout would time out first and report a
+ * misleading reason.
+ */
 export const warnOfLateApproval = (
   steps: readonly Step[],
   approvalMs: Ms,
@@ -46,75 +49,76 @@ export const warnOfLateApproval = (
   );
 };
 
-// Also the `_` that managed users have, and the hyphens in a row or at the end of old accounts.
+// Matches a GitHub username. It allows the `_` of Enterprise Managed Users, and the repeated or trailing hyphens of old
+// accounts:
 // https://docs.github.com/en/enterprise-cloud@latest/admin/managing-iam/iam-configuration-reference/username-considerations-for-external-authentication
-const LOGIN = /^[a-z0-9][a-z0-9_-]{0,38}$/;
+const GITHUB_USERNAME = /^[a-z0-9][a-z0-9_-]{0,38}$/;
 
-const loginProblem = (written: string, login: string): string | null => {
-  if (LOGIN.test(login)) return null;
+const findUsernameProblem = (rawText: string, login: string): string | null => {
+  if (GITHUB_USERNAME.test(login)) return null;
   if (login === '')
-    return written === '' ? 'A username is missing between two commas' : 'A username is missing after `@`';
-  if (login.includes('/')) return `${quote(written)} is a team. List its members' usernames instead`;
-  if (login.endsWith('[bot]')) return `${quote(written)} is a GitHub App. Only users can approve`;
+    return rawText === '' ? 'A username is missing between two commas' : 'A username is missing after `@`';
+  if (login.includes('/')) return `${quote(rawText)} is a team. List its members' usernames instead`;
+  if (login.endsWith('[bot]')) return `${quote(rawText)} is a GitHub App. Only users can approve`;
   if (/^[a-z0-9_-]+(?:\s+@?[a-z0-9_-]+)+$/.test(login))
-    return `${quote(written)} contains spaces. Separate usernames with commas or newlines`;
-  return `${quote(written)} is not a GitHub username. Use the form \`octocat\``;
+    return `${quote(rawText)} contains spaces. Separate usernames with commas or newlines`;
+  return `${quote(rawText)} is not a GitHub username. Use the form \`octocat\``;
 };
 
-const readLogin = (part: Part, report: Report): string | null => {
+const readApproverUsername = (part: Part, report: Report): string | null => {
   const login = part.text.replace(/^@/, '').toLowerCase();
-  const wrong = loginProblem(part.text, login);
-  if (wrong !== null) report(part.place, wrong);
-  return wrong === null ? login : null;
+  const error = findUsernameProblem(part.text, login);
+  if (error !== null) report(part.place, error);
+  return error === null ? login : null;
 };
 
-/** Unique lowercase usernames. Invalid ones are reported and omitted. */
-const readLogins = (tree: Tree, report: Report): readonly string[] => {
+/** Reads `approvers` as unique lowercase usernames. Invalid names are reported and omitted. */
+const readApproverUsernames = (tree: Tree, report: Report): readonly string[] => {
   const parts = piecesOf(tree);
   if (parts.length === 0)
     report(tree.place, '`approvers` is empty. Remove it to let anyone who may send commands approve');
-  const logins = parts.flatMap((part) => readLogin(part, report) ?? []);
+  const logins = parts.flatMap((part) => readApproverUsername(part, report) ?? []);
   return [...new Set(logins)];
 };
 
 const PROMOTION = 'promotion';
 
-/** A weight, or `promotion`; null after reporting. */
-const readUntil = (tree: Tree, report: Report): Until | null => {
+/** Parses `until`, which is a weight or `promotion`. Reports an invalid value, and returns null for it. */
+const readUntilInput = (tree: Tree, report: Report): Until | null => {
   if (tree.kind !== 'scalar') return null;
   const text = tree.text.trim();
   if (text === PROMOTION) return { kind: 'promotion' };
   const weight = parseWeight(text);
   if (weight.ok) return { kind: 'weight', weight: weight.value };
   const isWord = !/^[-\d]/.test(text);
-  report(tree.place, isWord ? wordProblem(text) : weight.problem);
+  report(tree.place, isWord ? describeInvalidUntil(text) : weight.problem);
   return null;
 };
 
-const wordProblem = (text: string): string => {
+const describeInvalidUntil = (text: string): string => {
   const hint = nearest(text, [PROMOTION]) === null ? '' : '. Did you mean `promotion`?';
   return text === ''
     ? '`until` is empty. Use one of the weights, or `promotion`'
     : `${quote(text)} is neither a weight nor \`promotion\`${hint}`;
 };
 
-/** The rollout must come by the place where it should stop. */
+/** Reports an `until` weight that no step has, because the rollout would never pause there. */
 export const reportUnreachable = (
   until: Until,
   steps: readonly Step[],
-  at: { readonly place: Place; readonly report: Report },
+  target: { readonly place: Place; readonly report: Report },
 ): void => {
   const weights = steps.map(({ weight }) => weight);
-  const named = listed(weights.map(formatPercent));
+  const validWeights = listed(weights.map(formatPercent));
   if (until.kind === 'promotion' || weights.includes(until.weight)) return;
-  at.report(
-    at.place,
-    `No step has weight \`${formatPercent(until.weight)}\`. Did you mean \`${formatPercent(closest(until.weight, weights))}\`? Valid values: ${named}, or \`promotion\``,
+  target.report(
+    target.place,
+    `No step has weight \`${formatPercent(until.weight)}\`. Did you mean \`${formatPercent(findClosestWeight(until.weight, weights))}\`? Valid values: ${validWeights}, or \`promotion\``,
   );
 };
 
-const closest = (wanted: BasisPoints, weights: readonly BasisPoints[]): BasisPoints =>
+const findClosestWeight = (desiredWeight: BasisPoints, weights: readonly BasisPoints[]): BasisPoints =>
   weights.reduce(
-    (best, weight) => (Math.abs(weight - wanted) < Math.abs(best - wanted) ? weight : best),
+    (best, weight) => (Math.abs(weight - desiredWeight) < Math.abs(best - desiredWeight) ? weight : best),
     weights[0] ?? 0,
   );

@@ -6,191 +6,210 @@ import { nameProblem } from '../text/names.ts';
 import { type Part, piecesOf, type Report, type Tree } from '../text/tree.ts';
 import { listed, nearest, quote } from '../text/words.ts';
 
-/** What the configuration needs to know about the adapters. */
+/** The route kinds, presets and metrics providers that the adapters support, as needed to validate the inputs. */
 export interface Catalogue {
   readonly routeKinds: readonly RouteKind[];
-  /** Words that users write for a route and that are none, each with what to write instead. */
+  /** Unsupported values that users write in `route`, each with advice that names the alternative. */
   readonly wordsInstead: readonly WordInstead[];
   /** The values of `preset`, other than `auto`. */
   readonly presets: readonly string[];
-  /** What `store` takes; absent: nothing. */
+  /** The metrics providers that the `store` input accepts. If this is unset, it accepts none. */
   readonly stores?: readonly ProviderKind[];
 }
 
 export interface RouteKind {
-  /** As Kubernetes writes it: `HTTPRoute`. */
+  /** The Kubernetes kind, such as `HTTPRoute`. */
   readonly kind: string;
   readonly plural: string;
-  /** `gateway.networking.k8s.io` */
+  /** The kind's API group, such as `gateway.networking.k8s.io`. */
   readonly group: string;
-  /** What a user may write, lower case, the first one is shown: `httproute`, `httproutes`. No two kinds share one. */
+  /**
+   * The lowercase names that `route` accepts for this kind, such as `httproute` and `httproutes`. Messages show the
+   * first. No two kinds share an alias.
+   */
   readonly aliases: readonly string[];
-  /** Name of the adapter. Routes of one rollout go through one adapter. */
+  /** The name of the router adapter. All routes of one rollout must use the same adapter. */
   readonly router: string;
 }
 
 export interface WordInstead {
   readonly words: readonly string[];
-  /** A clause without a full stop. */
+  /** The advice as a sentence fragment without a full stop, to be embedded in the error message. */
   readonly advice: string;
 }
 
-interface Route {
+interface ParsedRoute {
   readonly kind: string;
   readonly name: string;
   readonly namespace?: string;
   readonly router: string;
 }
 
-/** What kubectl takes for them too: `kubectl api-resources`. */
-const SHORT: Readonly<Record<string, string>> = { ing: 'ingress', vs: 'virtualservice' };
+/** The short names of route kinds, as listed by `kubectl api-resources`. */
+const KIND_SHORT_NAMES: Readonly<Record<string, string>> = { ing: 'ingress', vs: 'virtualservice' };
 
 /**
- * The kinds that a word stands for: by a router's own word, or as kubectl writes it, `virtualservice.networking.istio.io` or
- * `virtualservice.v1.networking.istio.io`.
+ * Finds the route kinds that match a router's alias, or a name in kubectl's format, such as
+ * `virtualservice.networking.istio.io` or `virtualservice.v1.networking.istio.io`.
  */
-const kindsNamed = (written: string, { routeKinds }: Catalogue): readonly RouteKind[] => {
-  const word = SHORT[written] ?? written.replace(/^([a-z]+)\.v\d+(?:(?:alpha|beta)\d+)?\./, '$1.');
-  const own = routeKinds.filter(({ aliases }) => aliases.includes(word));
-  if (own.length > 0) return own;
+const findRouteKindsByName = (rawKind: string, { routeKinds }: Catalogue): readonly RouteKind[] => {
+  const word = KIND_SHORT_NAMES[rawKind] ?? rawKind.replace(/^([a-z]+)\.v\d+(?:(?:alpha|beta)\d+)?\./, '$1.');
+  const aliasMatches = routeKinds.filter(({ aliases }) => aliases.includes(word));
+  if (aliasMatches.length > 0) return aliasMatches;
   return routeKinds.filter(({ kind, plural, group }) =>
     [kind.toLowerCase(), plural].some((name) => word === name || word === `${name}.${group}`),
   );
 };
 
-/** Routers that work on the Service or the pods themselves, and so take no name. */
-const NAMELESS = ['replicas', 'selector'] as const;
+/** These `route` values act on the Service or the pods directly, so they take no object name. */
+const NAMELESS_ROUTERS = ['replicas', 'selector'] as const;
 
-const nameless = (word: string | undefined): (typeof NAMELESS)[number] | undefined =>
-  NAMELESS.find((one) => one === word);
+const findNamelessRouter = (word: string | undefined): (typeof NAMELESS_ROUTERS)[number] | undefined =>
+  NAMELESS_ROUTERS.find((router) => router === word);
 
-const firstWord = ({ aliases, kind }: RouteKind): string => aliases[0] ?? kind.toLowerCase();
+const getPrimaryKindAlias = ({ aliases, kind }: RouteKind): string => aliases[0] ?? kind.toLowerCase();
 
-const isLikeKind = (word: string, { routeKinds, wordsInstead }: Catalogue): boolean =>
+const resemblesRouteKind = (word: string, { routeKinds, wordsInstead }: Catalogue): boolean =>
   wordsInstead.some(({ words }) => words.includes(word)) ||
-  nearest(word, [...routeKinds.flatMap(({ aliases }) => aliases), ...NAMELESS]) !== null ||
-  kindsNamed(word, { routeKinds, wordsInstead, presets: [] }).length > 0;
+  nearest(word, [...routeKinds.flatMap(({ aliases }) => aliases), ...NAMELESS_ROUTERS]) !== null ||
+  findRouteKindsByName(word, { routeKinds, wordsInstead, presets: [] }).length > 0;
 
-const unknownKind = (word: string, { routeKinds }: Catalogue): string => {
-  const words = [...routeKinds.map(firstWord), ...NAMELESS];
-  const best = nearest(word, [...routeKinds.flatMap(({ aliases }) => aliases), ...NAMELESS]);
-  const known = best === null ? '. Valid values:' : `. Did you mean \`${best}\`? Valid values:`;
-  return `Unknown route kind ${quote(word)}${known} ${listed(words)}`;
+const describeUnknownRouteKind = (word: string, { routeKinds }: Catalogue): string => {
+  const words = [...routeKinds.map(getPrimaryKindAlias), ...NAMELESS_ROUTERS];
+  const closestKind = nearest(word, [...routeKinds.flatMap(({ aliases }) => aliases), ...NAMELESS_ROUTERS]);
+  const hint = closestKind === null ? '. Valid values:' : `. Did you mean \`${closestKind}\`? Valid values:`;
+  return `Unknown route kind ${quote(word)}${hint} ${listed(words)}`;
 };
 
-/** Each of them works on objects of that kind, and only the user knows whose this one is. */
-const sharedKind = (word: string, name: string | undefined, kinds: readonly RouteKind[]): string => {
-  const words = kinds.map((kind) => (name === undefined ? firstWord(kind) : `${firstWord(kind)}/${name}`));
+/**
+ * Builds the error for a kind that several routers use, such as Ingress. Only the user knows which controller is meant.
+ */
+const describeAmbiguousRouteKind = (word: string, name: string | undefined, kinds: readonly RouteKind[]): string => {
+  const words = kinds.map((kind) =>
+    name === undefined ? getPrimaryKindAlias(kind) : `${getPrimaryKindAlias(kind)}/${name}`,
+  );
   return `${quote(word)} is ambiguous. Use the name of its controller, one of ${words.map(quote).join(', ')}`;
 };
 
-/** The kind, or what is wrong with the word. */
-const kindOf = (word: string, name: string | undefined, catalogue: Catalogue): Result<RouteKind, string> => {
-  const instead = catalogue.wordsInstead.find(({ words }) => words.includes(word));
-  const kinds = kindsNamed(word, catalogue);
-  const [kind, ...others] = kinds;
-  // A Kubernetes kind takes precedence over a router's alias: `service` means the core Service, not Knative's.
-  const isOwn = kind !== undefined && (kind.aliases.includes(word) || word.includes('.'));
-  if (instead !== undefined && !isOwn) return problem(`${quote(word)} is not a supported route: ${instead.advice}`);
-  if (kind === undefined) return problem(unknownKind(word, catalogue));
-  if (others.length === 0) return ok(kind);
-  // The object in the cluster says whose it is, by its class.
-  const own = kind.kind.toLowerCase();
-  return name === undefined ? problem(sharedKind(word, name, kinds)) : ok({ ...kind, aliases: [own], router: own });
+/** Resolves the kind part of a `route` entry, or returns an error message. */
+const resolveRouteKind = (word: string, name: string | undefined, catalog: Catalogue): Result<RouteKind, string> => {
+  const unsupportedRoute = catalog.wordsInstead.find(({ words }) => words.includes(word));
+  const kinds = findRouteKindsByName(word, catalog);
+  const [kind, ...otherKinds] = kinds;
+  // A Kubernetes kind takes precedence over a router's alias, so `service` means the core Service and not Knative's.
+  const isExplicitKind = kind !== undefined && (kind.aliases.includes(word) || word.includes('.'));
+  if (unsupportedRoute !== undefined && !isExplicitKind)
+    return problem(`${quote(word)} is not a supported route: ${unsupportedRoute.advice}`);
+  if (kind === undefined) return problem(describeUnknownRouteKind(word, catalog));
+  if (otherKinds.length === 0) return ok(kind);
+  // If several routers use this kind, the router is determined later from the class of the object in the cluster.
+  const genericKind = kind.kind.toLowerCase();
+  return name === undefined
+    ? problem(describeAmbiguousRouteKind(word, name, kinds))
+    : ok({ ...kind, aliases: [genericKind], router: genericKind });
 };
 
-/** `httproute web`, as kubectl takes it, and `httproute: web`. */
-const withSlash = (text: string, catalogue: Catalogue): string => {
+/** Rewrites kubectl's `httproute web` and the YAML style `httproute: web` as `httproute/web`. */
+const normaliseKindNameSeparator = (text: string, catalog: Catalogue): string => {
   const [, kind = '', name = ''] = /^([\w.]+)(?::\s*|\s+)([^\s:/]+)$/.exec(text) ?? [];
-  return kindsNamed(kind.toLowerCase(), catalogue).length > 0 ? `${kind}/${name}` : text;
+  return findRouteKindsByName(kind.toLowerCase(), catalog).length > 0 ? `${kind}/${name}` : text;
 };
 
-/** What to write where only the kind or the router is named. */
-const withoutName = (word: string, { routeKinds }: Catalogue): string => {
-  const ofRouter = routeKinds.filter(({ router }) => router === word);
-  const forms = (ofRouter.length > 0 ? ofRouter : routeKinds.filter(({ aliases }) => aliases.includes(word))).map(
-    (kind) => `${firstWord(kind)}/NAME`,
+/** Builds the error for a `route` that names only a kind or a router, and shows the expected `KIND/NAME` form. */
+const describeMissingRouteName = (word: string, { routeKinds }: Catalogue): string => {
+  const routerKinds = routeKinds.filter(({ router }) => router === word);
+  const forms = (routerKinds.length > 0 ? routerKinds : routeKinds.filter(({ aliases }) => aliases.includes(word))).map(
+    (kind) => `${getPrimaryKindAlias(kind)}/NAME`,
   );
-  const what =
-    ofRouter.length > 0 ? 'names a router, but not the object that splits traffic' : "is missing the object's name";
-  return `${quote(word)} ${what}. Use ${listed(forms)}, or remove \`route\` to discover it from the Service`;
+  const explanation =
+    routerKinds.length > 0 ? 'names a router, but not the object that splits traffic' : "is missing the object's name";
+  return `${quote(word)} ${explanation}. Use ${listed(forms)}, or remove \`route\` to discover it from the Service`;
 };
 
-/** `KIND/NAMESPACE/NAME` */
-const readElsewhere = (
+/** Reads a route in another namespace, written as `KIND/NAMESPACE/NAME`. */
+const readCrossNamespaceRoute = (
   part: Part,
   kind: Result<RouteKind, string>,
   path: readonly string[],
   report: Report,
-): Route | null => {
-  const [namespace = '', name = '', ...more] = path;
-  const wrong =
-    more.length > 0
+): ParsedRoute | null => {
+  const [namespace = '', name = '', ...extraSegments] = path;
+  const error =
+    extraSegments.length > 0
       ? `Invalid route ${quote(part.text)}. Use \`KIND/NAME\` or \`KIND/NAMESPACE/NAME\``
       : !kind.ok
         ? kind.problem
         : CROSS_NAMESPACE_GROUPS.includes(kind.value.group)
           ? (nameProblem(namespace, 'label') ?? nameProblem(name, 'subdomain'))
           : `Invalid route ${quote(part.text)}. Use \`KIND/NAME\`. Only Gateway API routes and Istio VirtualServices can be in another namespace than the Deployment`;
-  if (wrong !== null) report(part.place, wrong);
-  return wrong !== null || !kind.ok
+  if (error !== null) report(part.place, error);
+  return error !== null || !kind.ok
     ? null
-    : { kind: firstWord(kind.value), name, namespace, router: kind.value.router };
+    : { kind: getPrimaryKindAlias(kind.value), name, namespace, router: kind.value.router };
 };
 
-const readLine = (part: Part, catalogue: Catalogue, report: Report): Route | null => {
-  const [kindText = '', name, ...more] = withSlash(part.text, catalogue)
+const readRouteEntry = (part: Part, catalog: Catalogue, report: Report): ParsedRoute | null => {
+  const [kindText = '', name, ...extraSegments] = normaliseKindNameSeparator(part.text, catalog)
     .split('/')
     .map((piece) => piece.trim());
   const word = kindText.toLowerCase();
-  if (nameless(word) !== undefined) {
+  if (findNamelessRouter(word) !== undefined) {
     report(part.place, `${quote(word)} takes no name and cannot be combined with other routes`);
     return null;
   }
-  const kind = kindOf(word, name, catalogue);
-  const isRouter = catalogue.routeKinds.some(({ router }) => router === word);
+  const kind = resolveRouteKind(word, name, catalog);
+  const isRouter = catalog.routeKinds.some(({ router }) => router === word);
   if (name === undefined && (kind.ok || isRouter)) {
-    report(part.place, withoutName(word, catalogue));
+    report(part.place, describeMissingRouteName(word, catalog));
     return null;
   }
   if (name === undefined) {
-    // A word that is like no kind is the route's name.
-    const isName = !kind.ok && nameProblem(part.text, 'subdomain') === null && !isLikeKind(word, catalogue);
-    const plain = isName ? `${quote(part.text)} is missing the kind before the name` : kind.ok ? '' : kind.problem;
+    // A word that does not resemble any route kind is assumed to be the route's name.
+    const isName = !kind.ok && nameProblem(part.text, 'subdomain') === null && !resemblesRouteKind(word, catalog);
+    const explanation = isName
+      ? `${quote(part.text)} is missing the kind before the name`
+      : kind.ok
+        ? ''
+        : kind.problem;
     const example = quote(`httproute/${isName ? part.text : 'checkout'}`);
-    report(part.place, `${plain}. Use \`KIND/NAME\`, such as ${example}, or \`replicas\``);
+    report(part.place, `${explanation}. Use \`KIND/NAME\`, such as ${example}, or \`replicas\``);
     return null;
   }
-  if (more.length > 0) return readElsewhere(part, kind, [name, ...more], report);
-  const wrongName = nameProblem(name, 'subdomain');
+  if (extraSegments.length > 0) return readCrossNamespaceRoute(part, kind, [name, ...extraSegments], report);
+  const nameError = nameProblem(name, 'subdomain');
   if (!kind.ok) report(part.place, kind.problem);
-  if (wrongName !== null) report(part.place, wrongName);
-  return !kind.ok || wrongName !== null ? null : { kind: firstWord(kind.value), name, router: kind.value.router };
+  if (nameError !== null) report(part.place, nameError);
+  return !kind.ok || nameError !== null
+    ? null
+    : { kind: getPrimaryKindAlias(kind.value), name, router: kind.value.router };
 };
 
-/** `replicas`, `selector`, or `KIND/NAME`, several in lines or between commas, all of one adapter. null after reporting every mistake. */
-export const readRoute = (tree: Tree, catalogue: Catalogue, report: Report): RouteChoice | null => {
+/**
+ * Parses the `route` input, which is `replicas`, `selector`, or a list of `KIND/NAME` that all use the same router.
+ * Reports every error, and returns null if there is any.
+ */
+export const readRoute = (tree: Tree, catalog: Catalogue, report: Report): RouteChoice | null => {
   const parts = piecesOf(tree);
-  const kind = parts.length === 1 ? nameless(parts[0]?.text.toLowerCase()) : undefined;
+  const kind = parts.length === 1 ? findNamelessRouter(parts[0]?.text.toLowerCase()) : undefined;
   if (kind !== undefined) return { kind };
   if (parts.length === 0) {
     report(tree.place, 'The route is empty. Use `KIND/NAME` or `replicas`');
     return null;
   }
-  const routes: Route[] = [];
+  const routes: ParsedRoute[] = [];
   for (const part of parts) {
-    const route = readLine(part, catalogue, report);
+    const route = readRouteEntry(part, catalog, report);
     if (route === null) continue;
-    const first = routes[0];
-    const twice = routes.some(
+    const firstRoute = routes[0];
+    const isDuplicate = routes.some(
       (other) => other.kind === route.kind && other.name === route.name && other.namespace === route.namespace,
     );
-    const mixed = first !== undefined && first.router !== route.router;
-    if (twice) report(part.place, `Route ${quote(part.text)} is listed twice`);
-    else if (mixed)
+    const usesOtherRouter = firstRoute !== undefined && firstRoute.router !== route.router;
+    if (isDuplicate) report(part.place, `Route ${quote(part.text)} is listed twice`);
+    else if (usesOtherRouter)
       report(
         part.place,
-        `${quote(part.text)} uses \`${route.router}\`, but an earlier route uses \`${first.router}\`. All routes in a rollout must use the same router`,
+        `${quote(part.text)} uses \`${route.router}\`, but an earlier route uses \`${firstRoute.router}\`. All routes in a rollout must use the same router`,
       );
     else routes.push(route);
   }

@@ -1,36 +1,41 @@
-// `skip-analysis`: one step to all traffic, as soon as the pods are ready.
+// Implements `skip-analysis`, which shifts traffic to the new version in one step as soon as its pods are ready.
 import type { Step } from '../../rollout/model/spec.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
 import { SECOND } from '../text/durations.ts';
 import { choiceOf, type Reading, textOf } from '../text/fields.ts';
 
 /**
- * They stay valid next to `skip-analysis`, so that one workflow or config file serves both cases. `strategy` is still read,
- * because blue-green may do without a route.
+ * With `skip-analysis`, these inputs are ignored and not rejected, so that one workflow or config file serves both
+ * cases. `strategy` is still read, because blue-green can work without a route.
  */
-const SKIPPED: readonly string[] = [
+const SKIPPED_INPUTS: readonly string[] = [
   ...['weights', 'interval', 'steps', 'keep-stable', 'canary-replicas', 'min-canary-replicas'],
   ...['metrics', 'require-evidence', 'min-requests', 'prometheus', 'scrape', 'store'],
   ...['checks', 'load', 'mirror', 'preview', 'match', 'match-for', 'sticky'],
 ];
 
-const isSkipped = (reading: Reading, name: string): boolean =>
-  SKIPPED.some(
-    (one) => name === one || (['prometheus', 'store', 'load'].includes(one) && name.startsWith(`${one}-`)),
+const isIgnoredBySkipAnalysis = (reader: Reading, name: string): boolean =>
+  SKIPPED_INPUTS.some(
+    (skippedName) =>
+      name === skippedName ||
+      (['prometheus', 'store', 'load'].includes(skippedName) && name.startsWith(`${skippedName}-`)),
   ) ||
-  (name === 'until' && textOf(reading, name) !== 'promotion');
+  (name === 'until' && textOf(reader, name) !== 'promotion');
 
-export const skipsAnalysis = (reading: Reading): boolean =>
-  choiceOf(reading, 'skip-analysis', ['true', 'false'], 'false') === 'true';
+export const skipsAnalysis = (reader: Reading): boolean =>
+  choiceOf(reader, 'skip-analysis', ['true', 'false'], 'false') === 'true';
 
-/** The inputs without those that configure steps and analysis. */
-export const withoutAnalysis = (reading: Reading): Reading => ({
-  ...reading,
-  given: (name) => (isSkipped(reading, name) ? null : reading.given(name)),
-  warn: (rule, message) => (rule === 'metrics-not-configured' ? undefined : reading.warn(rule, message)),
+/** Returns a config reader that treats the inputs for steps and analysis as unset. */
+export const withoutAnalysis = (reader: Reading): Reading => ({
+  ...reader,
+  given: (name) => (isIgnoredBySkipAnalysis(reader, name) ? null : reader.given(name)),
+  warn: (rule, message) => (rule === 'metrics-not-configured' ? undefined : reader.warn(rule, message)),
 });
 
-/** Where stable is updated in place, it keeps traffic until its own rolling update is over. */
+/**
+ * Builds the only step for `skip-analysis`. Its weight is 100%, or 50% if stable is updated in place, because stable
+ * then serves traffic during its own rolling update.
+ */
 export const onlyStep = (isInPlace: boolean): Step => ({
   weight: isInPlace ? ALL_TRAFFIC / 2 : ALL_TRAFFIC,
   intervalMs: SECOND,

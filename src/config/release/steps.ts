@@ -8,51 +8,59 @@ import { entryOf, type MapTree, type Part, type Place, piecesOf, type Report } f
 import { quote } from '../text/words.ts';
 import { withCohortStep } from './cohort.ts';
 
-const FORM = /^(\d{1,6})(?:\.(\d+))?\s*%?$/;
-const SPACED = /^[\d.]+%?(?:(?: +|\s*(?:;|->|→)\s*)[\d.]+%?)+$/;
+const WEIGHT_SYNTAX = /^(\d{1,6})(?:\.(\d+))?\s*%?$/;
+const WEIGHTS_WITHOUT_COMMAS = /^[\d.]+%?(?:(?: +|\s*(?:;|->|→)\s*)[\d.]+%?)+$/;
 
-/** `5`, `12.5`: a weight as users write it. */
+/** Formats a weight in basis points as users write it in the inputs, such as `5` or `12.5`. */
 export const formatPercent = (weight: BasisPoints): string => String(weight / 100);
 
 /**
- * A percentage with one decimal at most and at most 100, with its sign or without. 0 is for those who see the version before
- * users do. The problem is a sentence.
+ * Parses a weight from 0 to 100 with at most one decimal and an optional `%`. Weight 0 is allowed for a step in which
+ * only testers reach the canary.
  */
 export const parseWeight = (text: string): Result<BasisPoints, string> => {
   if (text === '') return problem('A weight is missing between two commas');
-  const found = FORM.exec(text);
+  const match = WEIGHT_SYNTAX.exec(text);
   if (/^-\d/.test(text)) return problem(`Weight ${quote(text)} must be above 0 and at most 100`);
-  if (found === null) return problem(`Invalid weight ${quote(text)}. Use percentages such as \`5, 10, 20, 50, 80\``);
-  const decimals = (found[2] ?? '').replace(/0+$/, '');
+  if (match === null) return problem(`Invalid weight ${quote(text)}. Use percentages such as \`5, 10, 20, 50, 80\``);
+  const decimals = (match[2] ?? '').replace(/0+$/, '');
   const weight = Math.round(Number.parseFloat(text) * 100);
-  if (decimals.length > 1) return problem(`Weight ${quote(text)} has more than one decimal place${asShare(weight)}`);
+  if (decimals.length > 1)
+    return problem(`Weight ${quote(text)} has more than one decimal place${suggestPercentageForRatio(weight)}`);
   if (weight > ALL_TRAFFIC) return problem(`Weight ${quote(text)} must be above 0 and at most 100`);
   return ok(weight);
 };
 
-/** `0.25` of the traffic is 25 %. */
-const asShare = (weight: BasisPoints): string =>
+/** Suggests the percentage for a weight that looks like a ratio, such as `25` for `0.25`. */
+const suggestPercentageForRatio = (weight: BasisPoints): string =>
   weight < 100 ? `. Weights are percentages. Did you mean \`${weight}\`?` : '';
 
-/** Weights must rise: a step that takes traffic away again, or stands still, is a mistake. The problem is a sentence. */
-const risingProblem = (weights: readonly BasisPoints[]): string | null => {
-  const rises = weights.every((weight, index) => weight > (weights[index - 1] ?? -1));
-  if (rises) return null;
-  const given = weights.map(formatPercent).join(', ');
-  const sorted = [...new Set(weights)].sort((one, other) => one - other);
-  return `Weights must increase, but are ${quote(given)}. Did you mean ${quote(sorted.map(formatPercent).join(', '))}?`;
+/** Returns an error unless the weights strictly increase. A step that lowers or repeats the weight is a mistake. */
+const findWeightOrderProblem = (weights: readonly BasisPoints[]): string | null => {
+  const isIncreasing = weights.every((weight, index) => weight > (weights[index - 1] ?? -1));
+  if (isIncreasing) return null;
+  const weightsText = weights.map(formatPercent).join(', ');
+  const sorted = [...new Set(weights)].sort((a, b) => a - b);
+  return `Weights must increase, but are ${quote(weightsText)}. Did you mean ${quote(sorted.map(formatPercent).join(', '))}?`;
 };
 
-/** `5 20 50`: without a comma anywhere, spaces and arrows can only stand between weights. */
-const unspaced = (parts: readonly Part[]): readonly Part[] => {
-  const [only, ...others] = parts;
-  if (only === undefined || others.length > 0 || !SPACED.test(only.text)) return parts;
-  return only.text.split(/\s*(?:;|->|→)\s*| +/).map((text) => ({ text, place: only.place }));
+/**
+ * Splits weights that are separated by spaces, semicolons or arrows, such as `5 20 50`. This only applies if the list
+ * has no commas.
+ */
+const splitWeightsWithoutCommas = (parts: readonly Part[]): readonly Part[] => {
+  const [firstPart, ...otherParts] = parts;
+  if (firstPart === undefined || otherParts.length > 0 || !WEIGHTS_WITHOUT_COMMAS.test(firstPart.text)) return parts;
+  return firstPart.text.split(/\s*(?:;|->|→)\s*| +/).map((text) => ({ text, place: firstPart.place }));
 };
 
-/** All weights of a list, or null after reporting every mistake in it. */
-const readWeights = (written: readonly Part[], place: Part['place'], report: Report): readonly BasisPoints[] | null => {
-  const parts = unspaced(written);
+/** Parses a list of weights. Reports every error, and returns null if there is any. */
+const readWeightList = (
+  rawParts: readonly Part[],
+  place: Part['place'],
+  report: Report,
+): readonly BasisPoints[] | null => {
+  const parts = splitWeightsWithoutCommas(rawParts);
   if (parts.length === 0) {
     report(place, 'At least one weight is required, such as `5, 10, 20, 50, 80`');
     return null;
@@ -63,218 +71,238 @@ const readWeights = (written: readonly Part[], place: Part['place'], report: Rep
     if (weight.ok) weights.push(weight.value);
     else report(part.place, weight.problem);
   }
-  const falling = risingProblem(weights);
-  if (falling !== null) report(place, falling);
-  return falling === null && weights.length === parts.length ? weights : null;
+  const orderError = findWeightOrderProblem(weights);
+  if (orderError !== null) report(place, orderError);
+  return orderError === null && weights.length === parts.length ? weights : null;
 };
 
-const INTERVAL_DEFAULT_MS = 60 * SECOND;
+const DEFAULT_INTERVAL_MS = 60 * SECOND;
 const SHORT_INTERVAL_MS = 10 * SECOND;
-const WEIGHTS_DEFAULT: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000, 8_000];
-/** With `replicas` a weight of 80 would need four canary pods for each stable one. */
-const REPLICAS_WEIGHTS_DEFAULT: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000];
-/** Several lists of steps on one workload are a mistake long before this. */
-const MOST_STEPS = 100;
-/** At 100% there is no stable traffic to compare with, so a small share is analysed first. */
-const BLUE_GREEN_DEFAULT: readonly BasisPoints[] = [500];
-const KEEP_STABLE_DEFAULT_MS = 600 * SECOND;
+const DEFAULT_WEIGHTS: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000, 8_000];
+/** The default weights for `route: replicas` omit 80%, which would need four canary pods for each stable pod. */
+const DEFAULT_REPLICAS_WEIGHTS: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000];
+/** No real rollout needs this many steps, so a longer list is treated as a mistake. */
+const MAX_STEPS = 100;
+/**
+ * Blue-green starts with a 5% step by default, because at 100% there is no stable traffic to compare the canary with.
+ */
+const DEFAULT_BLUE_GREEN_WEIGHTS: readonly BasisPoints[] = [500];
+const DEFAULT_KEEP_STABLE_MS = 600 * SECOND;
 
 type SplitBy = 'router' | 'replicas' | 'selector';
 
-/** The steps, from `steps` or from `weights` and `interval`; null after reporting every mistake. */
-export const readSteps = (reading: Reading, splitBy: SplitBy): readonly Step[] | null => {
-  const list = reading.given('steps');
-  const given = list === null ? fromWeights(reading, splitBy) : fromList(list, reading);
-  if (list !== null) reportBoth(reading, list);
-  if (given === null) return null;
-  const steps = withCohortStep(given, reading);
-  const place = placeOfSteps(reading);
-  if (steps.length > MOST_STEPS)
-    reading.report(place, `Too many steps (${steps.length}). The maximum is ${MOST_STEPS}`);
+/**
+ * Reads the rollout's steps from `steps`, or from `weights` and `interval`. Reports every error, and returns null if
+ * the steps cannot be parsed.
+ */
+export const readSteps = (reader: Reading, splitBy: SplitBy): readonly Step[] | null => {
+  const stepsInput = reader.given('steps');
+  const configuredSteps =
+    stepsInput === null ? buildStepsFromWeights(reader, splitBy) : readStepsInput(stepsInput, reader);
+  if (stepsInput !== null) reportInputsConflictingWithSteps(reader, stepsInput);
+  if (configuredSteps === null) return null;
+  const steps = withCohortStep(configuredSteps, reader);
+  const place = getStepsPosition(reader);
+  if (steps.length > MAX_STEPS) reader.report(place, `Too many steps (${steps.length}). The maximum is ${MAX_STEPS}`);
   if (splitBy === 'replicas' && steps.some((step) => step.weight >= ALL_TRAFFIC)) {
-    reading.report(
+    reader.report(
       place,
       'Weight `100` is unreachable with `route: replicas`, because stable keeps its pods. End below 100',
     );
   }
-  if (splitBy === 'selector') reportShares(steps, reading);
-  else reportZeroWeight(steps, reading);
-  warnOfShort(steps, reading);
-  warnOfShares(steps, reading);
+  if (splitBy === 'selector') reportPartialWeightsWithSelector(steps, reader);
+  else reportUselessZeroWeight(steps, reader);
+  warnOfShortInterval(steps, reader);
+  warnOfRatioLikeWeights(steps, reader);
   return steps;
 };
 
-/** A Service selects one version or the other. */
-const reportShares = (steps: readonly Step[], reading: Reading): void => {
+/** `route: selector` only supports the weights 0 and 100, because a Service selects either stable or the canary. */
+const reportPartialWeightsWithSelector = (steps: readonly Step[], reader: Reading): void => {
   const weights = steps.map(({ weight }) => formatPercent(weight)).join(', ');
   if (weights === '0, 100') return;
-  const advice = reading.given('steps') === null ? 'Remove `weights`' : 'Use one step for each';
-  reading.report(
-    placeOfSteps(reading),
+  const advice = reader.given('steps') === null ? 'Remove `weights`' : 'Use one step for each';
+  reader.report(
+    getStepsPosition(reader),
     `\`route: selector\` switches all traffic at once, so the weights must be \`0, 100\`, not ${quote(weights)}. ${advice}`,
   );
 };
 
-/** Weights that the user chose need a router, and so does everything that selects requests. */
+/**
+ * Decides whether a blue-green rollout may switch the Service selector if no route is found. Custom weights, `match`,
+ * `preview` and `mirror` rule that out, because they need a router.
+ */
 export const readSelectorFallback = (
-  reading: Reading,
+  reader: Reading,
   route: RouteChoice | null,
   steps: readonly Step[] | null,
 ): Pick<Spec, 'fallsBackToSelector'> => {
-  const needsRouter = ['weights', 'steps', 'match', 'preview', 'mirror'].some((name) => reading.given(name) !== null);
-  // Of the default weights, only those of blue-green end at 100.
+  const needsRouter = ['weights', 'steps', 'match', 'preview', 'mirror'].some((name) => reader.given(name) !== null);
+  // A last weight of 100 implies blue-green here, because no other default weights end at 100.
   return route === null && !needsRouter && steps?.at(-1)?.weight === ALL_TRAFFIC ? { fallsBackToSelector: true } : {};
 };
 
-/** At weight 0, only requests that opt in reach the canary. */
-const reportZeroWeight = ([first, ...others]: readonly Step[], reading: Reading): void => {
+/**
+ * At weight 0, only `preview` or `match` requests reach the canary. Reports a step at weight 0 without either input, or
+ * without later steps.
+ */
+const reportUselessZeroWeight = ([first, ...laterSteps]: readonly Step[], reader: Reading): void => {
   if (first?.weight !== 0) return;
-  const place = placeOfSteps(reading);
-  if (others.length === 0)
-    reading.report(place, 'With only weight `0`, the canary never gets traffic. Add weights above 0');
-  else if (reading.given('preview') === null && reading.given('match') === null)
-    reading.report(
+  const place = getStepsPosition(reader);
+  if (laterSteps.length === 0)
+    reader.report(place, 'With only weight `0`, the canary never gets traffic. Add weights above 0');
+  else if (reader.given('preview') === null && reader.given('match') === null)
+    reader.report(
       place,
       'At weight `0`, the canary gets no traffic. Start above 0. To test it before users arrive, use `checks` or `preview: header x-canary=always`',
     );
 };
 
-/** Where mistakes that concern all steps are shown. */
-const placeOfSteps = (reading: Reading): Place =>
-  (reading.given('steps') ?? reading.given('weights') ?? reading.given('interval'))?.tree.place ?? {
+/** Returns the position at which to report errors about the steps as a whole. */
+const getStepsPosition = (reader: Reading): Place =>
+  (reader.given('steps') ?? reader.given('weights') ?? reader.given('interval'))?.tree.place ?? {
     file: 'weights',
     line: null,
     column: null,
     path: '',
   };
 
-const reportBoth = (reading: Reading, list: Given): void => {
+const reportInputsConflictingWithSteps = (reader: Reading, stepsInput: Given): void => {
   for (const name of ['weights', 'interval', 'strategy', 'keep-stable']) {
-    const other = reading.given(name);
-    if (other !== null)
-      reading.report(
-        other.tree.place,
-        `\`${name}\` cannot be combined with \`steps\` (set in \`${list.tree.place.file}\`). Remove \`${name}\` or \`steps\``,
+    const conflictingInput = reader.given(name);
+    if (conflictingInput !== null)
+      reader.report(
+        conflictingInput.tree.place,
+        `\`${name}\` cannot be combined with \`steps\` (set in \`${stepsInput.tree.place.file}\`). Remove \`${name}\` or \`steps\``,
       );
   }
 };
 
-/** `0.1, 0.5, 1` may be shares, and are taken for the percentages that they are here. */
-const warnOfShares = (steps: readonly Step[], reading: Reading): void => {
-  const highest = Math.max(...steps.map(({ weight }) => weight));
-  if (highest === 0 || highest > 100 || steps.every(({ weight }) => weight === 100)) return;
-  reading.warn(
+/** Warns about weights such as `0.1, 0.5, 1`, which may be meant as ratios but are read as percentages. */
+const warnOfRatioLikeWeights = (steps: readonly Step[], reader: Reading): void => {
+  const maxWeight = Math.max(...steps.map(({ weight }) => weight));
+  if (maxWeight === 0 || maxWeight > 100 || steps.every(({ weight }) => weight === 100)) return;
+  reader.warn(
     'weights-look-like-ratios',
-    `Weights are percentages, so the canary gets at most ${formatPercent(highest)}% of traffic. If you meant a ratio, use \`${highest}\``,
+    `Weights are percentages, so the canary gets at most ${formatPercent(maxWeight)}% of traffic. If you meant a ratio, use \`${maxWeight}\``,
   );
 };
 
-const warnOfShort = (steps: readonly Step[], reading: Reading): void => {
-  const shortest = Math.min(...steps.map((step) => step.intervalMs));
-  if (shortest >= SHORT_INTERVAL_MS) return;
-  reading.warn(
+const warnOfShortInterval = (steps: readonly Step[], reader: Reading): void => {
+  const shortestIntervalMs = Math.min(...steps.map((step) => step.intervalMs));
+  if (shortestIntervalMs >= SHORT_INTERVAL_MS) return;
+  reader.warn(
     'interval-short',
-    `An interval of \`${formatDuration(shortest)}\` collects few requests and samples for analysis. Use \`10s\` or more`,
+    `An interval of \`${formatDuration(shortestIntervalMs)}\` collects few requests and samples for analysis. Use \`10s\` or more`,
   );
 };
 
-const fromWeights = (reading: Reading, splitBy: SplitBy): readonly Step[] | null => {
-  const isSwitch = splitBy === 'selector';
+const buildStepsFromWeights = (reader: Reading, splitBy: SplitBy): readonly Step[] | null => {
+  const isSelectorSwitch = splitBy === 'selector';
   const isBlueGreen =
-    choiceOf(reading, 'strategy', ['canary', 'blue-green'], isSwitch ? 'blue-green' : 'canary') === 'blue-green';
-  if (isSwitch && !isBlueGreen)
-    return reportStrategy(
-      reading,
+    choiceOf(reader, 'strategy', ['canary', 'blue-green'], isSelectorSwitch ? 'blue-green' : 'canary') === 'blue-green';
+  if (isSelectorSwitch && !isBlueGreen)
+    return reportStrategyConflict(
+      reader,
       '`route: selector` switches all traffic at once. Set `strategy: blue-green`, or use `route: replicas` for a canary',
     );
-  const intervalMs = durationOf(reading, 'interval', INTERVAL_DEFAULT_MS, SECOND);
-  const keepMs = durationOf(reading, 'keep-stable', KEEP_STABLE_DEFAULT_MS, SECOND);
-  const given = reading.given('weights');
-  const usual = splitBy === 'replicas' ? REPLICAS_WEIGHTS_DEFAULT : WEIGHTS_DEFAULT;
-  if (given !== null && reading.broken(given.tree.place.path)) return null;
-  if (!isBlueGreen) reportKept(reading);
+  const intervalMs = durationOf(reader, 'interval', DEFAULT_INTERVAL_MS, SECOND);
+  const keepMs = durationOf(reader, 'keep-stable', DEFAULT_KEEP_STABLE_MS, SECOND);
+  const weightsInput = reader.given('weights');
+  const defaultWeights = splitBy === 'replicas' ? DEFAULT_REPLICAS_WEIGHTS : DEFAULT_WEIGHTS;
+  if (weightsInput !== null && reader.broken(weightsInput.tree.place.path)) return null;
+  if (!isBlueGreen) reportKeepStableWithoutBlueGreen(reader);
   else if (splitBy === 'replicas')
-    return reportStrategy(
-      reading,
+    return reportStrategyConflict(
+      reader,
       '`blue-green` sends all traffic to one version, but with `route: replicas` stable keeps receiving traffic. Use `route: selector`',
     );
-  const fallback = isSwitch ? [0] : isBlueGreen ? BLUE_GREEN_DEFAULT : usual;
-  const weights = given === null ? fallback : readWeights(piecesOf(given.tree), given.tree.place, reading.report);
+  const fallback = isSelectorSwitch ? [0] : isBlueGreen ? DEFAULT_BLUE_GREEN_WEIGHTS : defaultWeights;
+  const weights =
+    weightsInput === null
+      ? fallback
+      : readWeightList(piecesOf(weightsInput.tree), weightsInput.tree.place, reader.report);
   const steps = weights?.map((weight) => ({ weight, intervalMs, approval: false })) ?? null;
   if (steps === null || !isBlueGreen) return steps;
-  const shares = steps.filter(({ weight }) => weight < ALL_TRAFFIC);
-  return [...shares, { weight: ALL_TRAFFIC, intervalMs: keepMs, approval: false }];
+  const partialSteps = steps.filter(({ weight }) => weight < ALL_TRAFFIC);
+  return [...partialSteps, { weight: ALL_TRAFFIC, intervalMs: keepMs, approval: false }];
 };
 
-/** A shared config file may set it for other releases, while this workflow selects `canary`. */
-const reportKept = (reading: Reading): void => {
-  const kept = reading.given('keep-stable');
-  const isBeaten = kept?.source === 'file' && reading.given('strategy')?.source === 'input';
-  if (kept !== null && !isBeaten)
-    reading.report(
-      kept.tree.place,
+/**
+ * Reports `keep-stable` without blue-green. It is tolerated in a shared config file if the workflow overrides
+ * `strategy`, because other releases may need it.
+ */
+const reportKeepStableWithoutBlueGreen = (reader: Reading): void => {
+  const keepStableInput = reader.given('keep-stable');
+  const isStrategyOverridden = keepStableInput?.source === 'file' && reader.given('strategy')?.source === 'input';
+  if (keepStableInput !== null && !isStrategyOverridden)
+    reader.report(
+      keepStableInput.tree.place,
       '`keep-stable` requires `strategy: blue-green`. Set the strategy, or remove `keep-stable`',
     );
 };
 
-const reportStrategy = (reading: Reading, message: string): null => {
-  reading.report(reading.given('strategy')?.tree.place ?? placeOfSteps(reading), message);
+const reportStrategyConflict = (reader: Reading, message: string): null => {
+  reader.report(reader.given('strategy')?.tree.place ?? getStepsPosition(reader), message);
   return null;
 };
 
-const fromList = (given: Given, reading: Reading): readonly Step[] | null => {
-  if (given.tree.kind !== 'list') return null;
-  const steps = given.tree.items.flatMap((item) => {
-    const step = item.kind === 'map' ? readStep(item, reading) : null;
+const readStepsInput = (stepsInput: Given, reader: Reading): readonly Step[] | null => {
+  if (stepsInput.tree.kind !== 'list') return null;
+  const steps = stepsInput.tree.items.flatMap((item) => {
+    const step = item.kind === 'map' ? readStepEntry(item, reader) : null;
     return step === null ? [] : [step];
   });
-  const falling = repeatProblem(steps) ?? risingProblem(steps.map((step) => step.weight));
-  if (falling !== null) reading.report(given.tree.place, falling);
-  return falling === null && steps.length === given.tree.items.length ? steps : null;
+  const orderError = findRepeatedWeightProblem(steps) ?? findWeightOrderProblem(steps.map((step) => step.weight));
+  if (orderError !== null) reader.report(stepsInput.tree.place, orderError);
+  return orderError === null && steps.length === stepsInput.tree.items.length ? steps : null;
 };
 
-/** Argo Rollouts has one step per pause, so a weight may repeat. Dropping the repeats would lose their duration. */
-const repeatProblem = (steps: readonly Step[]): string | null => {
+/**
+ * Suggests merging repeated weights into one longer step. They are common in steps copied from Argo Rollouts, which has
+ * a step for each pause, and dropping them would lose their duration.
+ */
+const findRepeatedWeightProblem = (steps: readonly Step[]): string | null => {
   const weights = steps.map(({ weight }) => weight);
-  const repeated = new Set(weights.filter((weight, index) => weight === weights[index - 1]));
-  if (repeated.size === 0 || weights.some((weight, index) => weight < (weights[index - 1] ?? 0))) return null;
-  const joined = [...repeated].map((weight) => {
-    const same = steps.filter((step) => step.weight === weight);
-    const interval = formatDuration(same.reduce((sum, step) => sum + step.intervalMs, 0));
-    const approval = same.some((step) => step.approval) ? ', approval: true' : '';
+  const repeatedWeights = new Set(weights.filter((weight, index) => weight === weights[index - 1]));
+  if (repeatedWeights.size === 0 || weights.some((weight, index) => weight < (weights[index - 1] ?? 0))) return null;
+  const mergedSteps = [...repeatedWeights].map((weight) => {
+    const sameWeightSteps = steps.filter((step) => step.weight === weight);
+    const interval = formatDuration(sameWeightSteps.reduce((sum, step) => sum + step.intervalMs, 0));
+    const approval = sameWeightSteps.some((step) => step.approval) ? ', approval: true' : '';
     return quote(`{ weight: ${formatPercent(weight)}, interval: ${interval}${approval} }`);
   });
-  return `Weights must increase, but are ${quote(weights.map(formatPercent).join(', '))}. Merge repeated weights into one longer step: ${joined.join(', ')}`;
+  return `Weights must increase, but are ${quote(weights.map(formatPercent).join(', '))}. Merge repeated weights into one longer step: ${mergedSteps.join(', ')}`;
 };
 
-const readStep = (tree: MapTree, reading: Reading): Step | null => {
-  reportKeys(tree, 'step', STEP_KEYS, reading.report);
-  const scalar = (key: string) => {
+const readStepEntry = (tree: MapTree, reader: Reading): Step | null => {
+  reportKeys(tree, 'step', STEP_KEYS, reader.report);
+  const getScalar = (key: string) => {
     const value = entryOf(tree, key)?.value;
-    return value?.kind === 'scalar' && !reading.broken(value.place.path) ? value : null;
+    return value?.kind === 'scalar' && !reader.broken(value.place.path) ? value : null;
   };
-  const weightTree = scalar('weight');
+  const weightTree = getScalar('weight');
   const weight = weightTree === null ? null : parseWeight(weightTree.text.trim());
-  if (weightTree !== null && weight?.ok === false) reading.report(weightTree.place, weight.problem);
-  const intervalTree = scalar('interval');
+  if (weightTree !== null && weight?.ok === false) reader.report(weightTree.place, weight.problem);
+  const intervalTree = getScalar('interval');
   const interval = intervalTree === null ? null : parseDuration(intervalTree.text.trim(), SECOND);
-  if (intervalTree !== null && interval?.ok === false) reading.report(intervalTree.place, interval.problem);
+  if (intervalTree !== null && interval?.ok === false) reader.report(intervalTree.place, interval.problem);
   if (weight?.ok !== true || interval?.ok === false) return null;
   return {
     weight: weight.value,
-    intervalMs: interval?.value ?? INTERVAL_DEFAULT_MS,
-    approval: scalar('approval')?.value === true,
+    intervalMs: interval?.value ?? DEFAULT_INTERVAL_MS,
+    approval: getScalar('approval')?.value === true,
   };
 };
 
-/** The steps alone must fit into the whole: otherwise every healthy release would end in a timeout. */
-export const reportTooLong = (steps: readonly Step[], timeoutMs: Ms, reading: Reading): void => {
-  const total = steps.reduce((sum, step) => sum + step.intervalMs, 0);
-  if (total < timeoutMs) return;
-  const place = reading.given('timeout')?.tree.place ?? placeOfSteps(reading);
+/** Reports steps whose total duration reaches `timeout`, because every healthy release would then time out. */
+export const reportTooLong = (steps: readonly Step[], timeoutMs: Ms, reader: Reading): void => {
+  const totalMs = steps.reduce((sum, step) => sum + step.intervalMs, 0);
+  if (totalMs < timeoutMs) return;
+  const place = reader.given('timeout')?.tree.place ?? getStepsPosition(reader);
   const weights = quote(steps.map((step) => formatPercent(step.weight)).join(', '));
-  reading.report(
+  reader.report(
     place,
-    `The steps at weights ${weights} take \`${formatDuration(total)}\`, but \`timeout\` is \`${formatDuration(timeoutMs)}\` for the whole rollout. Raise or remove \`timeout\`. Use \`ready-timeout\` to limit pod startup`,
+    `The steps at weights ${weights} take \`${formatDuration(totalMs)}\`, but \`timeout\` is \`${formatDuration(timeoutMs)}\` for the whole rollout. Raise or remove \`timeout\`. Use \`ready-timeout\` to limit pod startup`,
   );
 };

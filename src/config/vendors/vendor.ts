@@ -14,89 +14,101 @@ import { listed, nearest, suggestion } from '../text/words.ts';
 
 export interface ProviderRead {
   readonly kind: ProviderKind;
-  /** null: something is wrong, and reported. */
+  /** The provider's settings, or null if any of its inputs is invalid, which is reported. */
   readonly spec: ProviderSpec | null;
 }
 
-const OF_PROMQL = /^(?:prometheus|thanos|mimir|cortex|victoriametrics|grafanacloud)$/;
-const letters = (text: string): string => text.toLowerCase().replace(/[\s_-]/g, '');
+const PROMQL_PROVIDER_NAME = /^(?:prometheus|thanos|mimir|cortex|victoriametrics|grafanacloud)$/;
+const normaliseProviderName = (text: string): string => text.toLowerCase().replace(/[\s_-]/g, '');
 
-const reportAt = (reading: Reading, name: string, message: string): void =>
-  reading.report(reading.given(name)?.tree.place ?? atInput(name), message);
+const reportInputError = (reader: Reading, name: string, message: string): void =>
+  reader.report(reader.given(name)?.tree.place ?? atInput(name), message);
 
-const kindOf = (reading: Reading, kinds: readonly ProviderKind[]): ProviderKind | null => {
-  const word = letters(scalarOf(reading, 'store')?.text ?? '');
-  const kind = kinds.find(({ name, title }) => [name, title].map(letters).includes(word));
+const readProviderKind = (reader: Reading, kinds: readonly ProviderKind[]): ProviderKind | null => {
+  const providerName = normaliseProviderName(scalarOf(reader, 'store')?.text ?? '');
+  const kind = kinds.find(({ name, title }) => [name, title].map(normaliseProviderName).includes(providerName));
   if (kind !== undefined) return kind;
   const names = kinds.map(({ name }) => name);
-  const best = nearest(word, names);
-  const hint = word.includes('/') ? '. Put the URL in `store-url`' : best === null ? '' : `. Did you mean \`${best}\`?`;
-  reportAt(
-    reading,
+  const closestName = nearest(providerName, names);
+  const hint = providerName.includes('/')
+    ? '. Put the URL in `store-url`'
+    : closestName === null
+      ? ''
+      : `. Did you mean \`${closestName}\`?`;
+  reportInputError(
+    reader,
     'store',
-    OF_PROMQL.test(word)
+    PROMQL_PROVIDER_NAME.test(providerName)
       ? 'This provider supports PromQL. Remove `store`, and set its URL in `prometheus`'
       : `Unknown metrics provider. Valid values: ${listed(names)}${hint}`,
   );
   return null;
 };
 
-const addressOf = (reading: Reading, kind: ProviderKind, settings: ProviderSettings): AddressRead | null => {
-  const tree = scalarOf(reading, 'store-url');
-  if (tree !== null) return readAddress(tree, reading.report, kind.title);
+const readVendorAddress = (reader: Reading, kind: ProviderKind, settings: ProviderSettings): AddressRead | null => {
+  const tree = scalarOf(reader, 'store-url');
+  if (tree !== null) return readAddress(tree, reader.report, kind.title);
   if (kind.url !== undefined) return { address: { kind: 'url', url: kind.url(settings) }, authorization: null };
-  const other = kind.inCluster ? ' or `service://NAMESPACE/NAME:PORT`' : '';
-  reportAt(reading, 'store-url', `\`store-url\` is missing. Set the ${kind.title} URL, as \`https://…\`${other}`);
+  const serviceHint = kind.inCluster ? ' or `service://NAMESPACE/NAME:PORT`' : '';
+  reportInputError(
+    reader,
+    'store-url',
+    `\`store-url\` is missing. Set the ${kind.title} URL, as \`https://…\`${serviceHint}`,
+  );
   return null;
 };
 
-const reportProxied = (reading: Reading, kind: ProviderKind, headers: readonly Header[]): void => {
-  const instead = "Use the provider's `https://…` URL";
+const reportServiceProxyConflicts = (reader: Reading, kind: ProviderKind, headers: readonly Header[]): void => {
+  const advice = "Use the provider's `https://…` URL";
   if (!kind.inCluster)
-    reportAt(reading, 'store-url', `${kind.title} cannot be queried through the API server. ${instead}`);
+    reportInputError(reader, 'store-url', `${kind.title} cannot be queried through the API server. ${advice}`);
   for (const name of ['store-ca', 'store-login'])
-    if (reading.given(name) !== null)
-      reportAt(
-        reading,
+    if (reader.given(name) !== null)
+      reportInputError(
+        reader,
         name,
-        `This input does not work with \`service://\`, because the API server makes the request. ${instead}`,
+        `This input does not work with \`service://\`, because the API server makes the request. ${advice}`,
       );
   if (headers.some(([name]) => KEPT.test(name)))
-    reportAt(
-      reading,
+    reportInputError(
+      reader,
       'store-headers',
-      `The API server does not forward \`Authorization\` or user identity headers. ${instead}`,
+      `The API server does not forward \`Authorization\` or user identity headers. ${advice}`,
     );
 };
 
-const wayOf = (reading: Reading, kind: ProviderKind, settings: ProviderSettings): PrometheusSpec | null => {
-  const [headersTree, caTree] = [soundOf(reading, 'store-headers'), scalarOf(reading, 'store-ca')];
-  const read = addressOf(reading, kind, settings);
-  const given = headersTree === null ? [] : readHeaders(headersTree, reading.report);
-  const ca = caTree === null ? null : readCertificates(caTree, reading.report);
-  const headers = [...(given ?? []), ...(read?.authorization ? [read.authorization] : [])];
-  const times = (wanted: string): number =>
-    headers.filter(([name]) => name.toLowerCase() === wanted.toLowerCase()).length;
-  const lacking = given === null ? [] : (kind.headers ?? []).filter((name) => times(name) === 0);
-  if (lacking.length > 0)
-    reportAt(
-      reading,
+const readVendorConnection = (
+  reader: Reading,
+  kind: ProviderKind,
+  settings: ProviderSettings,
+): PrometheusSpec | null => {
+  const [headersTree, caTree] = [soundOf(reader, 'store-headers'), scalarOf(reader, 'store-ca')];
+  const parsedAddress = readVendorAddress(reader, kind, settings);
+  const inputHeaders = headersTree === null ? [] : readHeaders(headersTree, reader.report);
+  const ca = caTree === null ? null : readCertificates(caTree, reader.report);
+  const headers = [...(inputHeaders ?? []), ...(parsedAddress?.authorization ? [parsedAddress.authorization] : [])];
+  const countHeaders = (headerName: string): number =>
+    headers.filter(([name]) => name.toLowerCase() === headerName.toLowerCase()).length;
+  const missingHeaders = inputHeaders === null ? [] : (kind.headers ?? []).filter((name) => countHeaders(name) === 0);
+  if (missingHeaders.length > 0)
+    reportInputError(
+      reader,
       'store-headers',
-      `${kind.title} requires ${listed(lacking)} in \`store-headers\`. Use \`Name: value\`, with the value from a secret`,
+      `${kind.title} requires ${listed(missingHeaders)} in \`store-headers\`. Use \`Name: value\`, with the value from a secret`,
     );
-  if (times('authorization') > 1)
-    reportAt(reading, 'store-headers', 'Both `store-url` and its headers contain credentials. Remove one set');
-  if (read === null) return null;
-  const { address } = read;
+  if (countHeaders('authorization') > 1)
+    reportInputError(reader, 'store-headers', 'Both `store-url` and its headers contain credentials. Remove one set');
+  if (parsedAddress === null) return null;
+  const { address } = parsedAddress;
   if (address.kind === 'service') {
-    reportProxied(reading, kind, headers);
+    reportServiceProxyConflicts(reader, kind, headers);
     return { address, headers, ca };
   }
   if (goesInClear(address.url, headers))
-    reading.warn('credentials-over-http', 'Credentials are sent to `store-url` unencrypted, over `http://`');
+    reader.warn('credentials-over-http', 'Credentials are sent to `store-url` unencrypted, over `http://`');
   const { region } = settings;
-  const input = reading.given('store-url') === null ? 'store' : 'store-url';
-  const login = readAuth(reading, 'store-login', {
+  const input = reader.given('store-url') === null ? 'store' : 'store-url';
+  const login = readAuth(reader, 'store-login', {
     input,
     url: address.url,
     headers,
@@ -106,89 +118,106 @@ const wayOf = (reading: Reading, kind: ProviderKind, settings: ProviderSettings)
   return { address, headers, ca, ...(login && { login }) };
 };
 
-/** null: not set, or unknown. All errors are reported. */
-export const readVendor = (reading: Reading, kinds: readonly ProviderKind[]): ProviderRead | null => {
-  if (reading.given('store') === null) {
+/**
+ * Reads `store` and its related inputs, and reports every error. Returns null if `store` is unset or names an unknown
+ * provider.
+ */
+export const readVendor = (reader: Reading, kinds: readonly ProviderKind[]): ProviderRead | null => {
+  if (reader.given('store') === null) {
     for (const { name } of VENDOR_INPUTS)
-      if (reading.given(name) !== null)
-        reportAt(reading, name, 'This input requires `store`, such as `store: datadog`');
+      if (reader.given(name) !== null)
+        reportInputError(reader, name, 'This input requires `store`, such as `store: datadog`');
     return null;
   }
-  const kind = kindOf(reading, kinds);
+  const kind = readProviderKind(reader, kinds);
   if (kind === null) return null;
-  let isSound = true;
-  const watched: Reading = {
-    ...reading,
+  let isValid = true;
+  const trackingReader: Reading = {
+    ...reader,
     report: (place, message) => {
-      isSound = false;
-      reading.report(place, message);
+      isValid = false;
+      reader.report(place, message);
     },
   };
-  const settings = readVendorSettings(watched, kind);
-  const way = wayOf(watched, kind, settings.settings);
-  return { kind, spec: isSound && way !== null ? { name: kind.name, ...way, ...settings } : null };
+  const settings = readVendorSettings(trackingReader, kind);
+  const connection = readVendorConnection(trackingReader, kind, settings.settings);
+  return { kind, spec: isValid && connection !== null ? { name: kind.name, ...connection, ...settings } : null };
 };
 
-const INPUT = 'store-settings';
-const MINUTE: Ms = 60_000;
-const HOUR: Ms = 3_600_000;
-const LONGEST_BUCKET: Ms = 300_000;
+const SETTINGS_INPUT = 'store-settings';
+const MS_PER_MINUTE: Ms = 60_000;
+const MS_PER_HOUR: Ms = 3_600_000;
+const MAX_BUCKET_MS: Ms = 300_000;
 
-type Say = (message: string) => void;
+type ReportMessage = (message: string) => void;
 
-/** One setting per line, or comma-separated. Values are never quoted, because they may hold a key. */
-const pairsIn = (text: string, known: readonly string[], say: Say): ReadonlyMap<string, string> => {
+/**
+ * Parses `store-settings`, with one setting on each line or separated by commas. Messages never quote the values, which
+ * may hold an API key.
+ */
+const parseSettingPairs = (
+  text: string,
+  validNames: readonly string[],
+  report: ReportMessage,
+): ReadonlyMap<string, string> => {
   const pairs = new Map<string, string>();
-  const bare = text
+  const cleanedText = text
     .replace(/(?:^|\s)#.*$/gm, '')
     .trim()
     .replace(/^\{(.*)\}$/s, '$1');
-  const entries = bare.split(/\n|,(?=\s*"?[a-z]+(?:":|:\s|=))/).filter((line) => line.trim() !== '');
+  const entries = cleanedText.split(/\n|,(?=\s*"?[a-z]+(?:":|:\s|=))/).filter((line) => line.trim() !== '');
   for (const [index, entry] of entries.entries()) {
     const [, name = '', value = ''] = /^\s*(?:- )?"?([A-Za-z_-]{1,20})"?\s*[:=](.*)$/s.exec(entry) ?? [];
-    if (name === '') say(`Entry ${index + 1} is not in the form \`name: value\`. Valid names: ${listed(known)}`);
-    else if (!known.includes(name)) say(`Unknown setting \`${name}\`${suggestion(name, known)}`);
-    else if (pairs.has(name)) say(`\`${name}\` is set twice`);
+    if (name === '')
+      report(`Entry ${index + 1} is not in the form \`name: value\`. Valid names: ${listed(validNames)}`);
+    else if (!validNames.includes(name)) report(`Unknown setting \`${name}\`${suggestion(name, validNames)}`);
+    else if (pairs.has(name)) report(`\`${name}\` is set twice`);
     else pairs.set(name, unquoted(value.trim()));
   }
   return pairs;
 };
 
-/** Missing and invalid settings get the vendor's defaults. */
+/** Reads `store-settings`. Missing and invalid settings fall back to the vendor's defaults. */
 const readVendorSettings = (
-  reading: Reading,
+  reader: Reading,
   kind: ProviderKind,
 ): Pick<ProviderSpec, 'settings' | 'bucketMs' | 'delayMs'> => {
-  const tree = scalarOf(reading, INPUT);
-  const say: Say = (message) => reading.report(tree?.place ?? atInput(INPUT), message);
-  const given = pairsIn(tree?.text ?? '', [...Object.keys(kind.settings), 'bucket', 'delay'], say);
-  const settings = Object.entries(kind.settings).map(([name, { form, example, default: usual }]) => {
-    const value = given.get(name);
-    const like = `a line such as \`${name}: ${example}\``;
+  const tree = scalarOf(reader, SETTINGS_INPUT);
+  const report: ReportMessage = (message) => reader.report(tree?.place ?? atInput(SETTINGS_INPUT), message);
+  const userSettings = parseSettingPairs(tree?.text ?? '', [...Object.keys(kind.settings), 'bucket', 'delay'], report);
+  const settings = Object.entries(kind.settings).map(([name, { form, example, default: defaultValue }]) => {
+    const value = userSettings.get(name);
+    const exampleHint = `a line such as \`${name}: ${example}\``;
     if (value !== undefined && form.test(value)) return [name, value];
     if (value !== undefined)
-      say(`\`${name}\` ${value === '' ? 'is empty' : `is not valid for ${kind.title}`}. Use ${like}`);
-    else if (usual === undefined) say(`${kind.title} requires \`${name}\`. Add ${like} to \`${INPUT}\``);
-    return [name, usual ?? example];
+      report(`\`${name}\` ${value === '' ? 'is empty' : `is not valid for ${kind.title}`}. Use ${exampleHint}`);
+    else if (defaultValue === undefined)
+      report(`${kind.title} requires \`${name}\`. Add ${exampleHint} to \`${SETTINGS_INPUT}\``);
+    return [name, defaultValue ?? example];
   });
-  const duration = (name: string, usual: Ms, least: Ms, most: Ms): Ms => {
-    const text = given.get(name);
-    const read = text === undefined ? null : parseDuration(text, least, most);
-    if (read?.ok === false)
-      say(
-        `\`${name}\` must be a duration from \`${formatDuration(least)}\` to \`${formatDuration(most)}\`. The default is \`${formatDuration(usual)}\``,
+  const readDurationSetting = (name: string, defaultValue: Ms, minMs: Ms, maxMs: Ms): Ms => {
+    const text = userSettings.get(name);
+    const result = text === undefined ? null : parseDuration(text, minMs, maxMs);
+    if (result?.ok === false)
+      report(
+        `\`${name}\` must be a duration from \`${formatDuration(minMs)}\` to \`${formatDuration(maxMs)}\`. The default is \`${formatDuration(defaultValue)}\``,
       );
-    return read?.ok === true ? read.value : usual;
+    return result?.ok === true ? result.value : defaultValue;
   };
-  const bucketMs = duration('bucket', kind.bucketMs, kind.finestMs, LONGEST_BUCKET);
-  // Some providers align buckets to the hour, others to the epoch.
-  if (bucketMs % kind.finestMs !== 0 || HOUR % bucketMs !== 0)
-    say(
+  const bucketMs = readDurationSetting('bucket', kind.bucketMs, kind.finestMs, MAX_BUCKET_MS);
+  // A bucket must divide an hour evenly, because some metrics providers align buckets to the hour and others to the
+  // Unix epoch.
+  if (bucketMs % kind.finestMs !== 0 || MS_PER_HOUR % bucketMs !== 0)
+    report(
       `\`bucket\` must be a multiple of \`${formatDuration(kind.finestMs)}\` that divides an hour evenly, such as \`${formatDuration(kind.bucketMs)}\``,
     );
-  else if (kind.shortBucketsMs?.includes(bucketMs) === false && bucketMs % MINUTE !== 0)
-    say(
+  else if (kind.shortBucketsMs?.includes(bucketMs) === false && bucketMs % MS_PER_MINUTE !== 0)
+    report(
       `${kind.title} does not support this \`bucket\`. Use whole minutes, or one of ${listed(kind.shortBucketsMs.map((ms) => `${ms / 1000}s`))}`,
     );
-  return { settings: Object.fromEntries(settings), bucketMs, delayMs: duration('delay', kind.delayMs, 1_000, HOUR) };
+  return {
+    settings: Object.fromEntries(settings),
+    bucketMs,
+    delayMs: readDurationSetting('delay', kind.delayMs, 1_000, MS_PER_HOUR),
+  };
 };

@@ -1,12 +1,15 @@
 import { readFileSync, statSync } from 'node:fs';
 
-const LARGEST_BYTES = 4 * 1024 * 1024;
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
-/** A file that a login action left for the job; null: it cannot be read, or is none that ends. */
+/**
+ * Reads a file that a cloud login action wrote for the job. Returns null if it is unreadable, too large, or not a
+ * regular file.
+ */
 export const readJobFile = (path: string): string | null => {
   try {
-    const found = statSync(path);
-    return found.isFile() && found.size <= LARGEST_BYTES ? readFileSync(path, 'utf8') : null;
+    const stats = statSync(path);
+    return stats.isFile() && stats.size <= MAX_FILE_BYTES ? readFileSync(path, 'utf8') : null;
   } catch {
     return null;
   }

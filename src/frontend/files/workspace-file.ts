@@ -3,15 +3,15 @@ import { isAbsolute, join, posix, relative } from 'node:path';
 import { encodingOf } from '../../kube/kubeconfig/text.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
-const LIMIT_KIB = 256;
+const DEFAULT_MAX_FILE_KIB = 256;
 
 export type WorkspaceFile =
   | { readonly kind: 'read'; readonly text: string }
   | { readonly kind: 'missing' }
   | { readonly kind: 'refused'; readonly why: string; readonly inside?: readonly string[] };
 
-/** Only for a hint: a folder that cannot be listed has none. */
-const yamlNamesIn = (folder: string): readonly string[] => {
+/** The file names are only used for a hint in an error message, so a folder that cannot be listed counts as empty. */
+const listYamlFileNames = (folder: string): readonly string[] => {
   try {
     return readdirSync(folder).filter((name) => /\.ya?ml$/i.test(name));
   } catch {
@@ -19,47 +19,54 @@ const yamlNamesIn = (folder: string): readonly string[] => {
   }
 };
 
-/** A file of the checked-out repository. Links are followed, and where they lead must lie inside the workspace too. */
-export const readWorkspaceFile = (workspace: string, path: string, limitKib = LIMIT_KIB): WorkspaceFile => {
-  const full = join(workspace, path);
-  if (!existsSync(full)) return { kind: 'missing' };
-  const inside = relative(realpathSync(workspace), realpathSync(full));
-  if (inside.startsWith('..') || isAbsolute(inside))
+/**
+ * Reads a file from the checked-out repository. Symlinks are followed, but their target must also be inside the
+ * workspace.
+ */
+export const readWorkspaceFile = (workspace: string, path: string, limitKib = DEFAULT_MAX_FILE_KIB): WorkspaceFile => {
+  const fullPath = join(workspace, path);
+  if (!existsSync(fullPath)) return { kind: 'missing' };
+  const resolvedPath = relative(realpathSync(workspace), realpathSync(fullPath));
+  if (resolvedPath.startsWith('..') || isAbsolute(resolvedPath))
     return { kind: 'refused', why: `\`${path}\` is outside the workspace` };
-  const stat = statSync(full);
+  const stat = statSync(fullPath);
   if (stat.isDirectory())
     return {
       kind: 'refused',
       why: `\`${path}\` is a directory. Specify one file in it, or a file with the output of \`kustomize build\``,
-      inside: yamlNamesIn(full).map((name) => posix.join(path, name)),
+      inside: listYamlFileNames(fullPath).map((name) => posix.join(path, name)),
     };
   if (!stat.isFile()) return { kind: 'refused', why: `\`${path}\` is not a file` };
   if (stat.size > limitKib * 1024) return { kind: 'refused', why: `\`${path}\` is larger than ${limitKib} KiB` };
-  const text = fileText(readFileSync(full));
+  const text = fileText(readFileSync(fullPath));
   return text.ok ? { kind: 'read', text: text.value } : { kind: 'refused', why: `\`${path}\` ${text.problem}` };
 };
 
 /**
- * A file that people wrote, as text. UTF-16 is what `>` of Windows PowerShell 5.1 writes, and its `Set-Content` the ANSI
- * code page, in which a letter beyond ASCII is no UTF-8:
+ * Decodes a user's file as UTF-8 or UTF-16. Other encodings are rejected, because a non-ASCII letter would be released
+ * as `�`. The error is a sentence fragment that does not quote the file.
+ *
+ * In Windows PowerShell 5.1, `>` writes UTF-16 and `Set-Content` writes the ANSI code page:
  * https://learn.microsoft.com/powershell/module/microsoft.powershell.core/about/about_character_encoding
- * Read all the same, such a letter would be released as `�`. The problem is a clause that quotes nothing.
  */
 export const fileText = (bytes: Uint8Array): Result<string, string> => {
   const encoding = encodingOf(bytes);
   try {
-    // YAML's parser knows no line that ends with a carriage return alone: a comment on the first would hide all others.
+    // A lone carriage return is converted to a newline, because the YAML parser does not treat it as a line ending. A
+    // comment on the first line would otherwise hide the whole file.
     return ok(new TextDecoder(encoding, { fatal: true }).decode(bytes).replace(/\r(?!\n)/g, '\n'));
   } catch {
-    const where = encoding === 'utf-8' ? ` (line ${lineOfFirstSlip(bytes)} has a character in another encoding)` : '';
-    return problem(`is not UTF-8${where}. Save it as UTF-8, in PowerShell with \`-Encoding utf8\``);
+    const lineHint =
+      encoding === 'utf-8' ? ` (line ${findFirstNonUtf8Line(bytes)} has a character in another encoding)` : '';
+    return problem(`is not UTF-8${lineHint}. Save it as UTF-8, in PowerShell with \`-Encoding utf8\``);
   }
 };
 
-/** No letter of UTF-8 has the byte of a line break in it. */
-const lineOfFirstSlip = (bytes: Uint8Array): number => splitLines(bytes).findIndex((line) => !isUtf8(line)) + 1;
+/** Each line can be validated separately, because the newline byte never occurs inside a multi-byte UTF-8 character. */
+const findFirstNonUtf8Line = (bytes: Uint8Array): number =>
+  splitBytesIntoLines(bytes).findIndex((line) => !isUtf8(line)) + 1;
 
-const splitLines = (bytes: Uint8Array): readonly Uint8Array[] => {
+const splitBytesIntoLines = (bytes: Uint8Array): readonly Uint8Array[] => {
   const lines: Uint8Array[] = [];
   let start = 0;
   for (let end = bytes.indexOf(10); end >= 0; end = bytes.indexOf(10, start)) {

@@ -34,36 +34,44 @@ import { readWorkspaceFile } from '../files/workspace-file.ts';
 import { stableFinder } from '../records/find-stable.ts';
 
 const SNAPSHOT_FILE = /^cluster-[0-9a-f]{10}\.json$/;
-const SNAPSHOT_KIB = 16 * 1024;
+const MAX_SNAPSHOT_KIB = 16 * 1024;
 
-const fileOf = ({ cluster, scope }: Snapshot): string => `cluster-${shortHash(`${cluster} ${scope}`)}.json`;
+const getSnapshotFileName = ({ cluster, scope }: Snapshot): string =>
+  `cluster-${shortHash(`${cluster} ${scope}`)}.json`;
 
-const nearestExisting = (path: string): string => (existsSync(path) ? path : nearestExisting(dirname(path)));
+const findNearestExistingAncestor = (path: string): string =>
+  existsSync(path) ? path : findNearestExistingAncestor(dirname(path));
 
-/** Its path, once it is there. Throws; also where a link of the checkout leads out of the workspace. */
-const makeFolder = (workspace: string, folder: string): string => {
+/**
+ * Creates a folder in the workspace and returns its path. Throws if that fails, or if a symlink in the checkout points
+ * outside the workspace.
+ */
+const createWorkspaceFolder = (workspace: string, folder: string): string => {
   const path = join(workspace, folder);
-  const inside = relative(realpathSync(workspace), realpathSync(nearestExisting(path)));
-  if (inside.split(sep)[0] === '..' || isAbsolute(inside)) throw new Error('it is outside the workspace');
+  const resolvedPath = relative(realpathSync(workspace), realpathSync(findNearestExistingAncestor(path)));
+  if (resolvedPath.split(sep)[0] === '..' || isAbsolute(resolvedPath)) throw new Error('it is outside the workspace');
   mkdirSync(path, { recursive: true });
   return path;
 };
 
-/** Replaces a link instead of following it, and no step beside this one reads half a file. */
-const replaceFile = (folder: string, name: string, text: string): void => {
-  const draft = join(folder, `.${shortHash(text)}.tmp`);
-  rmSync(draft, { force: true });
-  writeFileSync(draft, text, { flag: 'wx' });
-  renameSync(draft, join(folder, name));
+/**
+ * Writes through a temporary file and a rename. This replaces a symlink instead of following it, and a concurrent step
+ * never reads a partial file.
+ */
+const writeFileAtomically = (folder: string, name: string, text: string): void => {
+  const tempPath = join(folder, `.${shortHash(text)}.tmp`);
+  rmSync(tempPath, { force: true });
+  writeFileSync(tempPath, text, { flag: 'wx' });
+  renameSync(tempPath, join(folder, name));
 };
 
-const readSnapshots = (
+const readClusterSnapshots = (
   folder: string,
 ): { readonly snapshots: readonly Snapshot[]; readonly problems: readonly string[] } => {
   const files = readdirSync(folder)
     .filter((name) => SNAPSHOT_FILE.test(name))
     .map((name) => {
-      const file = readWorkspaceFile(folder, name, SNAPSHOT_KIB);
+      const file = readWorkspaceFile(folder, name, MAX_SNAPSHOT_KIB);
       return { name, snapshot: file.kind === 'read' ? parseSnapshot(file.text) : null };
     });
   return {
@@ -74,75 +82,97 @@ const readSnapshots = (
   };
 };
 
-interface PageJob extends SnapshotSource, PageSettings {
+interface StatusPageOptions extends SnapshotSource, PageSettings {
   readonly client: GitHubClient | null;
   readonly context: RunContext;
-  /** Clusters that the page misses until a step has added them. */
+  /** The clusters that the status page shows as missing until a workflow step adds their snapshot. */
   readonly expected: readonly string[];
   readonly info: (text: string) => void;
   readonly warn: (text: string) => void;
 }
 
-/** A job may write the page before a release, and again after it. */
-const FRESH_MS = 60_000;
+/**
+ * The rollout history is only reused for a minute, because a job may write the status page both before and after a
+ * release.
+ */
+const HISTORY_CACHE_TTL_MS = 60_000;
 
-const historyOf = async ({ client, context, history, now }: PageJob, before: readonly Snapshot[]): Promise<History> => {
+const getCachedOrFreshHistory = async (
+  { client, context, history, now }: StatusPageOptions,
+  existingSnapshots: readonly Snapshot[],
+): Promise<History> => {
   const { repository, runUrl } = context;
-  const own = repository === null ? [] : [{ owner: repository.owner, repo: repository.name, branch: null }];
+  const currentRepository =
+    repository === null ? [] : [{ owner: repository.owner, repo: repository.name, branch: null }];
   const key = JSON.stringify([runUrl, history]);
-  const known = before.find((one) => one.history.key === key && now - one.at < FRESH_MS)?.history;
-  return known?.problems.length === 0 ? known : { key, ...(await readHistory(client, history ?? own)) };
+  const cachedHistory = existingSnapshots.find(
+    (snapshot) => snapshot.history.key === key && now - snapshot.at < HISTORY_CACHE_TTL_MS,
+  )?.history;
+  return cachedHistory?.problems.length === 0
+    ? cachedHistory
+    : { key, ...(await fetchRolloutHistory(client, history ?? currentRepository)) };
 };
 
-const onDisk = <Value>(folder: string, act: () => Value): Result<Value, Outcome> => {
+const catchPageWriteErrors = <Value>(folder: string, operation: () => Value): Result<Value, Outcome> => {
   try {
-    return ok(act());
+    return ok(operation());
   } catch (error) {
-    const why = errorText(error);
-    const message = `Cannot write the status page to ${quote(folder)}: ${why}. Choose another folder`;
+    const reason = errorText(error);
+    const message = `Cannot write the status page to ${quote(folder)}: ${reason}. Choose another folder`;
     return problem(misconfigured([findingAt('invalid-input', atInput('page'), message)]));
   }
 };
 
-/** Adds this cluster to the folder, and draws the page from all that are there. The outcome of the step. */
-export const writePage = async (job: PageJob, outcome: Outcome): Promise<Outcome> => {
-  const opened = onDisk(job.folder, () => {
-    const path = makeFolder(job.context.workspace ?? '.', job.folder);
-    return { path, ...readSnapshots(path) };
+/**
+ * Saves this cluster's snapshot in the page folder, and renders the status page from all snapshots there. Returns the
+ * step's outcome, which becomes a rejection if writing fails.
+ */
+export const writePage = async (options: StatusPageOptions, outcome: Outcome): Promise<Outcome> => {
+  const folderResult = catchPageWriteErrors(options.folder, () => {
+    const path = createWorkspaceFolder(options.context.workspace ?? '.', options.folder);
+    return { path, ...readClusterSnapshots(path) };
   });
-  if (!opened.ok) return opened.problem;
-  const { path, snapshots, problems } = opened.value;
-  const history = await historyOf(job, snapshots);
-  const own = await collectSnapshot(job, outcome, { history, elsewhere: snapshots.flatMap(({ open }) => open ?? []) });
-  for (const text of [...problems, ...history.problems, ...(own.open === null ? [] : own.problems)]) job.warn(text);
-  const written = onDisk(job.folder, () => {
-    replaceFile(path, fileOf(own), JSON.stringify(own));
-    replaceFile(path, 'index.html', renderPage({ ...readSnapshots(path), history, expected: job.expected }));
+  if (!folderResult.ok) return folderResult.problem;
+  const { path, snapshots, problems } = folderResult.value;
+  const history = await getCachedOrFreshHistory(options, snapshots);
+  const snapshot = await collectClusterSnapshot(options, outcome, {
+    history,
+    elsewhere: snapshots.flatMap(({ open }) => open ?? []),
   });
-  if (!written.ok) return written.problem;
-  job.info(`Status page written to ${job.folder}/index.html`);
+  for (const text of [...problems, ...history.problems, ...(snapshot.open === null ? [] : snapshot.problems)])
+    options.warn(text);
+  const writeResult = catchPageWriteErrors(options.folder, () => {
+    writeFileAtomically(path, getSnapshotFileName(snapshot), JSON.stringify(snapshot));
+    writeFileAtomically(
+      path,
+      'index.html',
+      renderPage({ ...readClusterSnapshots(path), history, expected: options.expected }),
+    );
+  });
+  if (!writeResult.ok) return writeResult.problem;
+  options.info(`Status page written to ${options.folder}/index.html`);
   return outcome;
 };
 
 interface SnapshotSource {
-  /** null: it was not reached. */
+  /** The cluster connection, or null if the cluster was not reached. */
   readonly cluster: Cluster | null;
   readonly name: string;
   readonly spec: Pick<ControlSpec, 'namespace' | 'deployment'>;
   readonly now: Ms;
 }
 
-type Named = Pick<Open, 'namespace' | 'deployment'>;
+type DeploymentRef = Pick<Open, 'namespace' | 'deployment'>;
 
-const openOf = (entry: RolloutEntry, now: Ms): Open => {
+const toOpenRolloutRow = (entry: RolloutEntry, now: Ms): Open => {
   const { namespace, deployment, rollout, runUrl } = entry;
-  const isLost = rollout !== null && isAbandoned(entry);
+  const isOrphaned = rollout !== null && isAbandoned(entry);
   const share = rollout === null ? null : shareOfNew(rollout);
   return {
     namespace,
     deployment,
-    standing: (rollout === null || isLost ? null : statusOfRelease(situationOf(rollout))) ?? 'halted',
-    text: `${isLost ? 'orphaned; last status: ' : ''}${toPlain(phaseText(entry, now))}`,
+    standing: (rollout === null || isOrphaned ? null : statusOfRelease(situationOf(rollout))) ?? 'halted',
+    text: `${isOrphaned ? 'orphaned; last status: ' : ''}${toPlain(phaseText(entry, now))}`,
     runUrl,
     versions: toPlain(versionCell(rollout)),
     percent: share === null ? null : share / 100,
@@ -151,122 +181,135 @@ const openOf = (entry: RolloutEntry, now: Ms): Open => {
   };
 };
 
-const podsNote = (stable: Deployment): string => {
+const describeStablePodState = (stable: Deployment): string => {
   if (stable.replicas === 0) return ' (no pods)';
-  // A ReplicaSet has no strategy, and no pods of another version.
-  const isWhole =
+  // Stable is a ReplicaSet if it has no strategy. A ReplicaSet has no pods of another version, so only its ready count
+  // matters.
+  const isFullyRolledOut =
     Object.keys(stable.strategy).length === 0 ? stable.status.ready >= stable.replicas : isRolledOut(stable);
-  return isWhole ? '' : ' (not fully rolled out)';
+  return isFullyRolledOut ? '' : ' (not fully rolled out)';
 };
 
-const READ_MS = 60_000;
+const CLUSTER_READ_TIMEOUT_MS = 60_000;
 
-const readStable = async (cluster: Cluster, names: readonly Named[]): Promise<Snapshot['stable']> => {
-  const find = stableFinder(cluster, AbortSignal.timeout(READ_MS));
-  const each = [...new Map(names.map((one) => [nameOf(one), one])).values()];
-  const found = await inBatches(each, async ({ namespace, deployment }): Promise<Snapshot['stable']> => {
-    const read = await find(namespace, deployment);
-    if (read.kind !== 'ok') return read.kind === 'missing' ? [] : [{ namespace, deployment, version: null }];
-    const stable = deploymentOf(read.value);
+const readStableVersions = async (cluster: Cluster, names: readonly DeploymentRef[]): Promise<Snapshot['stable']> => {
+  const findStable = stableFinder(cluster, AbortSignal.timeout(CLUSTER_READ_TIMEOUT_MS));
+  const uniqueRefs = [...new Map(names.map((ref) => [nameOf(ref), ref])).values()];
+  const versions = await inBatches(uniqueRefs, async ({ namespace, deployment }): Promise<Snapshot['stable']> => {
+    const result = await findStable(namespace, deployment);
+    if (result.kind !== 'ok') return result.kind === 'missing' ? [] : [{ namespace, deployment, version: null }];
+    const stable = deploymentOf(result.value);
     const tags = stable.containers.filter(({ list }) => list === 'containers').map(({ image }) => versionOf(image));
-    return [{ namespace, deployment, version: `${tags.join(', ')}${podsNote(stable)}` }];
+    return [{ namespace, deployment, version: `${tags.join(', ')}${describeStablePodState(stable)}` }];
   });
-  return found.flat();
+  return versions.flat();
 };
 
-/** What `status` found in this cluster, and what stable runs there of each Deployment that the page names. */
-const collectSnapshot = async (
+/**
+ * Collects the open rollouts that `status` found in this cluster, and stable's version for each Deployment on the
+ * status page.
+ */
+const collectClusterSnapshot = async (
   { cluster, name, spec, now }: SnapshotSource,
   outcome: Outcome,
-  { history, elsewhere }: { readonly history: History; readonly elsewhere: readonly Named[] },
+  { history, elsewhere }: { readonly history: History; readonly elsewhere: readonly DeploymentRef[] },
 ): Promise<Snapshot> => {
   const namespace = spec.namespace ?? cluster?.defaultNamespace ?? 'default';
   const scope = namespace === '*' ? 'all namespaces' : [namespace, spec.deployment ?? []].flat().join('/');
   const base = { schemaVersion: 1, cluster: name, scope, at: now, history } as const;
-  // Not in the words of the failure, which have the server's address: a page may be public.
+  // The generic text for the reason code is used, because the actual error includes the API server's address and the
+  // status page may be public.
   if (outcome.kind !== 'accepted' || cluster === null)
     return { ...base, open: null, stable: [], problems: [`${name} was not read. ${REASONS[reasonOf(outcome).code]}`] };
-  const open = outcome.rollouts.map((entry) => openOf(entry, now));
-  const isAsked = (one: Named): boolean =>
-    ['*', one.namespace].includes(namespace) && [null, one.deployment].includes(spec.deployment);
-  const stable = await readStable(cluster, [...open, ...elsewhere, ...history.rollouts].filter(isAsked));
-  const unread = `Some versions in ${name} could not be read. Check that the ServiceAccount can \`get\` \`deployments\`.`;
-  return { ...base, open, stable, problems: stable.some(({ version }) => version === null) ? [unread] : [] };
+  const open = outcome.rollouts.map((entry) => toOpenRolloutRow(entry, now));
+  const isInScope = (ref: DeploymentRef): boolean =>
+    ['*', ref.namespace].includes(namespace) && [null, ref.deployment].includes(spec.deployment);
+  const stable = await readStableVersions(cluster, [...open, ...elsewhere, ...history.rollouts].filter(isInScope));
+  const unreadableMessage = `Some versions in ${name} could not be read. Check that the ServiceAccount can \`get\` \`deployments\`.`;
+  return { ...base, open, stable, problems: stable.some(({ version }) => version === null) ? [unreadableMessage] : [] };
 };
 
-/** Each costs a request, of the 1000 an hour that the releases need too. */
-const COMMITS = 30;
-const PULLS = 10;
+/**
+ * The history is limited because each commit or pull request costs one GitHub API request. Releases share the same
+ * limit of 1,000 requests an hour.
+ */
+const MAX_HISTORY_COMMITS = 30;
+const MAX_HISTORY_PULL_REQUESTS = 10;
 
-/** A run reports "rolling back" and then "rolled back". Only its last status is an outcome. */
-const endsAmong = (newestFirst: readonly CommitStatusRead[]): readonly CommitStatusRead[] =>
-  [...Map.groupBy(newestFirst, ({ context }) => context).values()].flatMap((own) =>
-    own.filter(({ standing, text, runUrl }, index) => {
+/**
+ * Keeps only the final commit statuses of each workflow run. For example, a run reports "rolling back" and then "rolled
+ * back", and only the latter is an outcome.
+ */
+const selectFinalCommitStatuses = (newestFirst: readonly CommitStatusRead[]): readonly CommitStatusRead[] =>
+  [...Map.groupBy(newestFirst, ({ context }) => context).values()].flatMap((contextStatuses) =>
+    contextStatuses.filter(({ standing, text, runUrl }, index) => {
       if (STANDINGS[standing].state === 'pending' || isInterim(text)) return false;
-      const next = own[index - 1];
-      return next?.standing !== standing || next.runUrl !== runUrl;
+      const newerStatus = contextStatuses[index - 1];
+      return newerStatus?.standing !== standing || newerStatus.runUrl !== runUrl;
     }),
   );
 
-const pastOf = (statuses: readonly CommitStatusRead[], commit: string, title: string): readonly Past[] =>
-  endsAmong(statuses).flatMap(({ context, standing, text, runUrl, at }) => {
+const toPastRollouts = (statuses: readonly CommitStatusRead[], commit: string, title: string): readonly Past[] =>
+  selectFinalCommitStatuses(statuses).flatMap(({ context, standing, text, runUrl, at }) => {
     const [target, time] = [targetIn(context), Date.parse(at ?? '')];
     if (target?.namespace == null || target.cluster === ALL_CLUSTERS || Number.isNaN(time)) return [];
     const { namespace, deployment, cluster = '' } = target;
     return [{ namespace, deployment, cluster, standing, text, runUrl, at: time, commit, title }];
   });
 
-const titleOf = (text: string | null): string => plain(text?.split('\n')[0] ?? '', 100);
+const formatCommitTitle = (text: string | null): string => plain(text?.split('\n')[0] ?? '', 100);
 
-const ofRepository = async (
+const fetchRepositoryHistory = async (
   client: GitHubClient,
   { owner, repo, branch }: HistorySource,
 ): Promise<Pick<History, 'rollouts' | 'problems'>> => {
   const problems = new Set<string>();
-  const missed = (problem: GitHubProblem, right: string): readonly never[] => {
-    problems.add(`Past rollouts of ${owner}/${repo} are missing: ${problemText(problem, `${right}: read`)}`);
+  const recordProblem = (problem: GitHubProblem, permission: string): readonly never[] => {
+    problems.add(`Past rollouts of ${owner}/${repo} are missing: ${problemText(problem, `${permission}: read`)}`);
     return [];
   };
-  const newest = { state: 'all', sort: 'updated', direction: 'desc', per_page: PULLS };
+  const pullsQuery = { state: 'all', sort: 'updated', direction: 'desc', per_page: MAX_HISTORY_PULL_REQUESTS };
   const [commits, pulls] = await Promise.all([
     client.call('GET /repos/{owner}/{repo}/commits', {
       owner,
       repo,
-      per_page: COMMITS,
+      per_page: MAX_HISTORY_COMMITS,
       ...(branch === null ? {} : { sha: branch }),
     }),
-    client.call('GET /repos/{owner}/{repo}/pulls', { owner, repo, ...newest }),
+    client.call('GET /repos/{owner}/{repo}/pulls', { owner, repo, ...pullsQuery }),
   ]);
   const titles = new Map<string | null, string>();
-  for (const one of commits.ok ? listOf(commits.value) : missed(commits.problem, 'contents'))
-    titles.set(textAt(one, 'sha'), titleOf(textAt(one, 'commit', 'message')));
-  for (const one of pulls.ok ? listOf(pulls.value) : missed(pulls.problem, 'pull-requests'))
-    titles.set(textAt(one, 'head', 'sha'), titleOf(textAt(one, 'title')));
-  const answers = await inBatches(
+  for (const commit of commits.ok ? listOf(commits.value) : recordProblem(commits.problem, 'contents'))
+    titles.set(textAt(commit, 'sha'), formatCommitTitle(textAt(commit, 'commit', 'message')));
+  for (const pullRequest of pulls.ok ? listOf(pulls.value) : recordProblem(pulls.problem, 'pull-requests'))
+    titles.set(textAt(pullRequest, 'head', 'sha'), formatCommitTitle(textAt(pullRequest, 'title')));
+  const responses = await inBatches(
     [...titles.keys()].filter((sha) => sha !== null),
     async (sha) => ({ sha, read: await readStatuses(client, { owner, repo, sha }, 'all') }),
     ({ read }) => !read.ok && read.problem.kind !== 'not-found',
   );
-  const rollouts = answers.flatMap(({ sha, read }) =>
-    read.ok ? pastOf(read.value, sha, titles.get(sha) ?? '') : missed(read.problem, 'statuses'),
+  const rollouts = responses.flatMap(({ sha, read }) =>
+    read.ok ? toPastRollouts(read.value, sha, titles.get(sha) ?? '') : recordProblem(read.problem, 'statuses'),
   );
   return { rollouts, problems: [...problems] };
 };
 
-/** A rollout leaves nothing in the cluster. What is known of past ones is what they said in their commit statuses. */
-const readHistory = async (
+/**
+ * Reads past rollouts from their GitHub commit statuses, because a finished rollout leaves no history in the cluster.
+ */
+const fetchRolloutHistory = async (
   client: GitHubClient | null,
   sources: readonly HistorySource[],
 ): Promise<Omit<History, 'key'>> => {
   if (sources.length === 0) return { rollouts: [], reach: null, problems: [] };
   const names = sources.map(({ owner, repo, branch }) => `${owner}/${repo}${branch === null ? '' : `@${branch}`}`);
-  const reach = `the last ${COMMITS} commits and ${PULLS} pull requests of ${names.join(', ')}`;
+  const reach = `the last ${MAX_HISTORY_COMMITS} commits and ${MAX_HISTORY_PULL_REQUESTS} pull requests of ${names.join(', ')}`;
   if (client === null)
     return { rollouts: [], reach, problems: ['Past rollouts are missing: they need `github-token`.'] };
-  const all = await inBatches(sources, (source) => ofRepository(client, source));
+  const histories = await inBatches(sources, (source) => fetchRepositoryHistory(client, source));
   return {
-    rollouts: all.flatMap(({ rollouts }) => rollouts),
+    rollouts: histories.flatMap(({ rollouts }) => rollouts),
     reach,
-    problems: all.flatMap(({ problems }) => problems),
+    problems: histories.flatMap(({ problems }) => problems),
   };
 };

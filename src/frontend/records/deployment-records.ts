@@ -18,28 +18,37 @@ import { selectorText } from '../../workloads/deployment/read/selectors.ts';
 import { type Container, containersOf, deploymentOf, items } from '../../workloads/deployment/read/shape.ts';
 import { stableFinder } from './find-stable.ts';
 
-type Place = Pick<Run, 'repository' | 'cluster' | 'environment' | 'isRecorded'>;
+type DeploymentSite = Pick<Run, 'repository' | 'cluster' | 'environment' | 'isRecorded'>;
 
 export interface RecordOptions {
   readonly client: GitHubClient | null;
-  /** null: it was not reached. */
+  /** Returns the cluster connection, or null if the cluster was not reached. */
   readonly cluster: () => Cluster | null;
-  /** As this run's inputs have it. What a rollout was begun with counts first. */
-  readonly place: Place;
+  /**
+   * The repository, cluster and environment from this run's inputs. The values saved when a rollout started take
+   * precedence.
+   */
+  readonly place: DeploymentSite;
   readonly isKnative: boolean;
-  /** GitHub Enterprise Server. */
+  /** True if the workflow runs on GitHub Enterprise Server. */
   readonly isServer: boolean;
   readonly info: (text: string) => void;
   readonly warn: (text: string) => void;
 }
 
-interface Ended extends Workload {
-  readonly place: Place;
-  /** Sidecars are others' artifacts. */
-  readonly isReleased: (running: Running) => boolean;
+interface FinishedRelease extends WorkloadRef {
+  readonly place: DeploymentSite;
+  /**
+   * Returns true for a container that was part of the release. Sidecars are not recorded, because their images belong
+   * to other projects.
+   */
+  readonly isReleased: (running: RunningImage) => boolean;
 }
 
-const ofRollout = ({ phase, plan: { target, run, engine } }: Rollout, { place }: RecordOptions): Ended | null =>
+const getReleaseFromRollout = (
+  { phase, plan: { target, run, engine } }: Rollout,
+  { place }: RecordOptions,
+): FinishedRelease | null =>
   phase === 'promoted' || phase === 'rolled-back'
     ? {
         namespace: target.namespace,
@@ -47,25 +56,30 @@ const ofRollout = ({ phase, plan: { target, run, engine } }: Rollout, { place }:
         isKnative: target.succeeds !== undefined,
         isOwn: engine === undefined,
         place: { ...place, ...run },
-        isReleased: ({ container }) => target.images.some((one) => one.container === container),
+        isReleased: ({ container }) => target.images.some((change) => change.container === container),
       }
     : null;
 
-/** A run that finds nothing to do records too: so a record that failed is made up for by running the job again. */
-const withoutRollout = (outcome: Outcome, { place, isKnative }: RecordOptions): Ended | null => {
+/**
+ * A first release, or a run that finds nothing to change, also writes a deployment record. Re-running the job therefore
+ * makes up for a record that failed.
+ */
+const getReleaseWithoutRollout = (outcome: Outcome, { place, isKnative }: RecordOptions): FinishedRelease | null => {
   if (outcome.kind !== 'unchanged' && !(outcome.kind === 'first-release' && outcome.status === 'promoted')) return null;
   const { namespace, deployment, images } = outcome.subject;
-  const isReleased = ({ image }: Running): boolean => images.some((one) => isSameImage(one, image));
+  const isReleased = ({ image }: RunningImage): boolean =>
+    images.some((releasedImage) => isSameImage(releasedImage, image));
   return namespace === null ? null : { namespace, deployment, isKnative, isOwn: false, place, isReleased };
 };
 
 /**
- * Fields and lengths: @octokit/openapi 23.0.2, orgs/create-artifact-deployment-record. A record replaces the one of the same
- * environment, cluster and name. The name is that of GitHub's own controller (github/deployment-tracker 1a3f2f4, README.md).
+ * Builds the request for a GitHub deployment record, which replaces any record with the same environment, cluster and
+ * name. Fields and lengths follow @octokit/openapi 23.0.2, orgs/create-artifact-deployment-record. The name has the
+ * format that GitHub's own controller uses (github/deployment-tracker 1a3f2f4, README.md).
  */
-const recordOf = (
-  { namespace, deployment, place }: Ended,
-  { container, image, digest }: Running,
+const buildDeploymentRecord = (
+  { namespace, deployment, place }: FinishedRelease,
+  { container, image, digest }: RunningImage,
 ): Readonly<Record<string, unknown>> => {
   const [org, repository] = (place.repository ?? '').split('/');
   const tag = /:([^:/]+)$/.exec(image.replace(/@.*/, ''))?.[1];
@@ -83,129 +97,162 @@ const recordOf = (
 };
 
 /**
- * 404 is the answer for an image that GitHub does not know too: github/deployment-tracker 1a3f2f4, pkg/deploymentrecord/client.go.
- * The route is not in the API descriptions of Enterprise Server 3.17 to 3.19. It is tried, because a later one may have it.
+ * Explains why GitHub rejected a deployment record. GitHub also returns 404 for an image that it does not know
+ * (github/deployment-tracker 1a3f2f4, pkg/deploymentrecord/client.go). The endpoint is missing from the API
+ * descriptions of Enterprise Server 3.17 to 3.19, but is still tried, because a later version may have it.
  */
-const whyNot = (problem: GitHubProblem, isServer: boolean): string => {
+const describeDeploymentRecordError = (problem: GitHubProblem, isEnterpriseServer: boolean): string => {
   if (problem.kind !== 'not-found') return problemText(problem, 'artifact-metadata: write');
-  const answered = `GitHub returned 404 (${problem.message})`;
-  return isServer
-    ? `${answered}. GitHub Enterprise Server up to 3.19 has no deployment records, so remove \`deployment-record\`. A later version needs a repository owned by an organisation, and may need an attestation of the image`
-    : `${answered}. Deployment records need a repository owned by an organisation, and may need an attestation of the image`;
+  const responseText = `GitHub returned 404 (${problem.message})`;
+  return isEnterpriseServer
+    ? `${responseText}. GitHub Enterprise Server up to 3.19 has no deployment records, so remove \`deployment-record\`. A later version needs a repository owned by an organisation, and may need an attestation of the image`
+    : `${responseText}. Deployment records need a repository owned by an organisation, and may need an attestation of the image`;
 };
 
-/** Within what a cancelled job has left. */
-const READ_MS = 4_000;
+/** The timeout for reading stable's images is short, so that it fits in the grace period of a cancelled job. */
+const CLUSTER_READ_TIMEOUT_MS = 4_000;
 
-const record = async (ended: Ended | null, { client, cluster, isServer, info, warn }: RecordOptions): Promise<void> => {
-  const reached = cluster();
-  if (ended?.place.isRecorded !== true || reached === null) return;
-  const fail = (why: string): void =>
+const sendDeploymentRecords = async (
+  release: FinishedRelease | null,
+  { client, cluster, isServer, info, warn }: RecordOptions,
+): Promise<void> => {
+  const connectedCluster = cluster();
+  if (release?.place.isRecorded !== true || connectedCluster === null) return;
+  const warnOfFailure = (reason: string): void =>
     warn(
-      `Could not write the deployment record of ${ended.namespace}/${ended.deployment}: ${why}. The rollout is not affected.`,
+      `Could not write the deployment record of ${release.namespace}/${release.deployment}: ${reason}. The rollout is not affected.`,
     );
-  if (client === null || ended.place.repository === null) return fail('it needs `github-token`');
-  const read = await readRunning(reached, ended, AbortSignal.timeout(READ_MS));
-  if (read.kind !== 'ok') return fail(`its images could not be read (${read.message})`);
-  const send = async (one: Running): Promise<void> => {
-    if (one.digest === null)
-      return fail(`no node reports the digest of ${one.image}. Release it as \`IMAGE@sha256:…\``);
-    const answer = await client.call('POST /orgs/{org}/artifacts/metadata/deployment-record', recordOf(ended, one));
-    if (!answer.ok) return fail(whyNot(answer.problem, isServer));
-    info(`Deployment record: ${ended.place.environment} runs ${repositoryOf(one.image)}@${one.digest}`);
+  if (client === null || release.place.repository === null) return warnOfFailure('it needs `github-token`');
+  const result = await readStableRunningImages(connectedCluster, release, AbortSignal.timeout(CLUSTER_READ_TIMEOUT_MS));
+  if (result.kind !== 'ok') return warnOfFailure(`its images could not be read (${result.message})`);
+  const sendRecord = async (runningImage: RunningImage): Promise<void> => {
+    if (runningImage.digest === null)
+      return warnOfFailure(`no node reports the digest of ${runningImage.image}. Release it as \`IMAGE@sha256:…\``);
+    const response = await client.call(
+      'POST /orgs/{org}/artifacts/metadata/deployment-record',
+      buildDeploymentRecord(release, runningImage),
+    );
+    if (!response.ok) return warnOfFailure(describeDeploymentRecordError(response.problem, isServer));
+    info(
+      `Deployment record: ${release.place.environment} runs ${repositoryOf(runningImage.image)}@${runningImage.digest}`,
+    );
   };
-  await Promise.all(read.value.filter(ended.isReleased).map(send));
+  await Promise.all(result.value.filter(release.isReleased).map(sendRecord));
 };
 
-/** Tells GitHub what runs after each rollout that this job ends, as a sweep ends several. */
+/**
+ * Creates the reporter that records in GitHub which images run after each rollout that this job finishes. A sweep may
+ * finish several rollouts.
+ */
 export const createRecordReporter = (options: RecordOptions): Reporter => {
   const records = new Map<string, Promise<void>>();
-  const begin = (rollout: Rollout): void => {
-    const [ended, id] = [ofRollout(rollout, options), rollout.plan.target.rolloutId];
-    if (ended === null || records.has(id)) return;
-    const sent = record(ended, options);
-    // Heard at the end.
-    sent.catch(() => undefined);
-    records.set(id, sent);
+  const startRecording = (rollout: Rollout): void => {
+    const [release, id] = [getReleaseFromRollout(rollout, options), rollout.plan.target.rolloutId];
+    if (release === null || records.has(id)) return;
+    const pendingRecord = sendDeploymentRecords(release, options);
+    // This handler only prevents an unhandled rejection. `conclude` awaits the same promise later, and surfaces the
+    // error.
+    pendingRecord.catch(() => undefined);
+    records.set(id, pendingRecord);
   };
   return {
     name: 'deployment record',
-    report: async (rollout) => begin(rollout),
+    report: async (rollout) => startRecording(rollout),
     conclude: async (outcome) => {
-      if (outcome.kind === 'finished') begin(outcome.rollout);
-      await Promise.all([...records.values(), record(withoutRollout(outcome, options), options)]);
+      if (outcome.kind === 'finished') startRecording(outcome.rollout);
+      await Promise.all([
+        ...records.values(),
+        sendDeploymentRecords(getReleaseWithoutRollout(outcome, options), options),
+      ]);
     },
   };
 };
 
-interface Running extends ContainerImage {
-  /** As the registry knows the image; null: neither its name nor a node tells. */
+interface RunningImage extends ContainerImage {
+  /** The image's digest in the registry. Null if the image reference has no digest and no node reports one. */
   readonly digest: string | null;
 }
 
-interface Workload {
+interface WorkloadRef {
   readonly namespace: string;
   readonly deployment: string;
   readonly isKnative: boolean;
-  /** It is known that no controller has it. */
+  /** True if it is known that neither Flagger nor Argo Rollouts manages the workload. */
   readonly isOwn: boolean;
 }
 
-type Read = (cluster: Cluster, workload: Workload, signal: AbortSignal) => Promise<CallResult<readonly Running[]>>;
+type RunningImagesReader = (
+  cluster: Cluster,
+  workload: WorkloadRef,
+  signal: AbortSignal,
+) => Promise<CallResult<readonly RunningImage[]>>;
 
-/** An id without a name before it is that of the image's configuration, which no registry lists. */
-const digestIn = (id: string | null): string | null => /@(sha256:[0-9a-f]{64})$/.exec(id ?? '')?.[1] ?? null;
+/**
+ * Extracts the digest from a container's `imageID`. An id without a repository is the digest of the image's config,
+ * which registries do not list, so it returns null.
+ */
+const extractRegistryDigest = (id: string | null): string | null =>
+  /@(sha256:[0-9a-f]{64})$/.exec(id ?? '')?.[1] ?? null;
 
-/** The name of a container, and the id of the image that it runs. */
-type Pulled = readonly [container: unknown, id: string | null];
+/** A container's name, and the id of the image that it runs. */
+type ContainerImageId = readonly [container: unknown, id: string | null];
 
-const pulledByPod = (pod: KubeObject): readonly Pulled[] => {
+const listPodImageIds = (pod: KubeObject): readonly ContainerImageId[] => {
   const { containerStatuses = [], initContainerStatuses = [] } = asKind('Pod', pod).status ?? {};
   return [...containerStatuses, ...initContainerStatuses].map(({ name, imageID }) => [name, imageID]);
 };
 
-const pulledByRevision = ({ status }: KubeObject): readonly Pulled[] =>
+const listRevisionImageIds = ({ status }: KubeObject): readonly ContainerImageId[] =>
   ['containerStatuses', 'initContainerStatuses']
     .flatMap((list) => items(fieldsOf(status)[list]))
     .map(({ name, imageDigest }) => [name, textOf(imageDigest)]);
 
-/** Where nodes differ, what most of them say. */
-const runningOf = (containers: readonly Container[], pulled: readonly Pulled[]): readonly Running[] =>
+/** Returns each container's image with its digest. If nodes report different digests, the most common one is used. */
+const resolveRunningDigests = (
+  containers: readonly Container[],
+  imageIds: readonly ContainerImageId[],
+): readonly RunningImage[] =>
   containers.map(({ name, image }) => {
-    const digests = pulled.flatMap(([container, id]) => (container === name ? (digestIn(id) ?? []) : [])).sort();
-    const [most] = [...Map.groupBy(digests, (digest) => digest).values()].sort((a, b) => b.length - a.length);
-    return { container: name, image, digest: digestIn(pinnedId(image)) ?? most?.[0] ?? null };
+    const digests = imageIds
+      .flatMap(([container, id]) => (container === name ? (extractRegistryDigest(id) ?? []) : []))
+      .sort();
+    const [largestGroup] = [...Map.groupBy(digests, (digest) => digest).values()].sort((a, b) => b.length - a.length);
+    return { container: name, image, digest: extractRegistryDigest(pinnedId(image)) ?? largestGroup?.[0] ?? null };
   });
 
-const ofDeployment: Read = async (cluster, { namespace, deployment, isOwn }, signal) => {
-  const read = await (isOwn
+const readDeploymentImages: RunningImagesReader = async (cluster, { namespace, deployment, isOwn }, signal) => {
+  const result = await (isOwn
     ? cluster.read(objectRef(DEPLOYMENT, namespace, deployment), signal)
     : stableFinder(cluster, signal)(namespace, deployment));
-  if (read.kind !== 'ok') return read;
-  const { selector, containers, uid } = deploymentOf(read.value);
-  const [sets, pods] = await Promise.all([
+  if (result.kind !== 'ok') return result;
+  const { selector, containers, uid } = deploymentOf(result.value);
+  const [replicaSets, pods] = await Promise.all([
     cluster.list(listRef(REPLICA_SET, namespace, selectorText(selector)), signal),
     cluster.list(listRef(POD, namespace, selectorText(selector)), signal),
   ]);
-  if (sets.kind !== 'ok') return sets;
+  if (replicaSets.kind !== 'ok') return replicaSets;
   if (pods.kind !== 'ok') return pods;
-  const current = currentReplicaSet(sets.value.filter((set) => controllerUid(set) === uid))?.metadata.uid ?? uid;
-  const own = pods.value.filter((pod) => controllerUid(pod) === current);
-  return { kind: 'ok', value: runningOf(containers, own.flatMap(pulledByPod)) };
+  const currentOwnerUid =
+    currentReplicaSet(replicaSets.value.filter((set) => controllerUid(set) === uid))?.metadata.uid ?? uid;
+  const currentPods = pods.value.filter((pod) => controllerUid(pod) === currentOwnerUid);
+  return { kind: 'ok', value: resolveRunningDigests(containers, currentPods.flatMap(listPodImageIds)) };
 };
 
-const ofKnative: Read = async (cluster, workload, signal) => {
+const readKnativeServiceImages: RunningImagesReader = async (cluster, workload, signal) => {
   const service = await cluster.read(knativeRef(workload), signal);
   if (service.kind !== 'ok') return service;
   const traffic = entriesOf(fieldsOf(service.value['status'])['traffic']) ?? [];
-  const name = traffic.toSorted((one, other) => other.percent - one.percent)[0]?.revision ?? '';
+  const name = traffic.toSorted((a, b) => b.percent - a.percent)[0]?.revision ?? '';
   if (name === '') return { kind: 'missing', message: 'its status names no revision that has traffic' };
   const revision = await cluster.read(objectRef(REVISION, workload.namespace, name), signal);
   if (revision.kind !== 'ok') return revision;
   const containers = containersOf(fieldsOf(revision.value['spec']));
-  return { kind: 'ok', value: runningOf(containers, pulledByRevision(revision.value)) };
+  return { kind: 'ok', value: resolveRunningDigests(containers, listRevisionImageIds(revision.value)) };
 };
 
-/** What stable runs now. Asked of the cluster, not of the rollout: somebody else's change may be why that ended. */
-const readRunning: Read = (cluster, workload, signal) =>
-  (workload.isKnative ? ofKnative : ofDeployment)(cluster, workload, signal);
+/**
+ * Reads the images that stable currently runs. They come from the cluster and not from the rollout state, because an
+ * outside change to stable may be what ended the rollout.
+ */
+const readStableRunningImages: RunningImagesReader = (cluster, workload, signal) =>
+  (workload.isKnative ? readKnativeServiceImages : readDeploymentImages)(cluster, workload, signal);
