@@ -120,9 +120,9 @@ export type Parts = Omit<Spec, 'command' | 'images' | 'deployment' | 'namespace'
   readonly store: ProviderSpec | null;
 };
 
-export const readParts = (reader: Reading, catalogue: Catalogue): Parts => {
+export const readParts = (reader: Reading, catalog: Catalogue): Parts => {
   const image = soundOf(reader, 'image');
-  const route = readRouteInput(reader, catalogue);
+  const route = readRouteInput(reader, catalog);
   const cohort = readCohorts(under('invalid-traffic-match', reader));
   const mirror = readMirror(under('invalid-mirror', reader));
   const splitBy = route?.kind === 'replicas' ? 'replicas' : 'router';
@@ -138,7 +138,7 @@ export const readParts = (reader: Reading, catalogue: Catalogue): Parts => {
     ...readSelectorFallback(reader, route, steps),
     ...readCanarySize(reader, splitBy),
     ...withPodsApart({
-      ...readMetricsAndProvider(under('invalid-metric', reader), catalogue),
+      ...readMetricsAndProvider(under('invalid-metric', reader), catalog),
       judgement: readAnalysis(under('invalid-analysis', reader)),
     }),
     timeoutMs: durationOf(reader, 'timeout', 300 * MINUTE, SECOND),
@@ -164,8 +164,8 @@ export const readParts = (reader: Reading, catalogue: Catalogue): Parts => {
 };
 
 /** Returns null if `route` is unset or `auto`, which both mean that the route is discovered. */
-const readRouteInput = (reader: Reading, catalogue: Catalogue): RouteChoice | null => {
+const readRouteInput = (reader: Reading, catalog: Catalogue): RouteChoice | null => {
   const tree = soundOf(reader, 'route');
   const isAuto = tree?.kind === 'scalar' && tree.text.trim().toLowerCase() === 'auto';
-  return tree === null || isAuto ? null : readRoute(tree, catalogue, under('invalid-route', reader).report);
+  return tree === null || isAuto ? null : readRoute(tree, catalog, under('invalid-route', reader).report);
 };

@@ -39,8 +39,8 @@ export interface ConfigText {
   /** Reads a file that an input refers to. If this is unset, every file counts as missing. */
   readonly workspaceFile?: (path: string) => WorkspaceText;
   /**
-   * Returns true for a file that belongs to the job, such as one that an earlier step wrote to the runner's temporary
-   * folder. If this is unset, no file does.
+   * Returns true for a file outside the workspace that the job may still read, such as one in the runner's temporary
+   * folder. If this is unset, no such file is allowed.
    */
   readonly isOfJob?: (path: string) => boolean;
   readonly findConversions?: FindConversions | undefined;
@@ -64,9 +64,9 @@ export type ConfigRead = (
  * Parses the inputs and config file into a spec, or returns every error, sorted by file, line and column. For an urgent
  * command such as `abort`, errors in inputs that it does not use become warnings. Never throws.
  */
-export const readSpec = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
+export const readSpec = (text: ConfigText, catalog: Catalogue): ConfigRead => {
   const result = withoutCredentials(
-    withOtherEnvironmentIssues(parseSelectedConfig(text, catalogue), text, catalogue),
+    withOtherEnvironmentIssues(parseSelectedConfig(text, catalog), text, catalog),
     text,
   );
   return { ...result, warnings: withoutAcknowledged(result.warnings, result.allow) };
@@ -74,7 +74,7 @@ export const readSpec = (text: ConfigText, catalogue: Catalogue): ConfigRead => 
 
 const getConfigIssues = (result: ConfigRead): readonly ConfigFinding[] => ('issues' in result ? result.issues : []);
 
-const withOtherEnvironmentIssues = (result: ConfigRead, text: ConfigText, catalogue: Catalogue): ConfigRead => {
+const withOtherEnvironmentIssues = (result: ConfigRead, text: ConfigText, catalog: Catalogue): ConfigRead => {
   const command = 'spec' in result ? result.spec.command : 'control' in result ? result.control.command : 'run';
   const otherEnvironmentFindings = otherEnvironments(
     text,
@@ -83,7 +83,7 @@ const withOtherEnvironmentIssues = (result: ConfigRead, text: ConfigText, catalo
       getConfigIssues(
         parseSelectedConfig(
           { inputs, unknownInputs: [], file, follows: text.follows ?? false, isPartial: true },
-          catalogue,
+          catalog,
         ),
       ),
   );
@@ -97,7 +97,7 @@ const withOtherEnvironmentIssues = (result: ConfigRead, text: ConfigText, catalo
   };
 };
 
-const parseSelectedConfig = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
+const parseSelectedConfig = (text: ConfigText, catalog: Catalogue): ConfigRead => {
   const issues: ConfigFinding[] = [];
   const warnings: Finding[] = [];
   const baseReader = createConfigReader(text, issues, (rule, message) =>
@@ -131,7 +131,7 @@ const parseSelectedConfig = (text: ConfigText, catalogue: Catalogue): ConfigRead
   // Warnings about a new release are suppressed for commands that act on an existing rollout.
   const parts = readParts(
     isRelease ? reader : { ...reader, warn: () => undefined, reportBlind: () => undefined },
-    catalogue,
+    catalog,
   );
   const commonFields = { settings: readSettings(reader), allow: parts.surroundings.allow, warnings };
   if (isRelease) {
@@ -229,8 +229,8 @@ const parseInputTrees = (inputs: ConfigText['inputs'], issues: ConfigFinding[]):
   for (const [name, text] of Object.entries(inputs)) {
     const definition = inputNamed(name);
     if (definition === null || isBlank(text)) continue;
-    // The `image` input is exempt, because it may have other text around the reference and has its own message for this
-    // mistake.
+    // Rejects an input whose value is the text `Array` or `Object`, which GitHub produces for an expression without
+    // `toJSON`. `image` is exempt, because it may contain other text and has its own message for this mistake.
     if (name !== 'image' && LIST_AS_TEXT.test(text.trim())) {
       const message = `${quote(text)} is how GitHub renders an array or object. Wrap the expression in \`toJSON(…)\``;
       issues.push(findingAt('invalid-type', atInput(name), message));

@@ -118,7 +118,7 @@ const reportPromoteAtLastStepConflicts = (
   reader: Reading,
   { steps, splitBy, conduct, surroundings }: Pick<Parts, 'steps' | 'splitBy' | 'conduct' | 'surroundings'>,
 ): void => {
-  // With `route: replicas`, stable is always updated in place, so these conflicts do not apply.
+  // With `route: replicas`, stable is always updated in place, so `promote-at: last-step` adds no conflicts.
   if (surroundings.promoteAt !== 'last-step' || steps === null || splitBy === 'replicas') return;
   const weights = steps.map(({ weight }) => weight);
   const getPosition = (name: string) => reader.given(name)?.tree.place ?? atInput(name);
@@ -175,8 +175,8 @@ export const releaseSpec = (reader: Reading, parts: Parts, command: Spec['comman
   if (parts.judgement.pods === undefined || metrics?.length !== 0)
     reportWithoutSource(under('metrics-provider-missing', reader), metrics);
   reportIneffectiveAnalysisInputs(under('conflicting-inputs', reader), parts);
-  // This check is skipped with `scrape`, because direct scraping separates canary from stable regardless of the
-  // selector.
+  // Metrics that select the same series for both versions are accepted with `scrape`, because direct scraping separates
+  // canary from stable anyway.
   if (sources.scrape === null && parts.judgement.mode !== 'dry-run') reportSelfComparingMetrics(reader, metrics ?? []);
   if (reader.follows !== true) reportStepRelatedConflicts(under('conflicting-inputs', reader), parts);
   reportCanaryDeploymentConflicts(under('conflicting-inputs', reader), deployment, parts.canaryDeployment);

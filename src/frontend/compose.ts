@@ -68,7 +68,10 @@ export interface Reporting {
   /** The reporter for Slack and other notification targets, or null if none is configured. */
   readonly notifier: ReturnType<typeof createRunNotifier>;
   readonly github: GitHubClient | null;
-  /** The time limits for GitHub API calls. Code that blocks the job on GitHub must run inside its `during`. */
+  /**
+   * The time limits for GitHub API calls. Code that blocks the job on GitHub runs inside `during`, which applies
+   * shorter limits.
+   */
   readonly waits: Waits;
   readonly settings: Settings;
   /** Passes the cluster connection to the reporters that read from the cluster. */
@@ -195,12 +198,12 @@ export const connectTo = (
     kubeconfig: settings.kubeconfig,
     context: settings.context,
     environment,
-    // The hash distinguishes runs in the API server's audit log without revealing the holder id, which proves ownership
-    // of the lock.
+    // The User-Agent has a hash of the lock holder's id. It distinguishes runs in the API server's audit log without
+    // revealing the id, which proves ownership of the lock.
     userAgent: `canary-rollout/${shortHash(holder)}`,
     proxyFor: (url) => proxyFor(url, environment),
   });
-  // The error is redacted because it quotes the `context` input, which may hold a misplaced secret.
+  // The connection error is redacted because it quotes the `context` input, which may hold a misplaced secret.
   if (!connection.ok)
     return problem({ ...connection.problem, message: createInputRedactor(run)(connection.problem.message) });
   log.headline(`canary-rollout: ${connection.value.chosenBy}`);
@@ -283,7 +286,7 @@ export const adaptersOf = (
   spec: CommonSpec,
   cluster: ConnectedCluster,
 ): Adapters => {
-  const files = openApplicationSource(run, spec, cluster);
+  const files = openApplicationRelease(run, spec, cluster);
   return {
     cluster: withHiddenLogs(cluster, files.secrets),
     routers,
@@ -308,7 +311,7 @@ export const adaptersOf = (
   };
 };
 
-const openApplicationSource = (
+const openApplicationRelease = (
   { context, environment, namedPaths = [], log }: Invocation,
   spec: CommonSpec,
   cluster: ConnectedCluster,
@@ -325,8 +328,8 @@ const openApplicationSource = (
       namedPaths,
       kubeconfig: cluster.exportKubeconfig,
     }),
-    // These errors go only to the job log. They bypass the rollout's event journal, whose entries are repeated in
-    // reports.
+    // Errors passed to `logOnly` go only to the job log. They bypass the rollout's event journal, whose entries are
+    // repeated in reports.
     logOnly: (text) => log.entry({ at: systemClock.now(), group: 'Application', level: 'error', text }),
   });
 

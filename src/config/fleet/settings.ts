@@ -40,11 +40,7 @@ export const readFleet = (reader: Reading, cluster: string | null): FleetSetting
   const page = readStatusPageSettings(reader);
   const isRecorded =
     choiceOf(reader, 'deployment-record', ['true', 'false'], 'false') === 'true' &&
-    requireCompanionInput(
-      reader,
-      'environment',
-      '`deployment-record` needs an environment name, such as `production`',
-    ) &&
+    requireRelatedInput(reader, 'environment', '`deployment-record` needs an environment name, such as `production`') &&
     textOf(reader, 'command') !== 'plan';
   return {
     ...(environment === null ? {} : { environment }),
@@ -55,7 +51,7 @@ export const readFleet = (reader: Reading, cluster: string | null): FleetSetting
   };
 };
 
-const requireCompanionInput = (reader: Reading, name: string, reason: string): boolean => {
+const requireRelatedInput = (reader: Reading, name: string, reason: string): boolean => {
   if (reader.given(name) === null)
     reader.report(atInput(name), `\`${name}\` is missing. ${reason}. Set it in the workflow`, 'missing-input');
   return reader.given(name) !== null;
@@ -121,8 +117,8 @@ const readClustersInput = (reader: Reading, cluster: string | null): NonNullable
   if (textOf(reader, 'commit-status') === 'false' && reader.given('page') === null)
     problems.push('`clusters` coordinates jobs through commit statuses. Remove `commit-status: false`');
   for (const problem of problems) reader.report(tree.place, problem);
-  requireCompanionInput(reader, 'cluster-name', "It identifies this job's entry in `clusters`");
-  const hasLocation = requireCompanionInput(
+  requireRelatedInput(reader, 'cluster-name', "It identifies this job's entry in `clusters`");
+  const hasLocation = requireRelatedInput(
     reader,
     'namespace',
     'All `clusters` report under this name, even unreachable ones',
@@ -160,8 +156,8 @@ const readServicesInput = (reader: Reading, cluster: string | null): readonly st
   if (tree === null) return null;
   const names = namesIn(tree);
   const problems = [...listServicesInputProblems(reader, names)];
-  requireCompanionInput(reader, 'cluster-name', 'It keeps the rows of `services` apart from those of other clusters');
-  requireCompanionInput(
+  requireRelatedInput(reader, 'cluster-name', 'It keeps the rows of `services` apart from those of other clusters');
+  requireRelatedInput(
     reader,
     'namespace',
     'All `services` report under their namespace, even if the cluster is unreachable',
@@ -186,7 +182,7 @@ const readServicesInput = (reader: Reading, cluster: string | null): readonly st
 const readStatusPageSettings = (reader: Reading): PageSettings | null => {
   const folder = textOf(reader, 'page');
   const history = readPageHistoryInput(reader);
-  if (history !== null) requireCompanionInput(reader, 'page', '`page-history` only applies to the status page');
+  if (history !== null) requireRelatedInput(reader, 'page', '`page-history` only applies to the status page');
   if (folder === null) return null;
   const hint = /\.html?$|^(?:true|false)$/i.test(folder)
     ? `${quote(folder)} does not look like a folder`

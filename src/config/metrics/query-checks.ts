@@ -33,11 +33,11 @@ interface UnreachableThreshold {
   readonly key: 'min' | 'max';
   readonly message: string;
   /**
-   * True if the expression itself proves the mistake. Otherwise it is inferred from metric names or status codes, and
-   * is only a warning.
+   * True if the query itself proves that the threshold is wrong. Otherwise the mistake is inferred from metric names or
+   * status codes, and is only a warning.
    */
   readonly isSure: boolean;
-  /** The result of querying stable that would confirm the suspected mistake. */
+  /** The condition on stable's query result that would confirm the suspected mistake. */
   readonly confirmedBy?: StableCheck['when'];
 }
 
@@ -45,22 +45,22 @@ interface UnreachableThreshold {
 const findUnreachableThresholds = (metric: ThresholdedQuery): readonly UnreachableThreshold[] => {
   const expression = parseQuery(metric.query);
   if (expression === null) return [];
-  const share = shareOf(expression);
+  const ratio = shareOf(expression);
   const problem =
-    (share && checkRatioThresholds(metric, share)) ??
-    checkFilteringComparison(metric, getValueOperand(expression)) ??
+    (ratio && checkRatioThresholds(metric, ratio)) ??
+    checkFilteringComparison(metric, stripSetOperatorFilters(expression)) ??
     checkMillisecondThresholdOnSecondsQuery(metric, expression);
   return problem === null ? [] : [problem];
 };
 
-const checkRatioThresholds = (metric: ThresholdedQuery, share: Share): UnreachableThreshold | null => {
-  const fullScale = wholeOf(share);
-  if (fullScale === null) return checkSelfDivision(metric, share) ?? checkThresholdAgainstValueRange(metric, share);
+const checkRatioThresholds = (metric: ThresholdedQuery, ratio: Share): UnreachableThreshold | null => {
+  const fullScale = wholeOf(ratio);
+  if (fullScale === null) return checkSelfDivision(metric, ratio) ?? checkThresholdAgainstValueRange(metric, ratio);
   return (
-    checkSelfDivision(metric, share) ??
-    (fullScale === 1 ? checkPercentThresholdOnRatioQuery(metric) : checkThresholdAgainstValueRange(metric, share)) ??
-    checkSwappedMinAndMax(metric, share, fullScale) ??
-    (fullScale === 1 ? null : checkRatioThresholdOnPercentQuery(metric, share))
+    checkSelfDivision(metric, ratio) ??
+    (fullScale === 1 ? checkPercentThresholdOnRatioQuery(metric) : checkThresholdAgainstValueRange(metric, ratio)) ??
+    checkSwappedMinAndMax(metric, ratio, fullScale) ??
+    (fullScale === 1 ? null : checkRatioThresholdOnPercentQuery(metric, ratio))
   );
 };
 
@@ -79,10 +79,10 @@ const checkSelfDivision = (
 
 const checkSwappedMinAndMax = (
   { min, max }: ThresholdedQuery,
-  share: Share,
+  ratio: Share,
   fullScale: number,
 ): UnreachableThreshold | null => {
-  const measuredOutcome = risesWith(share);
+  const measuredOutcome = risesWith(ratio);
   if (measuredOutcome === 'successes' && min === null && max !== null && max < fullScale) {
     const message = `The query appears to return a success rate, so a healthy version would fail \`max: ${max}\`. Use \`min: ${max}\``;
     return { key: 'max', message, isSure: false, confirmedBy: { above: Math.max(max, fullScale / 2), upTo: null } };
@@ -94,10 +94,10 @@ const checkSwappedMinAndMax = (
 
 const checkRatioThresholdOnPercentQuery = (
   { min, unit, written }: ThresholdedQuery,
-  share: Share,
+  ratio: Share,
 ): UnreachableThreshold | null => {
   const isExplicit = written?.min !== undefined || unitNamed(unit)?.name === 'percent';
-  if (risesWith(share) !== 'successes' || min === null || min <= 0 || min >= 1 || isExplicit) return null;
+  if (risesWith(ratio) !== 'successes' || min === null || min <= 0 || min >= 1 || isExplicit) return null;
   const message = `The query returns a percentage, so \`min: ${min}\` would accept a 99% error rate. Use \`min: ${rounded(min * 100)}\`, or set \`unit: percent\` to keep the threshold`;
   return { key: 'min', message, isSure: false, confirmedBy: { above: min * 100, upTo: null } };
 };
@@ -106,9 +106,9 @@ const checkRatioThresholdOnPercentQuery = (
  * Detects a percentage threshold on a query that returns a ratio. `sum(rate(r{code=~"5.."}[1m])) / sum(rate(r[1m]))`
  * never exceeds 1, but Flagger's built-in queries return percentages.
  */
-const checkPercentThresholdOnRatioQuery = (limits: ThresholdedQuery): UnreachableThreshold | null => {
-  const { min, max } = limits;
-  const hasOnlyMax = min === null && !isRelative(limits);
+const checkPercentThresholdOnRatioQuery = (metric: ThresholdedQuery): UnreachableThreshold | null => {
+  const { min, max } = metric;
+  const hasOnlyMax = min === null && !isRelative(metric);
   const limit = min !== null && min > 1 ? min : hasOnlyMax && max !== null && max >= 1 ? max : null;
   if (limit === null) return null;
   const key = limit === min ? 'min' : 'max';
@@ -122,24 +122,25 @@ const checkPercentThresholdOnRatioQuery = (limits: ThresholdedQuery): Unreachabl
  * Detects thresholds that the query's range of values always or never meets. For example, `1 - successes / all * 100`
  * ranges from -99 to 1.
  */
-const checkThresholdAgainstValueRange = (limits: ThresholdedQuery, share: Share): UnreachableThreshold | null => {
-  const { min, max } = limits;
-  const { ends } = share;
+const checkThresholdAgainstValueRange = (metric: ThresholdedQuery, ratio: Share): UnreachableThreshold | null => {
+  const { min, max } = metric;
+  const { ends } = ratio;
   if (!ends.every(Number.isFinite) || (min ?? max) === null) return null;
   const [minValue, maxValue] = [Math.min(...ends), Math.max(...ends)];
   const [lower, upper] = [min ?? Number.NEGATIVE_INFINITY, max ?? Number.POSITIVE_INFINITY];
-  const passesAlways = !isRelative(limits) && lower <= minValue && maxValue <= upper;
+  const passesAlways = !isRelative(metric) && lower <= minValue && maxValue <= upper;
   if (!passesAlways && maxValue >= lower && minValue <= upper) return null;
   const key = max === null || maxValue < lower ? 'min' : 'max';
   const message = `The query returns values from ${minValue} to ${maxValue}, so with \`${key}: ${key === 'min' ? min : max}\` no version can ${passesAlways ? 'fail' : 'pass'}. Check the threshold and the parentheses. An error percentage is \`(1 - successes / all) * 100\``;
-  // For a plain percentage this is only a warning, because `max: 100` is a way to report a value without gating on it.
-  return { key, message, isSure: wholeOf(share) === null };
+  // An unreachable threshold on a plain percentage is only a warning, because `max: 100` is a way to report a value
+  // without gating on it.
+  return { key, message, isSure: wholeOf(ratio) === null };
 };
 
 /** Returns the left operand of `A and B` or `A unless B`, because the result only has values from `A`. */
-const getValueOperand = (expression: Expression): Expression => {
+const stripSetOperatorFilters = (expression: Expression): Expression => {
   const [left] = expression.args;
-  return left !== undefined && isOperator(expression, 'and', 'unless') ? getValueOperand(left) : expression;
+  return left !== undefined && isOperator(expression, 'and', 'unless') ? stripSetOperatorFilters(left) : expression;
 };
 
 const FLIPPED_COMPARISONS: Readonly<Record<string, string>> = { '>': '<', '>=': '<=', '<': '>', '<=': '>=' };
@@ -197,10 +198,11 @@ export interface MeaningProblem {
   readonly rule: RuleId;
   readonly message: string;
   /**
-   * True if the expression itself proves the mistake. Otherwise the query may be correct, and this is only a warning.
+   * True if the query's syntax alone proves the mistake. Otherwise the query may be correct, and the finding is only a
+   * warning.
    */
   readonly isSure: boolean;
-  /** A query that confirms the mistake if it returns no series. */
+  /** A PromQL query for pre-flight to run. If it returns no series, the suspected mistake is confirmed. */
   readonly probe?: string;
 }
 

@@ -247,7 +247,7 @@ const readManifestFileObjects = (
       '`manifest` takes one file, but several paths are listed. Combine them first with `kustomize build`, or with `cat` if each starts with `---`')
     : /[*?]/.test(path)
       ? `\`manifest\` takes one file, but ${quote(path)} is a glob. Combine the files first with \`kustomize build\`, or with \`cat\` if each starts with \`---\``
-      : // Only a workflow input may name a job file outside the workspace. A pull request can change the config file, and must not read other steps' files.
+      : // Only a workflow input may name a manifest outside the workspace. A pull request can change the config file, and must not be able to read files that other steps left on the runner.
         reader.given('manifest')?.source === 'input' && reader.isOfJob(path)
         ? null
         : pathProblem(path, 'the manifest');

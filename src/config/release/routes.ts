@@ -64,7 +64,7 @@ const findRouteKindsByName = (rawKind: string, { routeKinds }: Catalogue): reado
 /** These `route` values act on the Service or the pods directly, so they take no object name. */
 const NAMELESS_ROUTERS = ['replicas', 'selector'] as const;
 
-const findNamelessRouter = (word: string | undefined): (typeof NAMELESS_ROUTERS)[number] | undefined =>
+const parseReplicasOrSelectorRoute = (word: string | undefined): (typeof NAMELESS_ROUTERS)[number] | undefined =>
   NAMELESS_ROUTERS.find((router) => router === word);
 
 const getPrimaryKindAlias = ({ aliases, kind }: RouteKind): string => aliases[0] ?? kind.toLowerCase();
@@ -153,7 +153,7 @@ const readRouteEntry = (part: Part, catalog: Catalogue, report: Report): ParsedR
     .split('/')
     .map((piece) => piece.trim());
   const word = kindText.toLowerCase();
-  if (findNamelessRouter(word) !== undefined) {
+  if (parseReplicasOrSelectorRoute(word) !== undefined) {
     report(part.place, `${quote(word)} takes no name and cannot be combined with other routes`);
     return null;
   }
@@ -190,7 +190,7 @@ const readRouteEntry = (part: Part, catalog: Catalogue, report: Report): ParsedR
  */
 export const readRoute = (tree: Tree, catalog: Catalogue, report: Report): RouteChoice | null => {
   const parts = piecesOf(tree);
-  const kind = parts.length === 1 ? findNamelessRouter(parts[0]?.text.toLowerCase()) : undefined;
+  const kind = parts.length === 1 ? parseReplicasOrSelectorRoute(parts[0]?.text.toLowerCase()) : undefined;
   if (kind !== undefined) return { kind };
   if (parts.length === 0) {
     report(tree.place, 'The route is empty. Use `KIND/NAME` or `replicas`');

@@ -138,7 +138,7 @@ export const readSelectorFallback = (
   steps: readonly Step[] | null,
 ): Pick<Spec, 'fallsBackToSelector'> => {
   const needsRouter = ['weights', 'steps', 'match', 'preview', 'mirror'].some((name) => reader.given(name) !== null);
-  // A last weight of 100 implies blue-green here, because no other default weights end at 100.
+  // With default weights, a last weight of 100 means that the strategy is blue-green.
   return route === null && !needsRouter && steps?.at(-1)?.weight === ALL_TRAFFIC ? { fallsBackToSelector: true } : {};
 };
 

@@ -1,4 +1,4 @@
-// Rules of the pre-flight itself: API access, RBAC, route discovery, the dry run, pod templates and `checks`.
+// The pre-flight rules for API access, RBAC permissions, route discovery, the dry run, pod templates and `checks`.
 import { error, type Rule, warning } from './rule.ts';
 
 export const CLUSTER_CATALOG = {

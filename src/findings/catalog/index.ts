@@ -1,4 +1,4 @@
-// Every rule, by id. docs/reference/rules.md is generated from it.
+// The catalog of all pre-flight rules by id, from which docs/reference/rules.md is generated.
 
 import { APPLICATION_CATALOG } from './application.ts';
 import { CLUSTER_CATALOG } from './cluster.ts';

@@ -1,4 +1,4 @@
-// Rules of policies and monitors that do not treat both versions alike.
+// The pre-flight rules for policies and monitors that would treat the canary differently from stable.
 import { error, type Rule, warning } from './rule.ts';
 
 export const POLICIES_CATALOG = {

@@ -1,4 +1,4 @@
-// Rules of routes, by router, and of the paths that bypass them.
+// The pre-flight rules for each router's routes, and for traffic that bypasses the weighted route.
 import { error, note, type Rule, warning } from './rule.ts';
 
 export const ROUTES_CATALOG = {

@@ -3,13 +3,22 @@ import type { ReasonCode } from '../../rollout/model/reason.ts';
 /** An error rejects the rollout. A warning needs attention. A note is information, shown in the report's details. */
 export type Severity = 'error' | 'warning' | 'note';
 
-/** One kind of pre-flight finding. Its id is its key in the catalog, and is public: users write it into `allow`. */
+/**
+ * The definition of a pre-flight rule. Its id is its key in the catalog, and is public API because users list it in
+ * `allow`.
+ */
 export interface Rule {
-  /** The worst that it reports. A finding of an error rule may be a warning, where the mistake is not certain. */
+  /**
+   * The highest severity that the rule reports. An error rule may report a warning instead if the mistake is not
+   * certain.
+   */
   readonly severity: Severity;
-  /** The `reason-code` of a release that it rejects. */
+  /** The `reason-code` output when this rule rejects a release. */
   readonly code: ReasonCode;
-  /** For docs/reference/rules.md: what it finds and why that matters, then the fix. One to three sentences of Markdown. */
+  /**
+   * The rule's description in docs/reference/rules.md, as one to three Markdown sentences. It states the problem and
+   * why it matters, and then the fix.
+   */
   readonly summary: string;
 }
 

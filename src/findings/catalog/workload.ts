@@ -1,7 +1,7 @@
 import { error, note, type Rule, warning } from './rule.ts';
 
 export const WORKLOAD_CATALOG = {
-  // Stable
+  // The following rules check the stable Deployment.
   'deployment-missing': error(
     'deployment-not-found',
     'The Deployment or Knative Service does not exist. Check `deployment` and `namespace`.',
@@ -57,7 +57,7 @@ export const WORKLOAD_CATALOG = {
     'stable-not-healthy',
     'An older Knative revision serves traffic. The changes of the latest revision are released too.',
   ),
-  // The new version
+  // The following rules check the new version of the workload.
   'image-container-missing': error(
     'invalid-config',
     '`image` names a container that does not exist. Use a listed name.',
@@ -135,7 +135,7 @@ export const WORKLOAD_CATALOG = {
     'stable-changed',
     'The previous revision differs in more than images. The rollback restores those fields too.',
   ),
-  // Services, labels and names
+  // The following rules check Services, labels and object names.
   'service-missing': error('service-not-found', 'The named Service does not exist. Check `service`.'),
   'service-selector-mismatch': error(
     'service-not-found',
@@ -196,7 +196,7 @@ export const WORKLOAD_CATALOG = {
     'route-unsupported',
     'Another namespace has a canary Ingress for the same host and path. Remove it: ingress-nginx uses only one.',
   ),
-  // Pods and capacity
+  // The following rules check pods and cluster capacity.
   'readiness-probe-missing': warning(
     'unsafe-strategy',
     'Without a probe, new pods get traffic before the app listens. Add a `readinessProbe`.',
@@ -253,7 +253,7 @@ export const WORKLOAD_CATALOG = {
     'policy-mismatch',
     "A mutating webhook changes only the canary's pods. The analysis measures the changed pods.",
   ),
-  // Autoscalers
+  // The following rules check autoscalers.
   'autoscaler-multiple': error('autoscaler', 'Several autoscalers target stable. Keep one.'),
   'autoscaler-on-canary': error(
     'autoscaler',
@@ -284,7 +284,7 @@ export const WORKLOAD_CATALOG = {
     'autoscaler',
     "A VerticalPodAutoscaler resizes only stable's pods. Set `updateMode: Off` during the release.",
   ),
-  // Your own canary Deployment
+  // The following rules check an existing Deployment that the user names in `canary-deployment`.
   'pair-missing': error(
     'deployment-not-found',
     '`canary-deployment` does not exist. Fix the name, or remove the input.',
@@ -343,7 +343,7 @@ export const WORKLOAD_CATALOG = {
     'route-unsupported',
     'The old pods of `canary-deployment` leave the Service at the start. Scale it down first, or run more stable pods.',
   ),
-  // Owners and GitOps
+  // The following rules check for controllers and GitOps tools that own the workload.
   'controller-owns-stable': error(
     'owned-by-controller',
     'A controller owns stable and would undo the promotion. Release through the owner.',

@@ -251,8 +251,8 @@ const readKnativeServiceImages: RunningImagesReader = async (cluster, workload, 
 };
 
 /**
- * Reads the images that stable currently runs. They come from the cluster and not from the rollout state, because an
- * outside change to stable may be what ended the rollout.
+ * Reads the images that stable currently runs from the cluster. The rollout state is not used, because an outside
+ * change to stable may have ended the rollout.
  */
 const readStableRunningImages: RunningImagesReader = (cluster, workload, signal) =>
   (workload.isKnative ? readKnativeServiceImages : readDeploymentImages)(cluster, workload, signal);
