@@ -1,4 +1,4 @@
-// Prints an outcome: the action's report as text, or its `result` as JSON.
+// Prints a run's outcome, either as the report in plain text or as the `result` output in JSON.
 
 import { systemClock } from '../adapters/clock.ts';
 import { inputNamed } from '../config/inputs/inputs.ts';
@@ -21,15 +21,17 @@ export const isJson = ({ options }: Cli): boolean => options['output'] === 'json
 export const resultIn = ({ outcome }: Released, reporting?: Reporting): ResultJson =>
   resultOf(outcome, reporting?.named.cluster, reporting?.early.logged);
 
-/** An error in an input is located by its flag. */
-const withFlags = (outcome: Outcome): Outcome => {
+/** In the CLI, an error in an input is attributed to the input's flag, such as `--weights`. */
+const withFlagLocations = (outcome: Outcome): Outcome => {
   if (outcome.kind !== 'rejected') return outcome;
-  const located = (one: Finding): Finding =>
-    one.at !== undefined && inputNamed(one.at.file) !== null ? { ...one, where: `--${one.where}` } : one;
-  return { ...outcome, findings: outcome.findings.map(located) };
+  const withFlagLocation = (finding: Finding): Finding =>
+    finding.at !== undefined && inputNamed(finding.at.file) !== null
+      ? { ...finding, where: `--${finding.where}` }
+      : finding;
+  return { ...outcome, findings: outcome.findings.map(withFlagLocation) };
 };
 
-const extrasOf = ({ pods }: Released, reporting?: Reporting): Extras => ({
+const buildReportExtras = ({ pods }: Released, reporting?: Reporting): Extras => ({
   ...reporting?.named,
   now: systemClock.now(),
   journal: [],
@@ -37,31 +39,34 @@ const extrasOf = ({ pods }: Released, reporting?: Reporting): Extras => ({
   podLines: true,
 });
 
-/** The sections that a pull request comment folds are printed only with `--verbose`. */
-export const reportText = ({ name, options }: Cli, ended: Released, reporting?: Reporting): string => {
-  const report = reportDocument(withFlags(ended.outcome), extrasOf(ended, reporting));
+/** Report sections that are collapsed in a pull request comment are printed only with `--verbose`. */
+export const reportText = ({ name, options }: Cli, runResult: Released, reporting?: Reporting): string => {
+  const report = reportDocument(withFlagLocations(runResult.outcome), buildReportExtras(runResult, reporting));
   const sections = report.sections.filter(({ title }) => title === null || options['verbose'] === true);
   const text = plainText(forTerminal(render({ ...report, sections }, 'unfolded', SUMMARY_LIMIT), name));
-  const folded = report.sections.flatMap((one) =>
-    one.title === null || sections.includes(one) ? [] : toPlain(one.title),
+  const hiddenTitles = report.sections.flatMap((section) =>
+    section.title === null || sections.includes(section) ? [] : toPlain(section.title),
   );
-  const canRepeat = ended.outcome.kind !== 'finished';
-  return folded.length > 0 && canRepeat ? `${text}\n\n--verbose also prints: ${folded.join(', ')}` : text;
+  const canRepeat = runResult.outcome.kind !== 'finished';
+  return hiddenTitles.length > 0 && canRepeat ? `${text}\n\n--verbose also prints: ${hiddenTitles.join(', ')}` : text;
 };
 
-/** A rollout cannot be repeated with `--verbose`, and its pods are gone, so its whole report is kept in a file. */
-export const keepReport = async (cli: Cli, ended: Released, reporting: Reporting): Promise<void> => {
+/** Saves the full report to a file, because a rollout cannot be repeated with `--verbose`, and its pods are gone. */
+export const keepReport = async (cli: Cli, runResult: Released, reporting: Reporting): Promise<void> => {
   const { context, log } = cli.run;
   const file = createSummaryFile({ context: { ...context, summaryPath: null }, warn: log.warning });
   await file.write(
-    renderSummary(ended.outcome, { ...extrasOf(ended, reporting), journal: reporting.journal.entries() }),
+    renderSummary(runResult.outcome, {
+      ...buildReportExtras(runResult, reporting),
+      journal: reporting.journal.entries(),
+    }),
   );
   if (file.path() !== null) cli.terminal.err(`\nFull report: ${file.path()}`, 'dim');
 };
 
-/** A rejection is an error message, so its text goes to stderr. */
-export const printOutcome = (cli: Cli, ended: Released, reporting?: Reporting): void => {
+/** Prints the outcome to stdout. The text report of a rejection is an error message, so it goes to stderr. */
+export const printOutcome = (cli: Cli, runResult: Released, reporting?: Reporting): void => {
   const { out, err } = cli.terminal;
-  if (isJson(cli)) out(toDefusedJson(resultIn(ended, reporting), 2));
-  else (ended.outcome.kind === 'rejected' ? err : out)(reportText(cli, ended, reporting));
+  if (isJson(cli)) out(toDefusedJson(resultIn(runResult, reporting), 2));
+  else (runResult.outcome.kind === 'rejected' ? err : out)(reportText(cli, runResult, reporting));
 };

@@ -1,4 +1,4 @@
-// Runs the commands that can change a rollout.
+// Runs the CLI subcommands that can change a rollout.
 import { confirm } from '@clack/prompts';
 import type { Ids } from '../frontend/compose.ts';
 import { execute, newIds } from '../frontend/execute.ts';
@@ -11,7 +11,7 @@ import type { Cli } from './subcommand.ts';
 
 export const runCommand = async (cli: Cli, ids: Ids = newIds()): Promise<number> => {
   const { watch, stop } = liveView(cli);
-  const { reporting, ended, asked } = await execute({ ...cli.run, watch }, ids).finally(stop);
+  const { reporting, ended, asked: spec } = await execute({ ...cli.run, watch }, ids).finally(stop);
   const hasRun = reporting.journal.entries().length > 0;
   if (hasRun) cli.terminal.err('');
   printOutcome(cli, ended, reporting);
@@ -19,8 +19,8 @@ export const runCommand = async (cli: Cli, ids: Ids = newIds()): Promise<number>
   await reporting.waits.during(() =>
     reporting.reports.conclude(ended.outcome, reporting.journal.entries(), ended.pods),
   );
-  // An aborted rollout is what `abort` asked for.
-  return exitCodeOf(ended.outcome, asked?.command !== 'abort' && (asked?.failOnRollback ?? true));
+  // For the `abort` subcommand, an aborted rollout is a success.
+  return exitCodeOf(ended.outcome, spec?.command !== 'abort' && (spec?.failOnRollback ?? true));
 };
 
 export const confirmAndRun = async (cli: Cli): Promise<number> => {
@@ -32,19 +32,20 @@ export const confirmAndRun = async (cli: Cli): Promise<number> => {
   }
   const ids = newIds();
   const { ended, reporting } = await execute(withValues(run, { command: 'plan' }), ids);
-  // `plan` stops at an open rollout. `run` waits for it, resumes it or rolls it back.
+  // `plan` is rejected if another rollout is open, but `run` can still proceed. It waits for that rollout, resumes it
+  // or rolls it back.
   if (statusOf(ended.outcome) !== 'planned' && reasonOf(ended.outcome).code !== 'lock-held') {
     printOutcome(cli, ended, reporting);
     return exitCodeOf(ended.outcome, true);
   }
   terminal.err(reportText(cli, ended, reporting));
-  const answer = await confirm({
+  const confirmation = await confirm({
     message: 'Start the rollout?',
     initialValue: false,
     output: process.stderr,
     signal: run.cancelled,
   });
-  if (answer === true) return runCommand(cli, ids);
+  if (confirmation === true) return runCommand(cli, ids);
   terminal.err('Nothing was changed');
-  return answer === false ? EXIT.rejected : EXIT.interrupted;
+  return confirmation === false ? EXIT.rejected : EXIT.interrupted;
 };

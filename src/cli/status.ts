@@ -1,4 +1,4 @@
-// `status`, once or with `--watch`.
+// The `status` subcommand shows the open rollouts, either once or continuously with `--watch`.
 
 import { systemClock } from '../adapters/clock.ts';
 import { type Executed, execute, newIds } from '../frontend/execute.ts';
@@ -15,76 +15,87 @@ import type { Cli } from './subcommand.ts';
 import { entryTitle, entryView } from './view.ts';
 import { forTerminal } from './wording.ts';
 
-const POLL_MS: Ms = 2_000;
+const POLL_INTERVAL_MS: Ms = 2_000;
 
-const entriesOf = ({ ended: { outcome } }: Executed): readonly RolloutEntry[] | null =>
+const getListedRollouts = ({ ended: { outcome } }: Executed): readonly RolloutEntry[] | null =>
   outcome.kind === 'accepted' ? outcome.rollouts : null;
 
-const nameOf = ({ namespace, deployment }: RolloutEntry): string => `${namespace}/${deployment}`;
+const formatRolloutName = ({ namespace, deployment }: RolloutEntry): string => `${namespace}/${deployment}`;
 
-const NONE = 'No rollout is open';
+const NO_ROLLOUT_TEXT = 'No rollout is open';
 
-/** One line for each rollout, with its metrics. */
-const linesOf = (entries: readonly RolloutEntry[], now: Ms): readonly string[] =>
+/** Formats one status line for each rollout, with its metrics. */
+const formatStatusLines = (entries: readonly RolloutEntry[], now: Ms): readonly string[] =>
   entries.length === 0
-    ? [NONE]
+    ? [NO_ROLLOUT_TEXT]
     : entries.map((entry) => {
         const metrics = entry.rollout?.phase === 'progressing' ? metricsText(entry.rollout, now) : '';
         return `${entryTitle(entry, now)}${metrics === '' ? '' : `. ${metrics}`}`;
       });
 
-/** Redraws the view on a terminal. Elsewhere it prints a line, or a JSON document on one line, for each change. */
-const presenter = (cli: Cli): ((polled: Executed, entries: readonly RolloutEntry[]) => void) => {
+/**
+ * On a terminal, the status view is redrawn. Otherwise each change is printed as a line of text or a single-line JSON
+ * document.
+ */
+const createStatusPrinter = (cli: Cli): ((pollResult: Executed, entries: readonly RolloutEntry[]) => void) => {
   const { out, draw, paint, isLive } = cli.terminal;
-  let printed: readonly string[] = [];
-  let before: readonly RolloutEntry[] = [];
+  let printedLines: readonly string[] = [];
+  let previousEntries: readonly RolloutEntry[] = [];
   return ({ ended, reporting }, entries) => {
     const now = systemClock.now();
-    // The state is deleted when a rollout ends, so only its last saved phase is known.
-    for (const gone of before.filter((one) => !entries.map(nameOf).includes(nameOf(one))))
+    // A rollout's state is deleted when it ends, so only its last polled phase can be shown.
+    for (const endedEntry of previousEntries.filter(
+      (entry) => !entries.map(formatRolloutName).includes(formatRolloutName(entry)),
+    ))
       if (!isJson(cli))
-        out(`${clockTime(now)}  ${nameOf(gone)} has ended. Last seen: ${forTerminal(entryTitle(gone, now), cli.name)}`);
-    before = entries;
+        out(
+          `${clockTime(now)}  ${formatRolloutName(endedEntry)} has ended. Last seen: ${forTerminal(entryTitle(endedEntry, now), cli.name)}`,
+        );
+    previousEntries = entries;
     if (isLive && !isJson(cli)) {
-      const views = entries.length === 0 ? [NONE] : entries.map((entry) => entryView(entry, now, paint));
+      const views = entries.length === 0 ? [NO_ROLLOUT_TEXT] : entries.map((entry) => entryView(entry, now, paint));
       return draw(`\n${[...views, paint('dim', 'Ctrl-C stops watching, and changes nothing')].join('\n\n')}`);
     }
-    const lines = isJson(cli) ? [toDefusedJson(resultIn(ended, reporting))] : linesOf(entries, now);
-    for (const line of lines) if (!printed.includes(line)) out(isJson(cli) ? line : `${clockTime(now)}  ${line}`);
-    printed = lines;
+    const lines = isJson(cli) ? [toDefusedJson(resultIn(ended, reporting))] : formatStatusLines(entries, now);
+    for (const line of lines) if (!printedLines.includes(line)) out(isJson(cli) ? line : `${clockTime(now)}  ${line}`);
+    printedLines = lines;
   };
 };
 
-/** An outage is a warning, because the API server has answered once. */
-const watch = async (cli: Cli, first: Executed, poll: () => Promise<Executed>): Promise<number> => {
+/**
+ * Polls the rollouts until Ctrl-C. A failed poll is only a warning, because the API server responded to the first poll.
+ */
+const watchRollouts = async (cli: Cli, firstResult: Executed, poll: () => Promise<Executed>): Promise<number> => {
   const { cancelled } = cli.run;
-  const show = presenter(cli);
-  const release = cli.terminal.isLive ? captureKeys(cli) : () => undefined;
-  const stopped = new Promise<null>((resolve) => cancelled.addEventListener('abort', () => resolve(null)));
-  let wasReached = true;
-  for (let polled: Executed | null = first; polled !== null && !cancelled.aborted; ) {
-    const entries = entriesOf(polled);
-    if (entries !== null) show(polled, entries);
-    else if (wasReached) {
+  const printStatus = createStatusPrinter(cli);
+  const releaseKeyboard = cli.terminal.isLive ? captureKeys(cli) : () => undefined;
+  const cancellation = new Promise<null>((resolve) => cancelled.addEventListener('abort', () => resolve(null)));
+  let wasClusterReachable = true;
+  for (let pollResult: Executed | null = firstResult; pollResult !== null && !cancelled.aborted; ) {
+    const entries = getListedRollouts(pollResult);
+    if (entries !== null) printStatus(pollResult, entries);
+    else if (wasClusterReachable) {
       cli.terminal.draw(null);
-      cli.terminal.err(`Warning: ${reasonOf(polled.ended.outcome).text}. Retrying`, 'yellow');
+      cli.terminal.err(`Warning: ${reasonOf(pollResult.ended.outcome).text}. Retrying`, 'yellow');
     }
-    wasReached = entries !== null;
-    await systemClock.sleepUntil(systemClock.now() + POLL_MS, cancelled).catch(() => undefined);
-    polled = cancelled.aborted ? null : await Promise.race([poll(), stopped]);
+    wasClusterReachable = entries !== null;
+    await systemClock.sleepUntil(systemClock.now() + POLL_INTERVAL_MS, cancelled).catch(() => undefined);
+    pollResult = cancelled.aborted ? null : await Promise.race([poll(), cancellation]);
   }
-  release();
+  releaseKeyboard();
   return EXIT.ok;
 };
 
 export const status = async (cli: Cli): Promise<number> => {
   const ids = newIds();
-  const first = await execute(cli.run, ids);
-  const entries = entriesOf(first);
-  if (entries !== null && cli.options['watch'] === true) return watch(cli, first, () => execute(cli.run, ids));
-  const [only, ...others] = entries ?? [];
-  // Several rollouts are easier to compare in the report's table.
-  if (only === undefined || others.length > 0 || isJson(cli)) printOutcome(cli, first.ended, first.reporting);
-  else cli.terminal.out(entryView(only, systemClock.now(), (_, text) => text));
-  return exitCodeOf(first.ended.outcome, true);
+  const firstResult = await execute(cli.run, ids);
+  const entries = getListedRollouts(firstResult);
+  if (entries !== null && cli.options['watch'] === true)
+    return watchRollouts(cli, firstResult, () => execute(cli.run, ids));
+  const [firstEntry, ...others] = entries ?? [];
+  // Several rollouts are printed as the report's table, in which they are easier to compare.
+  if (firstEntry === undefined || others.length > 0 || isJson(cli))
+    printOutcome(cli, firstResult.ended, firstResult.reporting);
+  else cli.terminal.out(entryView(firstEntry, systemClock.now(), (_, text) => text));
+  return exitCodeOf(firstResult.ended.outcome, true);
 };

@@ -2,33 +2,33 @@ import type { Option } from 'commander';
 import type { Invocation } from '../frontend/invocation.ts';
 import type { Terminal } from './terminal.ts';
 
-/** What a subcommand works with. */
+/** The inputs, options and terminal that a subcommand runs with. */
 export interface Cli {
-  /** `canary-rollout`, or `kubectl canary-rollout`, for commands in messages. */
+  /** The program's name for commands in messages, either `canary-rollout` or `kubectl canary-rollout`. */
   readonly name: string;
-  /** Inputs from flags, files and the environment, and a connection that applies kubectl's flags. */
+  /** The inputs from flags, files and the environment, and a cluster connection that applies kubectl's flags. */
   readonly run: Invocation;
-  /** The repository root, or the current directory outside of a repository. */
+  /** The repository root, or the current directory if it is not in a repository. */
   readonly workspace: string;
-  /** The subcommand's own options, by their camel-case name. */
+  /** The subcommand's parsed options, keyed by their camel-case names. */
   readonly options: Readonly<Record<string, unknown>>;
   readonly terminal: Terminal;
-  /** Cancels, as Ctrl-C does. */
+  /** Cancels the command, as Ctrl-C does. */
   readonly interrupt: () => void;
 }
 
 export interface Subcommand {
   readonly name: string;
-  /** One line for the list of commands. */
+  /** A one-line description for the list of commands. */
   readonly summary: string;
-  /** Further sentences for its own help. */
+  /** Further description for the subcommand's own help page. */
   readonly details?: string;
-  /** The arguments follow the subcommand's name. */
+  /** Examples for the help page. Each has a comment, and the arguments that follow the subcommand's name. */
   readonly examples: readonly (readonly [comment: string, args: string])[];
-  /** The inputs that its help lists. Every subcommand accepts every input, as the action does. */
+  /** The inputs that the help page lists. Every subcommand accepts every input, as the action does. */
   readonly inputs: readonly string[] | 'all';
-  /** Flags that are not inputs. */
+  /** The subcommand's additional flags, which are not inputs of the action. */
   readonly options?: readonly Option[];
-  /** Resolves to the exit code. */
+  /** Runs the subcommand, and returns its exit code. */
   readonly run: (cli: Cli) => Promise<number>;
 }

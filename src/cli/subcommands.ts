@@ -4,5 +4,5 @@ import { RBAC } from './init/rbac.ts';
 import { ROLLOUT_SUBCOMMANDS } from './rollout-commands.ts';
 import type { Subcommand } from './subcommand.ts';
 
-/** In the order of the help. */
+/** All subcommands, in the order in which the help lists them. */
 export const SUBCOMMANDS: readonly Subcommand[] = [INIT, ...ROLLOUT_SUBCOMMANDS, RBAC, KUBECONFIG];

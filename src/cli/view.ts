@@ -16,20 +16,20 @@ import { formatNumber, formatRate, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
 import type { Paint, Style } from './terminal.ts';
 
-const BAR_CELLS = 30;
-const NAME_LIMIT = 40;
-const ARMS = ['canary', 'stable'] as const;
-const UNKNOWN = '–';
+const TRAFFIC_BAR_WIDTH = 30;
+const MAX_NAME_LENGTH = 40;
+const VERSIONS = ['canary', 'stable'] as const;
+const UNKNOWN_VALUE = '–';
 
-const trafficLine = (rollout: Rollout, paint: Paint): string => {
+const formatTrafficBar = (rollout: Rollout, paint: Paint): string => {
   const share = shareOfNew(rollout);
   if (share === null) return 'Traffic  not confirmed yet';
-  const filled = Math.ceil((share / ALL_TRAFFIC) * BAR_CELLS);
-  const bar = paint('yellow', '█'.repeat(filled)) + paint('dim', '░'.repeat(BAR_CELLS - filled));
+  const filledCells = Math.ceil((share / ALL_TRAFFIC) * TRAFFIC_BAR_WIDTH);
+  const bar = paint('yellow', '█'.repeat(filledCells)) + paint('dim', '░'.repeat(TRAFFIC_BAR_WIDTH - filledCells));
   return `Traffic  ${bar}  ${formatWeight(share)} on the new version`;
 };
 
-const STEP_SIGNS: Readonly<Record<StepRecord['verdict'], readonly [Style, string]>> = {
+const STEP_ICONS: Readonly<Record<StepRecord['verdict'], readonly [Style, string]>> = {
   running: ['yellow', '●'],
   passed: ['green', '✓'],
   failed: ['red', '✗'],
@@ -37,27 +37,27 @@ const STEP_SIGNS: Readonly<Record<StepRecord['verdict'], readonly [Style, string
   skipped: ['dim', '»'],
 };
 
-const NOT_ANALYSED: readonly [Style, string] = ['dim', '–'];
+const NOT_ANALYSED_ICON: readonly [Style, string] = ['dim', '–'];
 
-const stepsLine = (rollout: Rollout, paint: Paint): string => {
+const formatStepsLine = (rollout: Rollout, paint: Paint): string => {
   const { plan, steps } = rollout;
   const cells = Array.from({ length: Math.max(plan.steps.length, steps.length) }, (_, index) => {
-    const [planned, record] = [plan.steps[index], steps[index]];
-    const weight = `${formatWeight(record?.weight ?? planned?.weight ?? 0)}${extraTrafficText(planned ?? {})}`;
+    const [plannedStep, record] = [plan.steps[index], steps[index]];
+    const weight = `${formatWeight(record?.weight ?? plannedStep?.weight ?? 0)}${extraTrafficText(plannedStep ?? {})}`;
     if (record === undefined) return paint('dim', `○ ${weight}`);
-    const [style, sign] = passedWithoutData(rollout, record) ? NOT_ANALYSED : STEP_SIGNS[record.verdict];
+    const [style, icon] = passedWithoutData(rollout, record) ? NOT_ANALYSED_ICON : STEP_ICONS[record.verdict];
     const isTimed = record.verdict === 'running' && record.intervalMs > 0;
-    return paint(style, `${sign} ${weight}${isTimed ? ` (${progress(record.heldMs, record.intervalMs)})` : ''}`);
+    return paint(style, `${icon} ${weight}${isTimed ? ` (${progress(record.heldMs, record.intervalMs)})` : ''}`);
   });
   return `Steps    ${cells.join('  ')}`;
 };
 
-interface Row {
+interface TableRow {
   readonly cells: readonly string[];
   readonly note?: readonly [Style, string] | undefined;
 }
 
-const VERDICTS: Readonly<Record<StepMetric['verdict'], readonly [Style, string]>> = {
+const VERDICT_LABELS: Readonly<Record<StepMetric['verdict'], readonly [Style, string]>> = {
   pass: ['green', 'healthy'],
   pending: ['dim', 'measuring'],
   held: ['yellow', 'inconclusive'],
@@ -65,91 +65,106 @@ const VERDICTS: Readonly<Record<StepMetric['verdict'], readonly [Style, string]>
   ignored: ['dim', 'not analysed'],
 };
 
-const metricValue = (metric: StepMetric, arm: Arm): string => {
-  const value = metric[arm];
-  if (value === null) return UNKNOWN;
+const formatMetricValue = (metric: StepMetric, version: Arm): string => {
+  const value = metric[version];
+  if (value === null) return UNKNOWN_VALUE;
   const { failures, requests } = metric;
   return failures === null || requests === null
     ? measured(value, metric.unit)
-    : formatRate(failures[arm], requests[arm]);
+    : formatRate(failures[version], requests[version]);
 };
 
-/** A latency metric counts the requests that are slower than its first bound. */
-const metricName = ({ plan, metrics }: Rollout, name: string): string => {
-  const spec = plan.metrics.find((one) => one.name === name);
-  const bound = metrics.find((one) => one.name === name)?.streams[0]?.bound ?? null;
-  const slow =
+/**
+ * A latency metric counts the requests that are slower than its first histogram bound, so its label includes that
+ * bound.
+ */
+const formatMetricName = ({ plan, metrics }: Rollout, name: string): string => {
+  const spec = plan.metrics.find((candidate) => candidate.name === name);
+  const bound = metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
+  const boundSuffix =
     spec?.kind !== 'latency' ? '' : bound === null ? ' (slow)' : ` > ${formatNumber(bound, spec.unit ?? '')}`;
-  return plain(`${plain(name, NAME_LIMIT)}${slow}`);
+  return plain(`${plain(name, MAX_NAME_LENGTH)}${boundSuffix}`);
 };
 
-/** The numbers of the latest step. Before the first step, only the names. */
-const metricRows = (rollout: Rollout): readonly Row[] =>
+/**
+ * Builds a table row for each metric, with the values of the latest step. Before the first step, the rows have only
+ * names.
+ */
+const buildMetricRows = (rollout: Rollout): readonly TableRow[] =>
   rollout.plan.metrics.map(({ name }) => {
-    const metric = currentStep(rollout)?.metrics.find((one) => one.name === name);
-    const values = ARMS.map((arm) => (metric === undefined ? UNKNOWN : plain(metricValue(metric, arm))));
-    return { cells: [metricName(rollout, name), ...values], note: metric && VERDICTS[metric.verdict] };
+    const metric = currentStep(rollout)?.metrics.find((candidate) => candidate.name === name);
+    const values = VERSIONS.map((version) =>
+      metric === undefined ? UNKNOWN_VALUE : plain(formatMetricValue(metric, version)),
+    );
+    return { cells: [formatMetricName(rollout, name), ...values], note: metric && VERDICT_LABELS[metric.verdict] };
   });
 
-/** Of the whole rollout, from the first latency histogram. */
-const quantileRows = ({ plan, metrics }: Rollout): readonly Row[] => {
-  const spec = plan.metrics.find((one) => one.kind === 'latency');
+/** Shows p50 and p99 latency over the whole rollout, from the first latency metric's histogram. */
+const buildLatencyQuantileRows = ({ plan, metrics }: Rollout): readonly TableRow[] => {
+  const spec = plan.metrics.find((candidate) => candidate.kind === 'latency');
   const counts = metrics.find(({ name }) => name === spec?.name)?.counts;
   if (spec === undefined || counts === undefined) return [];
   return [50, 99].map((percentile) => ({
     cells: [
       `latency p${percentile}`,
-      ...ARMS.map((arm) => latencyQuantile(spec, counts[arm], percentile / 100) ?? UNKNOWN),
+      ...VERSIONS.map((version) => latencyQuantile(spec, counts[version], percentile / 100) ?? UNKNOWN_VALUE),
     ],
   }));
 };
 
-const podRows = ({ observation, pods }: Rollout): readonly Row[] => {
-  const arms = ARMS.map((arm) => observation?.[arm] ?? null);
-  const failure = arms.map((arm) => arm?.failure).find((one) => one !== undefined);
-  const ready: Row = {
-    cells: ['pods ready', ...arms.map((arm) => (arm === null ? UNKNOWN : `${arm.ready}/${arm.replicas}`))],
-    note: failure === undefined ? undefined : ['red', plain(failure, NAME_LIMIT)],
+const buildPodRows = ({ observation, pods }: Rollout): readonly TableRow[] => {
+  const podStatuses = VERSIONS.map((version) => observation?.[version] ?? null);
+  const failure = podStatuses.map((podStatus) => podStatus?.failure).find((reason) => reason !== undefined);
+  const readyRow: TableRow = {
+    cells: [
+      'pods ready',
+      ...podStatuses.map((podStatus) =>
+        podStatus === null ? UNKNOWN_VALUE : `${podStatus.ready}/${podStatus.replicas}`,
+      ),
+    ],
+    note: failure === undefined ? undefined : ['red', plain(failure, MAX_NAME_LENGTH)],
   };
-  return pods === undefined ? [ready] : [ready, { cells: ['restarts', ...ARMS.map((arm) => `${pods[arm].restarts}`)] }];
+  return pods === undefined
+    ? [readyRow]
+    : [readyRow, { cells: ['restarts', ...VERSIONS.map((version) => `${pods[version].restarts}`)] }];
 };
 
-/** Wide enough for `0.089% (8/9,000)`, so that columns do not jump as counts grow. */
-const VALUE_WIDTH = 16;
+/** A value column fits `0.089% (8/9,000)`, so that the columns do not shift as the counts grow. */
+const VALUE_COLUMN_WIDTH = 16;
 
-const tableLines = (title: string, rows: readonly Row[], paint: Paint): readonly string[] => {
-  const all: readonly Row[] = [{ cells: [title, 'CANARY', 'STABLE'] }, ...rows];
-  const widthOf = (column: number): number =>
-    Math.max(column === 0 ? 0 : VALUE_WIDTH, ...all.map(({ cells }) => cells[column]?.length ?? 0));
-  return all.map(({ cells, note }, index) => {
-    const line = cells.map((cell, column) => cell.padEnd(widthOf(column))).join('  ');
+const formatComparisonTable = (title: string, rows: readonly TableRow[], paint: Paint): readonly string[] => {
+  const allRows: readonly TableRow[] = [{ cells: [title, 'CANARY', 'STABLE'] }, ...rows];
+  const getColumnWidth = (column: number): number =>
+    Math.max(column === 0 ? 0 : VALUE_COLUMN_WIDTH, ...allRows.map(({ cells }) => cells[column]?.length ?? 0));
+  return allRows.map(({ cells, note }, index) => {
+    const line = cells.map((cell, column) => cell.padEnd(getColumnWidth(column))).join('  ');
     if (index === 0) return paint('dim', line.trimEnd());
     return note === undefined ? line.trimEnd() : `${line}  ${paint(...note)}`;
   });
 };
 
-const bodyLines = (rollout: Rollout, now: Ms, paint: Paint): readonly string[] => [
+const formatRolloutViewBody = (rollout: Rollout, now: Ms, paint: Paint): readonly string[] => [
   paint('dim', plainText(subjectLine(rollout, now))),
   '',
-  trafficLine(rollout, paint),
-  stepsLine(rollout, paint),
+  formatTrafficBar(rollout, paint),
+  formatStepsLine(rollout, paint),
   '',
-  ...tableLines(
+  ...formatComparisonTable(
     currentStep(rollout)?.endedAt == null ? '' : 'LAST STEP',
-    [...metricRows(rollout), ...quantileRows(rollout), ...podRows(rollout)],
+    [...buildMetricRows(rollout), ...buildLatencyQuantileRows(rollout), ...buildPodRows(rollout)],
     paint,
   ),
 ];
 
-const titleOf = (rollout: Rollout, now: Ms): string =>
+const formatRolloutTitle = (rollout: Rollout, now: Ms): string =>
   toPlain(headline({ kind: rollout.finishedAt === null ? 'running' : 'finished', rollout }, now));
 
 export const rolloutView = (rollout: Rollout, now: Ms, paint: Paint): string =>
-  [paint('bold', titleOf(rollout, now)), ...bodyLines(rollout, now, paint)].join('\n');
+  [paint('bold', formatRolloutTitle(rollout, now)), ...formatRolloutViewBody(rollout, now, paint)].join('\n');
 
-/** A saved state is not current if its process is gone, so the title says that first. */
+/** If no process is running the rollout, its saved state may be stale, so the title marks it as orphaned. */
 export const entryTitle = (entry: RolloutEntry, now: Ms): string => {
-  if (entry.rollout !== null && !isAbandoned(entry)) return titleOf(entry.rollout, now);
+  if (entry.rollout !== null && !isAbandoned(entry)) return formatRolloutTitle(entry.rollout, now);
   const reason = { code: 'listed', text: '', metric: null } as const;
   const line = toPlain(acceptedLine({ kind: 'accepted', reason, rollouts: [entry], failed: false }, now));
   return entry.rollout === null ? line : `${line}. Orphaned: no process is running it. \`sweep\` recovers it`;
@@ -159,5 +174,5 @@ export const entryView = (entry: RolloutEntry, now: Ms, paint: Paint): string =>
   [
     paint('bold', entryTitle(entry, now)),
     ...(entry.note === null ? [] : [plain(entry.note)]),
-    ...(entry.rollout === null ? [] : bodyLines(entry.rollout, now, paint)),
+    ...(entry.rollout === null ? [] : formatRolloutViewBody(entry.rollout, now, paint)),
   ].join('\n');

@@ -1,9 +1,10 @@
-// Messages are written for a workflow. These phrases are replaced for display, never in `result`.
+// Messages are worded for a GitHub workflow, so the CLI replaces workflow phrases when it displays them. The `result`
+// output keeps the original text.
 import { ALL_COMMANDS } from '../config/inputs/commands.ts';
 
-export const forTerminal = (text: string, name: string): string =>
+export const forTerminal = (text: string, programName: string): string =>
   text
-    .replace(new RegExp(`(?:a job with )?\`command: (${ALL_COMMANDS.join('|')})\``, 'g'), `\`${name} $1\``)
+    .replace(new RegExp(`(?:a job with )?\`command: (${ALL_COMMANDS.join('|')})\``, 'g'), `\`${programName} $1\``)
     .replace(/\b(the) workflow (run was cancelled)/gi, '$1 $2')
     .replace(/\brun the workflow again/g, 'run the command again')
     .replace(/\b([Rr]e-?run) the (?:job|workflow)\b/g, '$1 the command')

@@ -1,19 +1,21 @@
 import { entryIn, type Field } from './read/field.ts';
 import { byHand, expression, type Row } from './row.ts';
 
-const TEAMS = ['teams-webhook', 'the URL of a Microsoft Teams workflow'] as const;
+const TEAMS_TARGET = ['teams-webhook', 'the URL of a Microsoft Teams workflow'] as const;
 
-/** By the controllers' provider names: our input, and what its secret holds. */
-const RECEIVERS: Readonly<Record<string, readonly [input: string, what: string]>> = {
+/**
+ * Maps the alert provider types of Flagger and Argo Rollouts to the action's input, and to a description of its secret.
+ */
+const TARGETS_BY_PROVIDER: Readonly<Record<string, readonly [input: string, what: string]>> = {
   slack: ['slack-webhook', "the channel's incoming webhook URL (or use `slack-token` for one live message)"],
-  msteams: TEAMS,
-  teams: TEAMS,
+  msteams: TEAMS_TARGET,
+  teams: TEAMS_TARGET,
   event: ['events-webhook', "this URL. The payload is a CloudEvent, not Flagger's format"],
 };
 
-/** The controller's webhook URL is a secret, and is never read. */
+/** The controller's webhook URL is a secret and is never read, so the user must create a repository secret for it. */
 export const alertRow = (field: Field, type: string): Row => {
-  const [input, what] = entryIn(RECEIVERS, type) ?? [];
+  const [input, secretDescription] = entryIn(TARGETS_BY_PROVIDER, type) ?? [];
   if (input === undefined)
     return byHand(
       field,
@@ -23,7 +25,7 @@ export const alertRow = (field: Field, type: string): Row => {
   return {
     ...byHand(
       field,
-      `Create the secret \`${secret}\` with ${what}. A release has one such destination, which is also notified of successful rollouts.`,
+      `Create the secret \`${secret}\` with ${secretDescription}. A release has one such destination, which is also notified of successful rollouts.`,
     ),
     inputs: { [input]: expression(`secrets.${secret}`) },
   };

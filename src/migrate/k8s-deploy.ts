@@ -30,8 +30,8 @@ import {
   unaccounted,
 } from './row.ts';
 
-// The inputs: Azure/k8s-deploy 4fa6d56, action.yml.
-const OF_INPUTS: Fates = [
+// These inputs are defined in Azure/k8s-deploy 4fa6d56, action.yml.
+const INPUT_MAPPINGS: Fates = [
   ['action strategy', carried, 'The steps.'],
   ['token', carried, "`github-token` defaults to the job's token."],
   ['imagepullsecrets', byHand, 'Add them to the manifest as `imagePullSecrets`.'],
@@ -58,125 +58,135 @@ const OF_INPUTS: Fates = [
   ['kubectl-version', carried, 'Not needed, because the action does not run kubectl.'],
 ];
 
-interface Use {
+interface DeployStep {
   readonly job: Field;
   readonly step: Field;
 }
 
-/** With the values of `env` put in: the new workflow does not have them. */
-const inputOf = ({ job, step }: Use, name: string): string =>
+/**
+ * Reads a step's input with `env` expressions substituted, because the generated workflow does not define those
+ * variables.
+ */
+const readDeployStepInput = ({ job, step }: DeployStep, name: string): string =>
   textAt(step, 'with', name).replace(
     /\$\{\{\s*env\.([\w-]+)\s*\}\}/g,
-    (whole: string, key: string) =>
-      [step, job, wholeOf(step.source)].map((scope) => textAt(scope, 'env', key)).find(Boolean) ?? whole,
+    (match: string, key: string) =>
+      [step, job, wholeOf(step.source)].map((scope) => textAt(scope, 'env', key)).find(Boolean) ?? match,
   );
 
-const linesOf = (use: Use, name: string): readonly string[] =>
-  inputOf(use, name)
+const readMultilineStepInput = (deployStep: DeployStep, name: string): readonly string[] =>
+  readDeployStepInput(deployStep, name)
     .split('\n')
     .map((line) => line.trim())
     .filter(Boolean);
 
-const actionOf = (use: Use): string =>
-  /^(?:promote|reject)$/.exec(inputOf(use, 'action').toLowerCase())?.[0] ?? 'deploy';
+const getDeployStepAction = (deployStep: DeployStep): string =>
+  /^(?:promote|reject)$/.exec(readDeployStepInput(deployStep, 'action').toLowerCase())?.[0] ?? 'deploy';
 
-const deploymentsOf = (use: Use, { sources }: World): readonly Source[] => {
-  const paths = linesOf(use, 'manifests')
+const findDeploymentsInManifests = (deployStep: DeployStep, { sources }: World): readonly Source[] => {
+  const paths = readMultilineStepInput(deployStep, 'manifests')
     .flatMap((line) => line.split(/[,;]/))
     .map((path) => path.trim().replace(/^(?:\.|\$\{\{\s*github\.workspace\s*\}\})\/|\/$/g, ''));
   return sources.filter(
-    (one) =>
-      isA(one, DEPLOYMENT) &&
-      !one.file?.includes('{') &&
-      paths.some((path) => path === '.' || `${one.file}/`.startsWith(`${path}/`)),
+    (source) =>
+      isA(source, DEPLOYMENT) &&
+      !source.file?.includes('{') &&
+      paths.some((path) => path === '.' || `${source.file}/`.startsWith(`${path}/`)),
   );
 };
 
-const inputRow = (field: Field, name: string, value: string): Row => ({
+const buildStepInputRow = (field: Field, name: string, value: string): Row => ({
   ...(/\$\{\{(?!\s*(?:secrets|vars|github)\.)/.test(value)
     ? byHand(field, `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`)
     : carried(field, `\`${name}\``)),
   inputs: { [name]: value },
 });
 
-const repositoryOf = (image: string): string => image.replace(/@.*/, '').replace(/:[^:/]*$/, '');
+const getImageRepository = (image: string): string => image.replace(/@.*/, '').replace(/:[^:/]*$/, '');
 
-/** k8s-deploy puts each image into the containers that have its repository. */
-const imageRows = (use: Use, deployment: Source | null): readonly Row[] => {
-  const [field, images] = [at(use.step, 'with', 'images'), linesOf(use, 'images')];
+/** k8s-deploy sets each image on the containers that use the same image repository. */
+const convertImagesInput = (deployStep: DeployStep, deployment: Source | null): readonly Row[] => {
+  const [field, images] = [at(deployStep.step, 'with', 'images'), readMultilineStepInput(deployStep, 'images')];
   if (images.length === 0) return deployment === null ? [imageRow(field, null, '')] : [];
   const containers = deployment === null ? [] : itemsOf(at(specOf(deployment), 'template', 'spec', 'containers'));
-  const own = containers.flatMap((container) => {
-    const image = images.find((one) => repositoryOf(one) === repositoryOf(textAt(container, 'image')));
+  const containerImages = containers.flatMap((container) => {
+    const image = images.find(
+      (candidate) => getImageRepository(candidate) === getImageRepository(textAt(container, 'image')),
+    );
     const name = textAt(container, 'name').replace(/[^\w-]/g, '');
     return image === undefined ? [] : [containers.length > 1 ? `${name}=${image}` : image];
   });
-  if (own.length > 0) return [inputRow(field, 'image', own.join('\n'))];
-  const unknown = images.find((image) => deployment === null || repositoryOf(image).includes('${{'));
-  if (unknown === undefined)
+  if (containerImages.length > 0) return [buildStepInputRow(field, 'image', containerImages.join('\n'))];
+  const unmatchedImage = images.find((image) => deployment === null || getImageRepository(image).includes('${{'));
+  if (unmatchedImage === undefined)
     return [
       changed(field, 'No container in the Deployment uses these repositories, so the manifest is released unchanged.'),
     ];
   return [
-    inputRow(field, 'image', unknown),
+    buildStepInputRow(field, 'image', unmatchedImage),
     byHand(field, 'The sources do not show which container gets which image. Check `image`.'),
   ];
 };
 
-const OTHER_OBJECTS =
+const OTHER_OBJECTS_NOTE =
   "Only the Deployment's pod template is released. Apply other objects in an earlier step with `kubectl apply`.";
 
-const workloadRows = (use: Use, deployment: Source | null): readonly Row[] => {
-  const field = at(use.step, 'with', 'manifests');
-  const namespace = inputOf(use, 'namespace') || (deployment?.namespace ?? '').replace(/.*\{.*/s, '');
-  const unknown =
+const convertWorkloadInputs = (deployStep: DeployStep, deployment: Source | null): readonly Row[] => {
+  const field = at(deployStep.step, 'with', 'manifests');
+  const namespace =
+    readDeployStepInput(deployStep, 'namespace') || (deployment?.namespace ?? '').replace(/.*\{.*/s, '');
+  const noDeploymentNote =
     'No Deployment was found there. Create the variable `DEPLOYMENT` with its name. To release more than the image, pass its file as `manifest`.';
   return [
     deployment === null
-      ? { ...byHand(field, `${unknown} ${OTHER_OBJECTS}`), inputs: { deployment: expression('vars.DEPLOYMENT') } }
+      ? {
+          ...byHand(field, `${noDeploymentNote} ${OTHER_OBJECTS_NOTE}`),
+          inputs: { deployment: expression('vars.DEPLOYMENT') },
+        }
       : {
-          ...byHand(field, OTHER_OBJECTS, { deployment: deployment.name }),
+          ...byHand(field, OTHER_OBJECTS_NOTE, { deployment: deployment.name }),
           inputs: { manifest: deployment.file ?? '' },
         },
-    ...(namespace === '' ? [] : [inputRow(at(use.step, 'with', 'namespace'), 'namespace', namespace)]),
-    ...imageRows(use, deployment),
+    ...(namespace === '' ? [] : [buildStepInputRow(at(deployStep.step, 'with', 'namespace'), 'namespace', namespace)]),
+    ...convertImagesInput(deployStep, deployment),
   ];
 };
 
-/** The jobs that a job waits for, and itself. */
-const jobsUpTo = (last: Field): readonly Field[] => {
-  const names = new Set([keyOf(last)]);
-  const jobOf = (name: string): Field => at(wholeOf(last.source), 'jobs', name);
+/** Returns the job and all jobs that it depends on through `needs`, directly or indirectly. */
+const listJobWithDependencies = (job: Field): readonly Field[] => {
+  const names = new Set([keyOf(job)]);
+  const getJobField = (name: string): Field => at(wholeOf(job.source), 'jobs', name);
   for (const name of names)
-    for (const one of [at(jobOf(name), 'needs'), ...itemsOf(at(jobOf(name), 'needs'))]) names.add(textAt(one));
-  return [...names].map(jobOf).filter(isGiven);
+    for (const dependency of [at(getJobField(name), 'needs'), ...itemsOf(at(getJobField(name), 'needs'))])
+      names.add(textAt(dependency));
+  return [...names].map(getJobField).filter(isGiven);
 };
 
-/** The environments between two steps: a reviewer may have to approve each. */
-const gatesBetween = (one: Use, next: Use): readonly Field[] => {
-  const before = jobsUpTo(one.job).map(keyOf);
-  return jobsUpTo(next.job)
-    .filter((job) => !before.includes(keyOf(job)))
+/** Lists the GitHub environments of the jobs between two steps. Each of them may require a reviewer's approval. */
+const listEnvironmentsBetweenSteps = (previous: DeployStep, next: DeployStep): readonly Field[] => {
+  const earlierJobs = listJobWithDependencies(previous.job).map(keyOf);
+  return listJobWithDependencies(next.job)
+    .filter((job) => !earlierJobs.includes(keyOf(job)))
     .map((job) => at(job, 'environment'))
     .filter(isGiven);
 };
 
-const stepRows = (first: Use, uses: readonly Use[]): readonly Row[] => {
-  const strategy = inputOf(first, 'strategy').toLowerCase();
+const convertStrategyToSteps = (first: DeployStep, deploySteps: readonly DeployStep[]): readonly Row[] => {
+  const strategy = readDeployStepInput(first, 'strategy').toLowerCase();
   const field = at(first.step, 'with', 'strategy');
   if (!['canary', 'blue-green'].includes(strategy)) return courseRows(field, []);
-  const forward = uses.filter((use) => actionOf(use) !== 'reject');
-  const held = forward.flatMap((use, index) => {
-    if (actionOf(use) !== 'deploy') return [];
-    const next = forward[index + 1];
-    const gates = next === undefined ? [at(use.step, 'uses')] : gatesBetween(use, next);
-    const percentage = numberIn(inputOf(use, 'percentage'));
+  const forwardSteps = deploySteps.filter((deployStep) => getDeployStepAction(deployStep) !== 'reject');
+  const canarySteps = forwardSteps.flatMap((deployStep, index) => {
+    if (getDeployStepAction(deployStep) !== 'deploy') return [];
+    const next = forwardSteps[index + 1];
+    const gates = next === undefined ? [at(deployStep.step, 'uses')] : listEnvironmentsBetweenSteps(deployStep, next);
+    const percentage = numberIn(readDeployStepInput(deployStep, 'percentage'));
     const weight = percentage || 5;
-    const read = percentage
-      ? fatesIn(use.step, [['with.percentage', carried, 'The weights.']])
+    const percentageRows = percentage
+      ? fatesIn(deployStep.step, [['with.percentage', carried, 'The weights.']])
       : [
           changed(
-            at(use.step, 'with', 'percentage'),
+            at(deployStep.step, 'with', 'percentage'),
             'The percentage is not a literal number, so the first step uses 5%.',
           ),
         ];
@@ -185,23 +195,23 @@ const stepRows = (first: Use, uses: readonly Use[]): readonly Row[] => {
         weight,
         intervalMs: MINUTE,
         approval: gates.length > 0,
-        rows: [...read, ...gates.map((gate) => changed(gate, `Promotion is manual. ${APPROVAL}`))],
+        rows: [...percentageRows, ...gates.map((gate) => changed(gate, `Promotion is manual. ${APPROVAL}`))],
       },
     ];
   });
-  const last = strategy === 'blue-green' ? [{ weight: 100, intervalMs: 10 * MINUTE, approval: false }] : [];
-  const steps = held.filter(({ weight }, index) => weight < 100 && weight !== held[index + 1]?.weight);
-  return [...held.flatMap(({ rows }) => rows), ...courseRows(field, [...steps, ...last])];
+  const finalSteps = strategy === 'blue-green' ? [{ weight: 100, intervalMs: 10 * MINUTE, approval: false }] : [];
+  const steps = canarySteps.filter(({ weight }, index) => weight < 100 && weight !== canarySteps[index + 1]?.weight);
+  return [...canarySteps.flatMap(({ rows }) => rows), ...courseRows(field, [...steps, ...finalSteps])];
 };
 
-const splitRows = (use: Use): readonly Row[] => {
-  const field = at(use.step, 'with', 'traffic-split-method');
-  if (inputOf(use, 'strategy').toLowerCase() !== 'canary')
-    return fatesIn(at(use.step, 'with'), [
+const convertTrafficSplitMethod = (deployStep: DeployStep): readonly Row[] => {
+  const field = at(deployStep.step, 'with', 'traffic-split-method');
+  if (readDeployStepInput(deployStep, 'strategy').toLowerCase() !== 'canary')
+    return fatesIn(at(deployStep.step, 'with'), [
       ['traffic-split-method percentage', carried, 'Not used with this strategy.'],
     ]);
-  if (inputOf(use, 'traffic-split-method').toLowerCase() !== 'smi') return [byPodsRow(field)];
-  // src/strategyHelpers/canary/smiCanaryHelper.ts
+  if (readDeployStepInput(deployStep, 'traffic-split-method').toLowerCase() !== 'smi') return [byPodsRow(field)];
+  // The names of the SMI objects are from Azure/k8s-deploy, src/strategyHelpers/canary/smiCanaryHelper.ts.
   return [
     byHand(
       field,
@@ -210,67 +220,78 @@ const splitRows = (use: Use): readonly Row[] => {
   ];
 };
 
-const rowsOf = (first: Use, uses: readonly Use[], deployment: Source | null): readonly Row[] => {
-  const rows = uses.flatMap((use) => {
-    const inputs = at(use.step, 'with');
-    if (actionOf(use) !== 'deploy')
+const convertDeploySteps = (
+  first: DeployStep,
+  deploySteps: readonly DeployStep[],
+  deployment: Source | null,
+): readonly Row[] => {
+  const rows = deploySteps.flatMap((deployStep) => {
+    const inputs = at(deployStep.step, 'with');
+    if (getDeployStepAction(deployStep) !== 'deploy')
       return [
         changed(
-          use.step,
+          deployStep.step,
           'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.',
         ),
       ];
     const timeout = at(inputs, 'timeout');
     return [
-      ...workloadRows(use, deployment),
-      ...splitRows(use),
-      // A number alone is minutes here.
+      ...convertWorkloadInputs(deployStep, deployment),
+      ...convertTrafficSplitMethod(deployStep),
+      // In k8s-deploy's `timeout`, a number without a unit means minutes.
       ...(numberIn(textAt(timeout)) === null
         ? becomesDuration(timeout, 'ready-timeout')
         : [becomes(timeout, { 'ready-timeout': `${textAt(timeout)}m` })]),
-      ...fatesIn(inputs, OF_INPUTS),
-      ...fatesIn(use.step, [
+      ...fatesIn(inputs, INPUT_MAPPINGS),
+      ...fatesIn(deployStep.step, [
         ['uses name id', carried, 'The new step.'],
         ['if env continue-on-error timeout-minutes', byHand, 'Copy this to the new step.'],
       ]),
     ];
   });
-  const around =
+  const workflowNote =
     "This workflow's triggers, environment, build and login steps are not copied. Consider replacing this step in place with the new one. After a login step, it does not need `kubeconfig`.";
-  const all = [...rows, ...stepRows(first, uses), remark(byHand(first.step, around))];
-  return [...all, ...uses.flatMap(({ step }) => unaccounted(step, all))];
+  const allRows = [...rows, ...convertStrategyToSteps(first, deploySteps), remark(byHand(first.step, workflowNote))];
+  return [...allRows, ...deploySteps.flatMap(({ step }) => unaccounted(step, allRows))];
 };
 
-/** A step goes on with the release before it where it ends it, or raises its share. */
-const goesOn = (use: Use, [first, ...others]: readonly Use[]): boolean => {
-  if (first === undefined || inputOf(use, 'namespace') !== inputOf(first, 'namespace')) return false;
-  if (actionOf(use) !== 'deploy') return true;
+/** A k8s-deploy step belongs to an earlier release if it promotes or rejects that release, or raises its percentage. */
+const continuesSameRelease = (deployStep: DeployStep, [first, ...others]: readonly DeployStep[]): boolean => {
+  if (first === undefined || readDeployStepInput(deployStep, 'namespace') !== readDeployStepInput(first, 'namespace'))
+    return false;
+  if (getDeployStepAction(deployStep) !== 'deploy') return true;
   const last = others.at(-1) ?? first;
-  const share = (one: Use): number => numberIn(inputOf(one, 'percentage')) ?? Number.NaN;
+  const getPercentage = (candidate: DeployStep): number =>
+    numberIn(readDeployStepInput(candidate, 'percentage')) ?? Number.NaN;
   return (
-    actionOf(last) === 'deploy' && inputOf(use, 'manifests') === inputOf(first, 'manifests') && share(use) > share(last)
+    getDeployStepAction(last) === 'deploy' &&
+    readDeployStepInput(deployStep, 'manifests') === readDeployStepInput(first, 'manifests') &&
+    getPercentage(deployStep) > getPercentage(last)
   );
 };
 
-/** One release for each Deployment that the steps of a workflow, or of a composite action, bring out. */
-export const fromWorkflow = (source: Source, world: World): readonly Release[] => {
-  const uses = [...partsOf(at(wholeOf(source), 'jobs')), at(wholeOf(source), 'runs')]
+/** Returns one release for each Deployment that the k8s-deploy steps of a workflow or a composite action deploy. */
+export const fromWorkflow = (source: Source, context: World): readonly Release[] => {
+  const deploySteps = [...partsOf(at(wholeOf(source), 'jobs')), at(wholeOf(source), 'runs')]
     .flatMap((job) => itemsOf(at(job, 'steps')).map((step) => ({ job, step })))
     .filter(({ step }) => /^azure\/k8s-deploy@/i.test(textAt(step, 'uses')));
-  const groups: [Use, ...Use[]][] = [];
-  for (const use of uses) {
-    const open = groups.filter((group) => goesOn(use, group));
-    const group = open.findLast(([first]) => inputOf(first, 'manifests') === inputOf(use, 'manifests')) ?? open.at(-1);
-    if (group === undefined) groups.push([use]);
-    else group.push(use);
+  const groups: [DeployStep, ...DeployStep[]][] = [];
+  for (const deployStep of deploySteps) {
+    const matchingGroups = groups.filter((group) => continuesSameRelease(deployStep, group));
+    const group =
+      matchingGroups.findLast(
+        ([first]) => readDeployStepInput(first, 'manifests') === readDeployStepInput(deployStep, 'manifests'),
+      ) ?? matchingGroups.at(-1);
+    if (group === undefined) groups.push([deployStep]);
+    else group.push(deployStep);
   }
   return groups.flatMap((group) => {
     const [first] = group;
-    const found = deploymentsOf(first, world);
-    return (found.length === 0 ? [null] : found).map((one) => ({
+    const deployments = findDeploymentsInManifests(first, context);
+    return (deployments.length === 0 ? [null] : deployments).map((deployment) => ({
       tool: 'k8s-deploy' as const,
       field: first.step,
-      rows: rowsOf(first, group, one),
+      rows: convertDeploySteps(first, group, deployment),
     }));
   });
 };

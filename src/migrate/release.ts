@@ -4,7 +4,7 @@ import { at, type Field, itemsOf, partsOf, type Source, specOf, textAt, wholeOf 
 import { named } from './read/sources.ts';
 import { becomes, byHand, carried, expression, fatesIn, lost, type Row, remark } from './row.ts';
 
-/** All that a translation may look at. */
+/** The source objects and the catalogue of routers that a conversion can use. */
 export interface World {
   readonly sources: readonly Source[];
   readonly catalogue: Catalogue;
@@ -12,45 +12,53 @@ export interface World {
 
 export type Tool = 'Flagger' | 'Argo Rollouts' | 'OpenKruise' | 'k8s-deploy';
 
-/** How one workload is released today, field by field. It can only be converted if a row sets `deployment`. */
+/**
+ * Describes, field by field, how another tool releases one workload. The release can be converted only if a row sets
+ * `deployment`.
+ */
 export interface Release {
   readonly tool: Tool;
   readonly field: Field;
   readonly rows: readonly Row[];
 }
 
-/** null: it names a Deployment. */
+/** Returns a report row for an unsupported workload kind, or null if the reference is to a Deployment. */
 export const otherWorkload = (reference: Field): Row | null =>
   ['', 'Deployment'].includes(textAt(reference, 'kind'))
     ? null
     : lost(reference, `Only Deployments and Knative Services are supported, not \`${textAt(reference, 'kind')}\`.`);
 
-export const partial = (field: Field, what: string): Row =>
-  byHand(field, `The object has no ${what}. If it is a patch, pass the output of \`kustomize build\` in \`from\`.`);
+export const partial = (field: Field, missingField: string): Row =>
+  byHand(
+    field,
+    `The object has no ${missingField}. If it is a patch, pass the output of \`kustomize build\` in \`from\`.`,
+  );
 
-const REPOSITORY = /^[a-z0-9][\w.:/-]*$/;
+const IMAGE_REPOSITORY_PATTERN = /^[a-z0-9][\w.:/-]*$/;
 
-/** The image that a workflow would build for these pods. */
+/** Builds the `image` input from the pod template's image repository, tagged with the commit SHA. */
 export const imageRow = (field: Field, template: Field | null, name: string): Row => {
   const containers = template === null ? [] : itemsOf(at(template, 'spec', 'containers'));
-  const own = containers.find((one) => textAt(one, 'name') === name) ?? containers[0];
-  const found =
-    own === undefined
+  const mainContainer = containers.find((candidate) => textAt(candidate, 'name') === name) ?? containers[0];
+  const sourceRepository =
+    mainContainer === undefined
       ? ''
-      : textAt(own, 'image')
+      : textAt(mainContainer, 'image')
           .replace(/@.*/, '')
           .replace(/:[^:/]*$/, '');
-  const container = own !== undefined && containers.length > 1 ? textAt(own, 'name') : '';
-  const isKnown = REPOSITORY.test(found);
-  const repository = isKnown ? found : `ghcr.io/${expression('github.repository')}`;
-  const image = `${REPOSITORY.test(container) ? `${container}=` : ''}${repository}:${expression('github.sha')}`;
+  const containerName = mainContainer !== undefined && containers.length > 1 ? textAt(mainContainer, 'name') : '';
+  const isKnown = IMAGE_REPOSITORY_PATTERN.test(sourceRepository);
+  const repository = isKnown ? sourceRepository : `ghcr.io/${expression('github.repository')}`;
+  const image = `${IMAGE_REPOSITORY_PATTERN.test(containerName) ? `${containerName}=` : ''}${repository}:${expression('github.sha')}`;
   const row = isKnown
     ? carried(field, '`image`, tagged with the commit SHA.')
     : byHand(field, 'The sources do not name the image. Correct `image` in the workflow.');
   return { ...remark(row), inputs: { image } };
 };
 
-/** Of a reference to a Deployment. */
+/**
+ * Converts a reference to a Deployment, such as `targetRef` or `workloadRef`, to the `deployment` and `image` inputs.
+ */
 export const deploymentRows = (reference: Field, { sources }: World, prefix = ''): readonly Row[] => {
   const name = textAt(reference, 'name');
   const deployment = named(sources, reference.source, DEPLOYMENT, name);
@@ -64,7 +72,7 @@ export const deploymentRows = (reference: Field, { sources }: World, prefix = ''
 export const namespaceRow = (source: Source): Row => {
   const field = at(wholeOf(source), 'metadata', 'namespace');
   const { namespace } = source;
-  // In the workflow an expression would be evaluated.
+  // A namespace with a brace is not copied, because the workflow could evaluate it as an expression.
   return namespace === null || namespace.includes('{')
     ? byHand(
         field,
@@ -79,8 +87,8 @@ export const notRead = (field: Field, kind: string, name: string): Row =>
     `Not converted, because the ${kind} \`${name}\` was not found. ${field.source.file === null ? 'Check that it exists and that RBAC allows listing it.' : 'Add its file to `from`, or use `from: cluster`.'}`,
   );
 
-/** The values by which a release, or the Deployment of this name, selects its pods. */
+/** Lists the label values in the pod selectors of the source object and of the named Deployment. */
 export const appsOf = (source: Source, deployment: string, { sources }: World): readonly string[] =>
   [source, named(sources, source, DEPLOYMENT, deployment) ?? source]
-    .flatMap((one) => partsOf(at(specOf(one), 'selector', 'matchLabels')))
+    .flatMap((workload) => partsOf(at(specOf(workload), 'selector', 'matchLabels')))
     .map((label) => textAt(label));

@@ -26,26 +26,29 @@ import type { Release, World } from './release.ts';
 import { type Row, unaccounted } from './row.ts';
 
 export interface MigrationRequest {
-  /** null: all. */
+  /** The Deployment whose release is converted. Null converts all releases. */
   readonly deployment: string | null;
   readonly namespace: string | null;
-  /** The value of `uses:`. */
+  /** The reference to this action for `uses:` in the generated workflows. */
   readonly action: string;
   readonly catalogue: World['catalogue'];
 }
 
 export interface Found extends Read {
-  /** By namespace, the resources that an order depends on and that could not be listed. */
+  /** For each namespace, the resources that the cutover script depends on but that could not be listed. */
   readonly unlisted?: ReadonlyMap<string, readonly string[]>;
 }
 
 export interface Migration extends Release {
   readonly name: string;
-  /** Empty if it cannot be converted. Its rows say why. */
+  /** The generated files. Empty if the release cannot be converted, in which case its rows give the reason. */
   readonly files: readonly ConfigFile[];
-  /** What each release with these files will warn of. */
+  /** The configuration warnings that every release with the generated files will show. */
   readonly warnings: readonly string[];
-  /** null: the source is not the cluster, or there is no controller to remove. */
+  /**
+   * The cutover plan. Null if the source was not read from the cluster, or if there is no Flagger or Argo Rollouts
+   * controller to remove.
+   */
   readonly leaving: Leaving | null;
 }
 
@@ -54,39 +57,42 @@ export interface Translation {
   readonly skipped: readonly Skipped[];
 }
 
-const releasesOf = (source: Source, world: World): readonly Release[] => {
-  if (isA(source, CANARY)) return [fromCanary(source, world)];
-  if (isA(source, ROLLOUT)) return [fromRollout(source, world)];
-  if (isA(source, KRUISE_ROLLOUT)) return [fromKruise(source, world)];
-  return source.type === WORKFLOW ? fromWorkflow(source, world) : [];
+const convertSourceToReleases = (source: Source, context: World): readonly Release[] => {
+  if (isA(source, CANARY)) return [fromCanary(source, context)];
+  if (isA(source, ROLLOUT)) return [fromRollout(source, context)];
+  if (isA(source, KRUISE_ROLLOUT)) return [fromKruise(source, context)];
+  return source.type === WORKFLOW ? fromWorkflow(source, context) : [];
 };
 
-const NO_SETTINGS = ['apiVersion', 'kind', 'metadata', 'status'];
+const NON_SETTING_KEYS = ['apiVersion', 'kind', 'metadata', 'status'];
 
-/** With a row for every field of every object that has a part in the release. */
-const complete = (rows: readonly Row[]): readonly Row[] => [
+/** Adds rows for the unrecognised fields of every object that is part of the release. */
+const withUnrecognisedFieldRows = (rows: readonly Row[]): readonly Row[] => [
   ...rows,
   ...[...new Set(rows.map(({ field }) => field.source))]
     .filter(({ type }) => type !== WORKFLOW)
     .flatMap((source) => partsOf(wholeOf(source)))
-    .filter((field) => !NO_SETTINGS.includes(keyOf(field)))
+    .filter((field) => !NON_SETTING_KEYS.includes(keyOf(field)))
     .flatMap((field) => unaccounted(field, rows)),
 ];
 
-const leavingOf = (source: Source, world: World, { unlisted }: Found): Leaving | null => {
+const planCutover = (source: Source, context: World, { unlisted }: Found): Leaving | null => {
   if (source.file !== null || !isA(source, CANARY, ROLLOUT)) return null;
-  const missing = unlisted?.get(source.namespace ?? '') ?? [];
-  if (missing.length > 0)
+  const unlistedResources = unlisted?.get(source.namespace ?? '') ?? [];
+  if (unlistedResources.length > 0)
     return problem(
-      `The cutover depends on resources that could not be listed: ${missing.map((one) => `\`${one}\``).join(', ')}. Grant \`list\` on them, then rerun \`migrate\`.`,
+      `The cutover depends on resources that could not be listed: ${unlistedResources.map((resource) => `\`${resource}\``).join(', ')}. Grant \`list\` on them, then rerun \`migrate\`.`,
     );
-  const here = { ...world, sources: world.sources.filter(({ namespace }) => namespace === source.namespace) };
+  const namespaceContext = {
+    ...context,
+    sources: context.sources.filter(({ namespace }) => namespace === source.namespace),
+  };
   return isA(source, CANARY)
-    ? leaveFlagger(source, here, providerOf(specOf(source), world.sources))
-    : leaveArgo(source, here);
+    ? leaveFlagger(source, namespaceContext, providerOf(specOf(source), context.sources))
+    : leaveArgo(source, namespaceContext);
 };
 
-const whyUnused = (source: Source): string | null => {
+const explainUnusedSource = (source: Source): string | null => {
   if (isA(source, ...NAMED_KINDS)) return 'is not used by any converted release';
   if (isA(source, EXPERIMENT)) return 'is not supported. Every step compares the canary with stable instead';
   return /^(?:Canary|Rollout)\b/.test(source.type)
@@ -94,52 +100,59 @@ const whyUnused = (source: Source): string | null => {
     : null;
 };
 
-const unused = (sources: readonly Source[], releases: readonly Release[]): readonly Skipped[] => {
-  const used = new Set(releases.flatMap(({ rows }) => rows.map(({ field }) => field.source)));
+const listUnusedSources = (sources: readonly Source[], releases: readonly Release[]): readonly Skipped[] => {
+  const usedSources = new Set(releases.flatMap(({ rows }) => rows.map(({ field }) => field.source)));
   return sources.flatMap((source) => {
-    const why = used.has(source) ? null : whyUnused(source);
+    const why = usedSources.has(source) ? null : explainUnusedSource(source);
     return why === null ? [] : [{ place: placeOf(wholeOf(source)), why: `\`${titleOf(source)}\` ${why}` }];
   });
 };
 
-const nameOf = ({ rows, field }: Release): string =>
+const getReleaseName = ({ rows, field }: Release): string =>
   String(keysOf(rows).config['deployment'] ?? field.source.name).replace(/^ksvc\//, '') || 'app';
 
-const isRequested = (release: Release, { deployment, namespace }: MigrationRequest): boolean => {
+const isReleaseRequested = (release: Release, { deployment, namespace }: MigrationRequest): boolean => {
   const { source } = release.field;
-  const isHere = namespace === null || (source.namespace ?? namespace) === namespace;
-  return isHere && (deployment === null || [nameOf(release), source.name].includes(deployment));
+  const isInNamespace = namespace === null || (source.namespace ?? namespace) === namespace;
+  return isInNamespace && (deployment === null || [getReleaseName(release), source.name].includes(deployment));
 };
 
-/** Each release that was found, as files that our own checks accept. */
-export const translate = (found: Found, request: MigrationRequest): Translation => {
-  const world = { sources: found.sources, catalogue: request.catalogue };
-  const all = found.sources.flatMap((source) => releasesOf(source, world));
-  const settled = all
-    .filter((one) => isRequested(one, request))
-    .map((one) => ({ ...one, name: nameOf(one), ...settle(one.rows, request.catalogue) }));
-  const whole = settled.filter(({ keys }) => keys !== null);
-  const migrations = settled.map((one): Migration => {
-    const { keys, rows, name, ...rest } = one;
+/** Converts each requested release to a config file and workflows that pass this action's validation. */
+export const translate = (migrationSources: Found, request: MigrationRequest): Translation => {
+  const context = { sources: migrationSources.sources, catalogue: request.catalogue };
+  const releases = migrationSources.sources.flatMap((source) => convertSourceToReleases(source, context));
+  const validatedReleases = releases
+    .filter((release) => isReleaseRequested(release, request))
+    .map((release) => ({ ...release, name: getReleaseName(release), ...settle(release.rows, request.catalogue) }));
+  const convertibleReleases = validatedReleases.filter(({ keys }) => keys !== null);
+  const migrations = validatedReleases.map((release): Migration => {
+    const { keys, rows, name, ...rest } = release;
     if (keys === null)
       return { ...rest, name, rows: rows.filter(({ fate }) => fate !== 'carried'), files: [], leaving: null };
-    const nth = whole.filter((other) => other.name === name).indexOf(one) + 1;
-    const naming = { name: nth === 1 ? name : `${name}_${nth}`, isAlone: whole.length === 1, action: request.action };
+    const occurrence = convertibleReleases.filter((other) => other.name === name).indexOf(release) + 1;
+    const naming = {
+      name: occurrence === 1 ? name : `${name}_${occurrence}`,
+      isAlone: convertibleReleases.length === 1,
+      action: request.action,
+    };
     return {
       ...rest,
       name,
-      rows: complete(rows),
+      rows: withUnrecognisedFieldRows(rows),
       files: filesOf(
         keys.config,
         keys.inputs,
         naming,
         rows.some((row) => row.isFastRollback),
       ),
-      leaving: leavingOf(one.field.source, world, found),
+      leaving: planCutover(release.field.source, context, migrationSources),
     };
   });
   return {
     migrations,
-    skipped: [...found.skipped, ...(request.deployment === null ? unused(found.sources, all) : [])],
+    skipped: [
+      ...migrationSources.skipped,
+      ...(request.deployment === null ? listUnusedSources(migrationSources.sources, releases) : []),
+    ],
   };
 };

@@ -1,9 +1,9 @@
-/** CloudEvents 1.0 over HTTP in structured mode: the whole event is the body, so any webhook can read it. */
+/** Sends CloudEvents 1.0 over HTTP in structured mode. The whole event is in the body, so any webhook can read it. */
 
 import type { Receiver } from '../ports/receiver.ts';
 import { type Notification, pathOf, type ReleaseEvent } from '../rollout/model/notification.ts';
 
-const eventOf = ({ facts }: Notification, { key, kind, at, text, calls, step }: ReleaseEvent): object => ({
+const buildCloudEvent = ({ facts }: Notification, { key, kind, at, text, calls, step }: ReleaseEvent): object => ({
   specversion: '1.0',
   id: `${facts.id}-${key}`,
   source: `/canary-rollout/${encodeURI(pathOf(facts))}`,
@@ -18,12 +18,12 @@ export const events: Receiver = {
   name: 'events',
   title: 'the events webhook',
   advice: 'Check `events-webhook` and `events-headers`',
-  open: ({ values: { 'events-webhook': url }, headers: { 'events-headers': given = [] } }) => {
+  open: ({ values: { 'events-webhook': url }, headers: { 'events-headers': extraHeaders = [] } }) => {
     if (url === undefined) return null;
-    const options = { headers: given, type: 'application/cloudevents+json; charset=utf-8' };
+    const options = { headers: extraHeaders, type: 'application/cloudevents+json; charset=utf-8' };
     return async (notification, outbox) => {
       for (const event of notification.moments)
-        await outbox.once(event.key, () => outbox.post(url, eventOf(notification, event), options));
+        await outbox.once(event.key, () => outbox.post(url, buildCloudEvent(notification, event), options));
     };
   },
 };

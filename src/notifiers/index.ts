@@ -7,7 +7,7 @@ import { pagerDuty } from './pagerduty.ts';
 import { slack, slackWebhook } from './slack.ts';
 import { teams } from './teams.ts';
 
-/** Every receiver there is. */
+/** All supported notification targets. */
 export const RECEIVERS: readonly Receiver[] = [
   slack,
   slackWebhook,

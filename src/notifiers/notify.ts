@@ -14,99 +14,115 @@ import type { Ms } from '../util/units.ts';
 import { RECEIVERS } from './index.ts';
 import { type Audience, createAudience, type Reach } from './shared/audience.ts';
 
-interface Parts extends Given {
+interface NotifierOptions extends Given {
   readonly http: Http<string | Buffer>;
   readonly clock: Clock;
   readonly run: Run;
   readonly cancelled: AbortSignal;
 }
 
-type AudienceOf = (rollout: Rollout | null, id?: string) => Audience;
+type GetDispatcher = (rollout: Rollout | null, id?: string) => Audience;
 
-/** A cancelled step is killed after 10 s, and by then has to give its lock back, and to write its outputs. */
-const AFTER_CANCEL_MS = { memos: 3_000, lastWord: 8_500 } as const;
+/**
+ * GitHub kills a cancelled step after 10s, by which time it must have released its lock and written its outputs. These
+ * are the limits for notifications within that time.
+ */
+const CANCEL_GRACE_MS = { memos: 3_000, lastWord: 8_500 } as const;
 
-const afterCancel = ({ cancelled, clock }: Parts, ms: Ms): AbortSignal => {
-  const late = new AbortController();
-  const count = (): void => void clock.sleepUntil(clock.now() + ms, late.signal).then(() => late.abort());
-  if (cancelled.aborted) count();
-  else cancelled.addEventListener('abort', count, { once: true });
-  return late.signal;
+const createDelayedCancelSignal = ({ cancelled, clock }: NotifierOptions, delayMs: Ms): AbortSignal => {
+  const controller = new AbortController();
+  const startTimer = (): void =>
+    void clock.sleepUntil(clock.now() + delayMs, controller.signal).then(() => controller.abort());
+  if (cancelled.aborted) startTimer();
+  else cancelled.addEventListener('abort', startTimer, { once: true });
+  return controller.signal;
 };
 
-const reachOf = (parts: Parts): Reach => {
-  const said = new Set<string>();
-  const once = (key: string, text: string): void => {
-    if (!said.has(key)) parts.warn(text);
-    said.add(key);
+const createDeliveryContext = (options: NotifierOptions): Reach => {
+  const warnedKeys = new Set<string>();
+  const warnOnce = (key: string, text: string): void => {
+    if (!warnedKeys.has(key)) options.warn(text);
+    warnedKeys.add(key);
   };
-  const receivers = RECEIVERS.flatMap((receiver) => {
-    const notify = receiver.open({ ...parts, warn: (text) => once(text, text) });
-    return notify === null ? [] : [{ receiver, notify }];
+  const receivers = RECEIVERS.flatMap((target) => {
+    const notify = target.open({ ...options, warn: (text) => warnOnce(text, text) });
+    return notify === null ? [] : [{ receiver: target, notify }];
   });
-  const complain = ({ name, title }: Receiver, why: string): void =>
-    once(name, `Could not notify ${title}: ${why}. The release is not affected.`);
-  return { receivers, http: parts.http, clock: parts.clock, complain };
+  const warnDeliveryFailed = ({ name, title }: Receiver, why: string): void =>
+    warnOnce(name, `Could not notify ${title}: ${why}. The release is not affected.`);
+  return { receivers, http: options.http, clock: options.clock, complain: warnDeliveryFailed };
 };
 
-/** What stays open is saved at once, and once more when its last words are out: the next job must not say them again. */
-const withMemos = (store: StateStore, audienceOf: AudienceOf, impatient: AbortSignal): StateStore => ({
+/**
+ * Saves the notifiers' state with the rollout. When the run ends, it is saved again after the final notifications, so
+ * that the next job does not repeat them.
+ */
+const withNotifierStateSaved = (
+  store: StateStore,
+  getDispatcher: GetDispatcher,
+  giveUpSignal: AbortSignal,
+): StateStore => ({
   ...store,
   save: async (rollout, signal) => {
-    const audience = audienceOf(rollout);
-    const memos = audience.memos();
-    const saved = await store.save({ ...rollout, memos }, signal);
-    if (saved.kind !== 'saved' || !isTerminal(rollout.phase)) return saved;
-    await audience.settled(impatient);
-    if (canonical(audience.memos()) !== canonical(memos))
-      await store.save({ ...rollout, memos: audience.memos() }, signal);
-    return saved;
+    const dispatcher = getDispatcher(rollout);
+    const memos = dispatcher.memos();
+    const saveResult = await store.save({ ...rollout, memos }, signal);
+    if (saveResult.kind !== 'saved' || !isTerminal(rollout.phase)) return saveResult;
+    await dispatcher.settled(giveUpSignal);
+    if (canonical(dispatcher.memos()) !== canonical(memos))
+      await store.save({ ...rollout, memos: dispatcher.memos() }, signal);
+    return saveResult;
   },
 });
 
-const notify = (situation: Situation, parts: Parts, audienceOf: AudienceOf): void => {
-  const notification = notificationOf(situation, parts.run, parts.clock.now());
+const dispatchNotification = (subject: Situation, options: NotifierOptions, getDispatcher: GetDispatcher): void => {
+  const notification = notificationOf(subject, options.run, options.clock.now());
   if (notification === null) return;
-  const rollout = rolloutOf(situation);
-  const audience = audienceOf(rollout, notification.facts.id);
-  // Of a release that is only followed there is nothing but its reports.
-  if (rollout !== null) audience.doing(activitiesOf(rollout));
-  // The message is now that of the run which has the lock.
-  if (notification.facts.reasonCode === 'lock-lost') audience.close();
-  else audience.notify(notification);
+  const rollout = rolloutOf(subject);
+  const dispatcher = getDispatcher(rollout, notification.facts.id);
+  // A first release has no rollout state, and therefore no activities to record.
+  if (rollout !== null) dispatcher.doing(activitiesOf(rollout));
+  // After losing the lock, this run sends nothing more, because the lock's new holder updates the messages.
+  if (notification.facts.reasonCode === 'lock-lost') dispatcher.close();
+  else dispatcher.notify(notification);
 };
 
-/** All receivers that are asked for, as one reporter; null: none is. A sweep tells of many releases side by side. */
-export const openReceivers = (parts: Parts): (Reporter & Notifier) | null => {
-  const reach = reachOf(parts);
-  if (reach.receivers.length === 0) return null;
-  const jobAt = parts.clock.now();
-  const [noMemos, noLastWord] = [
-    afterCancel(parts, AFTER_CANCEL_MS.memos),
-    afterCancel(parts, AFTER_CANCEL_MS.lastWord),
+/**
+ * Combines all configured notification targets into one reporter, or returns null if there are none. Each release is
+ * delivered separately, because a sweep reports on many at once.
+ */
+export const openReceivers = (options: NotifierOptions): (Reporter & Notifier) | null => {
+  const deliveryContext = createDeliveryContext(options);
+  if (deliveryContext.receivers.length === 0) return null;
+  const jobStartedAt = options.clock.now();
+  const [stateSaveDeadline, finalDeliveryDeadline] = [
+    createDelayedCancelSignal(options, CANCEL_GRACE_MS.memos),
+    createDelayedCancelSignal(options, CANCEL_GRACE_MS.lastWord),
   ];
-  const audiences = new Map<string, Audience>();
-  const audienceOf = (rollout: Rollout | null, id = rollout?.plan.target.rolloutId ?? ''): Audience => {
-    const known = audiences.get(id) ?? createAudience(reach, rollout?.memos ?? {}, newTimeline(rollout, jobAt));
-    audiences.set(id, known);
-    return known;
+  const dispatchers = new Map<string, Audience>();
+  const getDispatcher = (rollout: Rollout | null, id = rollout?.plan.target.rolloutId ?? ''): Audience => {
+    const dispatcher =
+      dispatchers.get(id) ?? createAudience(deliveryContext, rollout?.memos ?? {}, newTimeline(rollout, jobStartedAt));
+    dispatchers.set(id, dispatcher);
+    return dispatcher;
   };
-  const report = async (rollout: Rollout): Promise<void> => notify({ kind: 'running', rollout }, parts, audienceOf);
+  const report = async (rollout: Rollout): Promise<void> =>
+    dispatchNotification({ kind: 'running', rollout }, options, getDispatcher);
   return {
     name: 'notifications',
-    turned: (rollout) => audienceOf(rollout).doing(activitiesOf(rollout)),
-    withMemos: (store) => withMemos(store, audienceOf, noMemos),
-    memos: (rollout) => audienceOf(rollout).memos(),
+    turned: (rollout) => getDispatcher(rollout).doing(activitiesOf(rollout)),
+    withMemos: (store) => withNotifierStateSaved(store, getDispatcher, stateSaveDeadline),
+    memos: (rollout) => getDispatcher(rollout).memos(),
     parting: (rollout) =>
       report(rollout).then(
-        () => audienceOf(rollout).settled(noMemos),
+        () => getDispatcher(rollout).settled(stateSaveDeadline),
         () => undefined,
       ),
     report,
     conclude: async (outcome) => {
-      notify(outcome, parts, audienceOf);
-      await Promise.all([...audiences.values()].map((audience) => audience.settled(noLastWord)));
-      for (const audience of audiences.values()) audience.close();
+      dispatchNotification(outcome, options, getDispatcher);
+      await Promise.all([...dispatchers.values()].map((dispatcher) => dispatcher.settled(finalDeliveryDeadline)));
+      for (const dispatcher of dispatchers.values()) dispatcher.close();
     },
   };
 };

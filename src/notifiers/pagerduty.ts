@@ -1,17 +1,20 @@
-/** https://github.com/PagerDuty/developer-docs, docs/events-API-v2/03-Change-Events.md at a88d539 */
+/**
+ * Sends PagerDuty change events. See docs/events-API-v2/03-Change-Events.md at a88d539 in
+ * https://github.com/PagerDuty/developer-docs
+ */
 
 import type { Receiver } from '../ports/receiver.ts';
 import { cut } from '../report/escape.ts';
 import { type Facts, isEnd, pathOf, type ReleaseEvent } from '../rollout/model/notification.ts';
 
-const LONGEST_SUMMARY = 1_024;
+const MAX_SUMMARY_LENGTH = 1_024;
 
-const changeOf = (facts: Facts, event: ReleaseEvent): object => {
+const buildPagerDutyChangeEvent = (facts: Facts, event: ReleaseEvent): object => {
   const { id, fromImages, toImages, repository, commit, environment, reason, runUrl } = facts;
   const details = { rollout: id, status: event.kind, fromImages, toImages, repository, commit, environment };
   return {
     payload: {
-      summary: cut(event.text, LONGEST_SUMMARY),
+      summary: cut(event.text, MAX_SUMMARY_LENGTH),
       source: pathOf(facts),
       timestamp: new Date(event.at).toISOString(),
       custom_details: isEnd(event) ? { ...details, reason } : details,
@@ -26,11 +29,13 @@ export const pagerDuty: Receiver = {
   advice: 'Check that `pagerduty-key` is the integration key of a service, and that `pagerduty-url` matches its region',
   open: ({ values: { 'pagerduty-key': key, 'pagerduty-url': address = 'https://events.pagerduty.com' } }) => {
     if (key === undefined) return null;
-    // Its page shows the address for alerts beside that for changes.
+    // PagerDuty's integration page shows the URL for alerts next to the URL for change events, so either is accepted.
     const url = `${address.replace(/(?:\/v2(?:\/change)?\/enqueue)?\/*$/, '')}/v2/change/enqueue`;
     return async ({ facts, moments }, outbox) => {
-      for (const event of moments.filter((one) => one.kind === 'started' || isEnd(one)))
-        await outbox.once(event.key, () => outbox.post(url, { routing_key: key, ...changeOf(facts, event) }));
+      for (const event of moments.filter((moment) => moment.kind === 'started' || isEnd(moment)))
+        await outbox.once(event.key, () =>
+          outbox.post(url, { routing_key: key, ...buildPagerDutyChangeEvent(facts, event) }),
+        );
     };
   },
 };

@@ -1,4 +1,7 @@
-/** https://api.slack.com/methods/chat.update; the blocks: @slack/types 3.2.0, block-kit/block-elements.d.ts. */
+/**
+ * Sends notifications to Slack. Messages are edited with https://api.slack.com/methods/chat.update, and their blocks
+ * follow @slack/types 3.2.0, block-kit/block-elements.d.ts.
+ */
 
 import type { Outbox, Receiver } from '../ports/receiver.ts';
 import { words } from '../report/notification/blocks.ts';
@@ -9,53 +12,59 @@ import { type Chat, fitted, inOneMessage, type Message, merged } from './shared/
 import { htmlText } from './shared/html.ts';
 import { DeliveryError } from './shared/outbox.ts';
 
-const LARGEST_BYTES = 12_000;
+const MAX_PAYLOAD_BYTES = 12_000;
 
-/** In `rich_text` a text is never markup: nothing in it can mention or link. */
-const element = ({ text, isBold, isCode, url }: Words): object => ({
+/** Slack does not parse markup in `rich_text` elements, so their text cannot create mentions or links. */
+const toSlackTextElement = ({ text, isBold, isCode, url }: Words): object => ({
   ...(url === null ? { type: 'text' } : { type: 'link', url }),
   text,
   ...(isBold || isCode ? { style: { bold: isBold, code: isCode } } : {}),
 });
 
-const mentioned = (who: string): object => {
-  if (who === 'here' || who === 'channel') return { type: 'broadcast', range: who };
-  return who.startsWith('S') ? { type: 'usergroup', usergroup_id: who } : { type: 'user', user_id: who };
+const toSlackMention = (mentionId: string): object => {
+  if (mentionId === 'here' || mentionId === 'channel') return { type: 'broadcast', range: mentionId };
+  return mentionId.startsWith('S')
+    ? { type: 'usergroup', usergroup_id: mentionId }
+    : { type: 'user', user_id: mentionId };
 };
 
-const richText = (type: string, elements: readonly object[]): object => ({
+const buildRichTextBlock = (type: string, elements: readonly object[]): object => ({
   type: 'rich_text',
   elements: [{ type, elements }],
 });
 
-const blockOf = (block: Block): object =>
+const toSlackBlock = (block: Block): object =>
   block.kind === 'code'
-    ? richText('rich_text_preformatted', [element(words(block.text))])
-    : richText(
+    ? buildRichTextBlock('rich_text_preformatted', [toSlackTextElement(words(block.text))])
+    : buildRichTextBlock(
         'rich_text_section',
-        merged(block.lines.flatMap((line) => [words('\n'), ...line]).slice(1)).map(element),
+        merged(block.lines.flatMap((line) => [words('\n'), ...line]).slice(1)).map(toSlackTextElement),
       );
 
-const MOST_BLOCKS = 50;
+const MAX_BLOCKS = 50;
 
-const payloadOf = (whole: Message, mention: string | undefined): object =>
-  fitted(whole, LARGEST_BYTES, ({ headline, blocks, calls }) => {
-    const people = (calls ? (mention?.split(' ') ?? []) : []).flatMap((who) => [element(words(' ')), mentioned(who)]);
-    const first = richText('rich_text_section', [
-      ...headline.map((one) => element({ ...one, isBold: true })),
-      ...people,
+const buildSlackPayload = (message: Message, mention: string | undefined): object =>
+  fitted(message, MAX_PAYLOAD_BYTES, ({ headline, blocks, calls }) => {
+    const mentions = (calls ? (mention?.split(' ') ?? []) : []).flatMap((mentionId) => [
+      toSlackTextElement(words(' ')),
+      toSlackMention(mentionId),
+    ]);
+    const headlineBlock = buildRichTextBlock('rich_text_section', [
+      ...headline.map((span) => toSlackTextElement({ ...span, isBold: true })),
+      ...mentions,
     ]);
     return {
-      // For notifications. `parse` has another default in an update than in a post.
+      // Slack shows `text` in push notifications. `parse` is set explicitly, because its default differs between posts
+      // and updates.
       text: htmlText(plainLine(headline)),
       parse: 'none',
-      blocks: [first, ...blocks.map(blockOf)].slice(0, MOST_BLOCKS),
+      blocks: [headlineBlock, ...blocks.map(toSlackBlock)].slice(0, MAX_BLOCKS),
     };
   });
 
-const NO_PREVIEWS = { unfurl_links: false, unfurl_media: false } as const;
+const NO_LINK_PREVIEWS = { unfurl_links: false, unfurl_media: false } as const;
 const TOKEN_ADVICE = 'Set `slack-token` to the Bot User OAuth Token of an installed app';
-const ADVICE: readonly (readonly [errors: RegExp, next: string])[] = [
+const ADVICE_BY_ERROR: readonly (readonly [errors: RegExp, next: string])[] = [
   [/^not_in_channel$/, 'Invite the app to the channel: `/invite @APP`'],
   [
     /^(?:channel_not_found|is_archived)$/,
@@ -64,45 +73,48 @@ const ADVICE: readonly (readonly [errors: RegExp, next: string])[] = [
   [/^missing_scope$/, 'Add the scope `chat:write` to the app, and reinstall it'],
   [/auth|token|account/, TOKEN_ADVICE],
 ];
-const PASSING = /^(?:rate_?limited|service_unavailable|internal_error|fatal_error|request_timeout)$/;
-const UNCHANGEABLE = /^(?:message_not_found|edit_window_closed|cant_update_message)$/;
+const TRANSIENT_ERROR_PATTERN = /^(?:rate_?limited|service_unavailable|internal_error|fatal_error|request_timeout)$/;
+const UNEDITABLE_ERROR_PATTERN = /^(?:message_not_found|edit_window_closed|cant_update_message)$/;
 
-/** A failure has the status 200. */
-const accepted = (answer: Fields): Fields => {
-  if (answer['ok'] === true) return answer;
-  const error = /^[a-z_]{1,50}$/.exec(textOf(answer['error']) ?? '')?.[0];
+/** Slack's API reports errors with HTTP status 200, so the body's `ok` field is checked. */
+const assertSlackResponseOk = (response: Fields): Fields => {
+  if (response['ok'] === true) return response;
+  const error = /^[a-z_]{1,50}$/.exec(textOf(response['error']) ?? '')?.[0];
   if (error === undefined)
     throw new DeliveryError('the response is not from the Slack API. Check `slack-url`', 'refused');
-  const next = ADVICE.find(([errors]) => errors.test(error))?.[1];
-  const message = `the API returned \`${error}\`${next === undefined ? '' : `. ${next}`}`;
-  throw new DeliveryError(message, PASSING.test(error) ? 'passing' : 'refused');
+  const advice = ADVICE_BY_ERROR.find(([errors]) => errors.test(error))?.[1];
+  const message = `the API returned \`${error}\`${advice === undefined ? '' : `. ${advice}`}`;
+  throw new DeliveryError(message, TRANSIENT_ERROR_PATTERN.test(error) ? 'passing' : 'refused');
 };
 
-const botChat = (api: string, token: string, wanted: string, mention: string | undefined): Chat => {
+const createSlackBotClient = (api: string, token: string, targetChannel: string, mention: string | undefined): Chat => {
   const headers = [['authorization', `Bearer ${token}`]] as const;
-  const call = async (outbox: Outbox, method: string, message: Message, more: object): Promise<Fields> =>
-    jsonFields(await outbox.post(below(api, method), { ...payloadOf(message, mention), ...more }, { headers }));
+  const callApi = async (outbox: Outbox, method: string, message: Message, extraFields: object): Promise<Fields> =>
+    jsonFields(
+      await outbox.post(below(api, method), { ...buildSlackPayload(message, mention), ...extraFields }, { headers }),
+    );
   return {
     secret: token,
-    // A post takes the name of a channel too, an update only its ID.
+    // The channel ID from the response is saved, because `chat.postMessage` accepts a channel name but `chat.update`
+    // needs the ID.
     post: async (message, outbox) => {
-      const { channel, ts } = accepted(
-        await call(outbox, 'chat.postMessage', message, { channel: wanted, ...NO_PREVIEWS }),
+      const { channel, ts } = assertSlackResponseOk(
+        await callApi(outbox, 'chat.postMessage', message, { channel: targetChannel, ...NO_LINK_PREVIEWS }),
       );
       return /^\w{1,40} [\d.]{1,40}$/.exec(`${textOf(channel) ?? ''} ${textOf(ts) ?? ''}`)?.[0] ?? null;
     },
-    edit: async (place, message, outbox) => {
-      const [channel, ts] = place.split(' ');
-      const answer = await call(outbox, 'chat.update', message, { channel, ts });
-      if (UNCHANGEABLE.test(textOf(answer['error']) ?? '')) return false;
-      accepted(answer);
+    edit: async (messageId, message, outbox) => {
+      const [channel, ts] = messageId.split(' ');
+      const response = await callApi(outbox, 'chat.update', message, { channel, ts });
+      if (UNEDITABLE_ERROR_PATTERN.test(textOf(response['error']) ?? '')) return false;
+      assertSlackResponseOk(response);
       return true;
     },
-    reply: async (place, message, outbox) => {
-      const [channel, ts] = place.split(' ');
-      // Nobody follows the thread of a bot: the channel has to see it too.
-      const where = { channel, thread_ts: ts, reply_broadcast: true, ...NO_PREVIEWS };
-      accepted(await call(outbox, 'chat.postMessage', message, where));
+    reply: async (messageId, message, outbox) => {
+      const [channel, ts] = messageId.split(' ');
+      // The reply is also broadcast to the channel, because users do not follow a bot's thread.
+      const threadFields = { channel, thread_ts: ts, reply_broadcast: true, ...NO_LINK_PREVIEWS };
+      assertSlackResponseOk(await callApi(outbox, 'chat.postMessage', message, threadFields));
     },
   };
 };
@@ -114,7 +126,7 @@ export const slack: Receiver = {
   open: ({ values }) => {
     const { 'slack-token': token, 'slack-channel': channel, 'slack-url': api = 'https://slack.com/api' } = values;
     if (token === undefined || channel === undefined) return null;
-    return inOneMessage(botChat(api, token, channel, values['slack-mention']));
+    return inOneMessage(createSlackBotClient(api, token, channel, values['slack-mention']));
   },
 };
 
@@ -126,7 +138,8 @@ export const slackWebhook: Receiver = {
     if (url === undefined) return null;
     return inOneMessage({
       secret: url,
-      post: (message, outbox) => outbox.post(url, { ...payloadOf(message, mention), ...NO_PREVIEWS }).then(() => null),
+      post: (message, outbox) =>
+        outbox.post(url, { ...buildSlackPayload(message, mention), ...NO_LINK_PREVIEWS }).then(() => null),
     });
   },
 };

@@ -1,4 +1,7 @@
-/** https://learn.microsoft.com/en-us/connectors/teams/: a flow can post, update and reply with a card of about 28 KB. */
+/**
+ * Sends notifications to Microsoft Teams through a flow, which can post, update and reply with a card of up to about 28
+ * KB: https://learn.microsoft.com/en-us/connectors/teams/
+ */
 
 import type { Outbox, Receiver } from '../ports/receiver.ts';
 import { words } from '../report/notification/blocks.ts';
@@ -6,35 +9,38 @@ import { type Block, type Line, plainLine, type Words } from '../rollout/model/n
 import { jsonFields } from '../util/shape.ts';
 import { fitted, inOneMessage, type Message, merged } from './shared/chat.ts';
 
-const LARGEST_BYTES = 20_000;
+const MAX_CARD_BYTES = 20_000;
 
-/** A `TextRun` knows no Markdown. It does know `{{DATE(…)}}`, and a flow makes a mention of `<at>`. */
-const inert = (text: string): string => text.replace(/\{(?=\{)|<(?=\/?at\b)/gi, '$&\u200b');
+/**
+ * A Teams `TextRun` ignores Markdown, but it expands `{{DATE(…)}}`, and a flow turns `<at>` into a mention. A
+ * zero-width space disables both.
+ */
+const escapeTeamsMarkup = (text: string): string => text.replace(/\{(?=\{)|<(?=\/?at\b)/gi, '$&\u200b');
 
-const runOf = ({ text, isBold, isCode, url }: Words): object => ({
+const toTeamsTextRun = ({ text, isBold, isCode, url }: Words): object => ({
   type: 'TextRun',
-  text: inert(text),
+  text: escapeTeamsMarkup(text),
   ...(isBold ? { weight: 'Bolder' } : {}),
   ...(isCode ? { fontType: 'Monospace' } : {}),
   ...(url === null ? {} : { color: 'Accent', selectAction: { type: 'Action.OpenUrl', url } }),
 });
 
-const linesOf = (block: Block): readonly Line[] =>
+const getBlockLines = (block: Block): readonly Line[] =>
   block.kind === 'lines' ? block.lines : block.text.split(/\n+/).map((text) => [words(text, { isCode: true })]);
 
-const paragraph = (lines: readonly Line[]): readonly object[] =>
+const toRichTextBlocks = (lines: readonly Line[]): readonly object[] =>
   lines.map((line, index) => ({
     type: 'RichTextBlock',
     spacing: index === 0 ? 'Default' : 'None',
-    inlines: merged(line).map(runOf),
+    inlines: merged(line).map(toTeamsTextRun),
   }));
 
-const cardOf = ({ headline, blocks }: Message): object => ({
+const buildAdaptiveCard = ({ headline, blocks }: Message): object => ({
   type: 'AdaptiveCard',
   version: '1.4',
-  speak: inert(plainLine(headline)),
+  speak: escapeTeamsMarkup(plainLine(headline)),
   msteams: { width: 'Full' },
-  body: [[headline.map((one) => ({ ...one, isBold: true }))], ...blocks.map(linesOf)].flatMap(paragraph),
+  body: [[headline.map((span) => ({ ...span, isBold: true }))], ...blocks.map(getBlockLines)].flatMap(toRichTextBlocks),
 });
 
 export const teams: Receiver = {
@@ -44,19 +50,19 @@ export const teams: Receiver = {
   open: ({ values: { 'teams-webhook': url } }) => {
     if (url === undefined) return null;
     const send = async (outbox: Outbox, message: Message, action: string, messageId?: string): Promise<string> => {
-      const content = fitted(message, LARGEST_BYTES, cardOf);
+      const content = fitted(message, MAX_CARD_BYTES, buildAdaptiveCard);
       const attachments = [{ contentType: 'application/vnd.microsoft.card.adaptive', contentUrl: null, content }];
       return outbox.post(url, { type: 'message', attachments, action, messageId });
     };
     return inOneMessage({
       secret: url,
-      // The template of Teams answers nothing. A flow that names its message says by that that it can change it.
+      // Teams' default flow template returns no body. If a flow returns a message id, it is assumed to support edits.
       post: async (message, outbox) => {
         const { messageId = '' } = jsonFields(await send(outbox, message, 'post'));
         return /^\d{1,40}$/.exec(String(messageId))?.[0] ?? null;
       },
-      edit: (place, message, outbox) => send(outbox, message, 'update', place).then(() => true),
-      reply: (place, message, outbox) => send(outbox, message, 'reply', place),
+      edit: (messageId, message, outbox) => send(outbox, message, 'update', messageId).then(() => true),
+      reply: (messageId, message, outbox) => send(outbox, message, 'reply', messageId),
     });
   },
 };

@@ -1,17 +1,18 @@
 import { ok, problem, type Result } from '../../util/units.ts';
 import type { Limits } from '../metrics/prometheus.ts';
 
-// What conditions mean: argo-rollouts 9f8d111, utils/evaluate/evaluate.go.
+// Parses the `successCondition` and `failureCondition` of Argo Rollouts metrics. Source: argo-rollouts 9f8d111,
+// utils/evaluate/evaluate.go.
 
-const VALUE = String.raw`result(?:\[0\]|(?:\.\w+)+)?`;
+const RESULT_VALUE = String.raw`result(?:\[0\]|(?:\.\w+)+)?`;
 const NUMBER = String.raw`-?\d*\.?\d+(?:e-?\d+)?`;
-/** These conditions only check that there is data. */
-const GUARD = new RegExp(
-  String.raw`^(?:(?:!|not)?is(?:NaN|Inf|Nil)\(${VALUE}\)|len\(result\)[=!<>]+[01]|${VALUE}[=!]=nil)$`,
+/** Matches the terms of a condition that only check whether there is data, such as `isNaN(result)`. */
+const NO_DATA_GUARD_PATTERN = new RegExp(
+  String.raw`^(?:(?:!|not)?is(?:NaN|Inf|Nil)\(${RESULT_VALUE}\)|len\(result\)[=!<>]+[01]|${RESULT_VALUE}[=!]=nil)$`,
 );
-const COMPARISON = new RegExp(`^(${VALUE})([<>]=?|[=!]=)(${NUMBER})$`);
-const TURNED = new RegExp(`^(${NUMBER})([<>])(=?)(${VALUE})$`);
-const OPPOSITE: Readonly<Record<string, string>> = {
+const COMPARISON_PATTERN = new RegExp(`^(${RESULT_VALUE})([<>]=?|[=!]=)(${NUMBER})$`);
+const REVERSED_COMPARISON_PATTERN = new RegExp(`^(${NUMBER})([<>])(=?)(${RESULT_VALUE})$`);
+const NEGATED_OPERATORS: Readonly<Record<string, string>> = {
   '<': '>=',
   '<=': '>',
   '>': '<=',
@@ -20,13 +21,13 @@ const OPPOSITE: Readonly<Record<string, string>> = {
   '!=': '==',
 };
 
-/** Without spaces, conversions and defaults. */
-const bare = (condition: string): string =>
+/** Removes whitespace, type conversions and `default()` calls from a condition. */
+const normalizeCondition = (condition: string): string =>
   condition
     .replace(/\s(or|and)\s/g, (_, word: string) => (word === 'or' ? '||' : '&&'))
     .replace(/\s+/g, '')
-    .replace(new RegExp(String.raw`default\((${VALUE}),${NUMBER}\)`, 'g'), '$1')
-    .replace(new RegExp(String.raw`(?:asFloat|asInt|float)\(["']?(${VALUE}|${NUMBER})["']?\)`, 'g'), '$1')
+    .replace(new RegExp(String.raw`default\((${RESULT_VALUE}),${NUMBER}\)`, 'g'), '$1')
+    .replace(new RegExp(String.raw`(?:asFloat|asInt|float)\(["']?(${RESULT_VALUE}|${NUMBER})["']?\)`, 'g'), '$1')
     .replace(/^(?:all|any)\(result,\{?#([^#{}]+)\}?\)$/, 'result$1')
     .replace(/(?<![\w!])\(([^()|&]*)\)/g, '$1');
 
@@ -34,53 +35,75 @@ export interface Condition {
   readonly limits: Limits;
   /** The compared field after `result`, such as `.data.rate`. */
   readonly path: string;
-  /** It says what no data means. */
+  /** True if the condition handles missing data explicitly. */
   readonly isGuarded: boolean;
-  /** Which series have to be within the limits; none: it reads one. */
+  /**
+   * Shows whether all series or any one series must be within the limits. Unset if the condition reads a single series.
+   */
   readonly series?: 'all' | 'any';
 }
 
-/** Small relative to the threshold, but representable in 15 digits. */
-const hairOf = (than: number): number =>
-  than === 0 ? 1e-9 : Math.max(Math.min(1e-9, Math.abs(than) * 1e-6), Math.abs(than) * 1e-13);
+/** The offset is negligible relative to the threshold, but still representable in 15 significant digits. */
+const computeThresholdEpsilon = (threshold: number): number =>
+  threshold === 0 ? 1e-9 : Math.max(Math.min(1e-9, Math.abs(threshold) * 1e-6), Math.abs(threshold) * 1e-13);
 
-/** Ours include their ends, and `< 1` or `< 0.5` must not let that very number pass. */
-const limitsOf = (operator: string, than: number): Limits | null => {
-  const moved = (way: number): number =>
-    operator.length === 1 ? Number((than + way * hairOf(than)).toPrecision(15)) : than;
-  if (operator.startsWith('<')) return { max: moved(-1) };
-  if (operator.startsWith('>')) return { min: moved(1) };
-  return operator === '==' ? { min: than, max: than } : null;
+/**
+ * `min` and `max` are inclusive, so the threshold of a strict comparison such as `< 0.5` is shifted slightly to exclude
+ * that value.
+ */
+const convertComparisonToLimits = (operator: string, threshold: number): Limits | null => {
+  const adjustThreshold = (direction: number): number =>
+    operator.length === 1
+      ? Number((threshold + direction * computeThresholdEpsilon(threshold)).toPrecision(15))
+      : threshold;
+  if (operator.startsWith('<')) return { max: adjustThreshold(-1) };
+  if (operator.startsWith('>')) return { min: adjustThreshold(1) };
+  return operator === '==' ? { min: threshold, max: threshold } : null;
 };
 
-/** It fails where any series is bad just if it succeeds where all are good. */
-const seriesOf = (written: string, isOfFailure: boolean): Pick<Condition, 'series'> => {
-  const [, word] = /^\s*(all|any)\s*\(/.exec(written) ?? [];
-  return word === undefined ? {} : { series: (word === 'all') === isOfFailure ? 'any' : 'all' };
+/**
+ * A failure condition inverts the quantifier, because failing if any series is bad equals succeeding if all series are
+ * good.
+ */
+const parseSeriesQuantifier = (condition: string, isFailureCondition: boolean): Pick<Condition, 'series'> => {
+  const [, quantifier] = /^\s*(all|any)\s*\(/.exec(condition) ?? [];
+  return quantifier === undefined ? {} : { series: (quantifier === 'all') === isFailureCondition ? 'any' : 'all' };
 };
 
-/** The range in which a measurement is good. */
-export const readCondition = (written: string, isOfFailure: boolean): Result<Condition, string> => {
-  const text = bare(written);
+/** Parses a success or failure condition into the range in which a measurement succeeds. */
+export const readCondition = (condition: string, isFailureCondition: boolean): Result<Condition, string> => {
+  const text = normalizeCondition(condition);
   const terms = text.split(/\|\||&&/);
-  const compared = terms
-    .filter((term) => !GUARD.test(term))
+  const comparisons = terms
+    .filter((term) => !NO_DATA_GUARD_PATTERN.test(term))
     .map((term) =>
-      COMPARISON.exec(
-        term.replace(TURNED, (_, than, way, equal, value) => `${value}${way === '<' ? '>' : '<'}${equal}${than}`),
+      COMPARISON_PATTERN.exec(
+        term.replace(
+          REVERSED_COMPARISON_PATTERN,
+          (_, threshold, operator, equal, value) => `${value}${operator === '<' ? '>' : '<'}${equal}${threshold}`,
+        ),
       ),
     );
-  const parts = compared.map((found) => {
-    const [, , operator = '', than] = found ?? [];
-    return limitsOf(isOfFailure ? (OPPOSITE[operator] ?? '') : operator, Number(than));
+  const limits = comparisons.map((comparison) => {
+    const [, , operator = '', threshold] = comparison ?? [];
+    return convertComparisonToLimits(
+      isFailureCondition ? (NEGATED_OPERATORS[operator] ?? '') : operator,
+      Number(threshold),
+    );
   });
-  const ends = parts.flatMap((part) => Object.keys(part ?? {}));
-  const [value, ...others] = new Set(compared.map((found) => found?.[1]));
+  const limitKeys = limits.flatMap((limit) => Object.keys(limit ?? {}));
+  const [value, ...others] = new Set(comparisons.map((comparison) => comparison?.[1]));
   const isRange =
-    parts.length === 1 || (!text.includes(isOfFailure ? '&&' : '||') && new Set(ends).size === ends.length);
-  if (value === undefined || others.length > 0 || parts.includes(null) || !isRange)
+    limits.length === 1 ||
+    (!text.includes(isFailureCondition ? '&&' : '||') && new Set(limitKeys).size === limitKeys.length);
+  if (value === undefined || others.length > 0 || limits.includes(null) || !isRange)
     return problem('its condition is not a numeric range that `min` and `max` can express');
-  const isGuarded = terms.length > compared.length || written.includes('default(');
+  const isGuarded = terms.length > comparisons.length || condition.includes('default(');
   const path = value.replace(/^result(?:\[0\])?/, '');
-  return ok({ limits: Object.assign({}, ...parts), path, isGuarded, ...seriesOf(written, isOfFailure) });
+  return ok({
+    limits: Object.assign({}, ...limits),
+    path,
+    isGuarded,
+    ...parseSeriesQuantifier(condition, isFailureCondition),
+  });
 };

@@ -54,13 +54,14 @@ import {
 import { canaryPodRows } from './canary-pods.ts';
 import { lengthOf, metricRows } from './metrics.ts';
 
-type Kinds = Readonly<Record<string, string>>;
+type RouteKindsByField = Readonly<Record<string, string>>;
 
 /**
- * By router, the fields that name routes, with our word for their kind: argo-rollouts 9f8d111,
- * pkg/apis/rollouts/v1alpha1/types.go. Plugins are called as whoever installs them likes: their fields tell what they are.
+ * For each Argo Rollouts router, maps the fields that name routes to this action's route kinds. Plugin names are chosen
+ * at installation, so plugins are recognised by their fields. Source: argo-rollouts 9f8d111,
+ * pkg/apis/rollouts/v1alpha1/types.go.
  */
-const ROUTES: Readonly<Record<string, Kinds>> = {
+const ROUTE_KINDS_BY_ROUTER: Readonly<Record<string, RouteKindsByField>> = {
   istio: { virtualService: 'virtualservice', virtualServices: 'virtualservice' },
   nginx: { stableIngress: 'nginx', stableIngresses: 'nginx' },
   alb: { ingress: 'alb', ingresses: 'alb' },
@@ -70,7 +71,7 @@ const ROUTES: Readonly<Record<string, Kinds>> = {
   smi: { trafficSplitName: 'trafficsplit' },
 };
 
-const OF_PLUGINS: Kinds = {
+const PLUGIN_ROUTE_KINDS: RouteKindsByField = {
   httpRoute: 'httproute',
   httpRoutes: 'httproute',
   grpcRoute: 'grpcroute',
@@ -85,16 +86,17 @@ const OF_PLUGINS: Kinds = {
   virtualService: 'gloovirtualservice',
 };
 
-const FOUND = 'Without `route`, the action discovers the route from the Service. Set `route` if there are several.';
-const ELSEWHERE = "The route must be in the Deployment's namespace.";
+const ROUTE_DISCOVERY_NOTE =
+  'Without `route`, the action discovers the route from the Service. Set `route` if there are several.';
+const OTHER_NAMESPACE_NOTE = "The route must be in the Deployment's namespace.";
 
-const OF_ROUTE: Fates = [
+const ROUTE_FIELD_MAPPINGS: Fates = [
   ['routes rules', changed, 'Every rule that points to the Service is split, not only these.'],
   ['tlsRoutes tcpRoutes', lost, 'Only the `http` rules of a VirtualService are split.'],
   ['useHeaderRoutes', carried, 'A preview is created for each route.'],
 ];
 
-const OF_ROUTER: Fates = [
+const ROUTER_FIELD_MAPPINGS: Fates = [
   [
     'destinationRule',
     changed,
@@ -108,58 +110,63 @@ const OF_ROUTER: Fates = [
     byHand,
     'Custom annotations on the canary Ingress are not supported. Use `preview` to route testers by header or cookie.',
   ],
-  ['httpRouteSelector grpcRouteSelector tcpRouteSelector tlsRouteSelector', byHand, FOUND],
+  ['httpRouteSelector grpcRouteSelector tcpRouteSelector tlsRouteSelector', byHand, ROUTE_DISCOVERY_NOTE],
 ];
 
-const namespaceRows = (holder: Field): readonly Row[] => {
-  const isSame = textAt(holder, 'namespace') === holder.source.namespace;
-  return fatesIn(holder, [isSame ? ['namespace', carried, '`namespace`'] : ['namespace', byHand, ELSEWHERE]]);
+const convertRouteNamespace = (holder: Field): readonly Row[] => {
+  const isSameNamespace = textAt(holder, 'namespace') === holder.source.namespace;
+  return fatesIn(holder, [
+    isSameNamespace ? ['namespace', carried, '`namespace`'] : ['namespace', byHand, OTHER_NAMESPACE_NOTE],
+  ]);
 };
 
 /**
- * `NAME.NAMESPACE`, where the name may have dots: argo-rollouts 9f8d111, utils/istio/istio.go. `NAME.NAMESPACE.svc` is a
- * host, and means the same.
+ * Splits a VirtualService reference of the form `NAME.NAMESPACE`, in which the name may contain dots. The host form
+ * `NAME.NAMESPACE.svc` means the same. Source: argo-rollouts 9f8d111, utils/istio/istio.go.
  */
-const virtualServiceIn = (text: string): readonly string[] => {
+const parseVirtualServiceReference = (text: string): readonly string[] => {
   const parts = text.replace(/\.cluster\.local$/, '').split('.');
-  const short = parts.length > 2 && parts.at(-1) === 'svc' ? parts.slice(0, -1) : parts;
-  return short.length === 1 ? short : [short.slice(0, -1).join('.'), ...short.slice(-1)];
+  const nameParts = parts.length > 2 && parts.at(-1) === 'svc' ? parts.slice(0, -1) : parts;
+  return nameParts.length === 1 ? nameParts : [nameParts.slice(0, -1).join('.'), ...nameParts.slice(-1)];
 };
 
-/** A name, or something with one. */
-const routeRows = (route: Field, kind: string): readonly Row[] => {
+/** A route reference is either a plain name or an object with a `name` field. */
+const convertRouteReference = (route: Field, kind: string): readonly Row[] => {
   const field = isGiven(at(route, 'name')) ? at(route, 'name') : route;
-  const [name = '', namespace = null] = kind === 'virtualservice' ? virtualServiceIn(textAt(field)) : [textAt(field)];
+  const [name = '', namespace = null] =
+    kind === 'virtualservice' ? parseVirtualServiceReference(textAt(field)) : [textAt(field)];
   if (name === '') return [];
   const config = { route: [`${kind}/${name}`] };
-  const isHere = namespace === null || namespace === route.source.namespace;
+  const isSameNamespace = namespace === null || namespace === route.source.namespace;
   return [
-    isHere ? becomes(field, config) : byHand(field, ELSEWHERE, config),
-    ...fatesIn(route, OF_ROUTE),
-    ...namespaceRows(route),
+    isSameNamespace ? becomes(field, config) : byHand(field, OTHER_NAMESPACE_NOTE, config),
+    ...fatesIn(route, ROUTE_FIELD_MAPPINGS),
+    ...convertRouteNamespace(route),
   ];
 };
 
-const routerRows = (router: Field, kinds: Kinds): readonly Row[] => {
+const convertRouterSettings = (router: Field, kinds: RouteKindsByField): readonly Row[] => {
   const routes = Object.entries(kinds).flatMap(([key, kind]) => {
     const field = at(router, key);
-    return (Array.isArray(field.value) ? itemsOf(field) : [field]).flatMap((route) => routeRows(route, kind));
+    return (Array.isArray(field.value) ? itemsOf(field) : [field]).flatMap((route) =>
+      convertRouteReference(route, kind),
+    );
   });
-  const others = [...fatesIn(router, OF_ROUTER), ...namespaceRows(router)];
-  if (routes.length > 0) return [...routes, ...others];
+  const settingRows = [...fatesIn(router, ROUTER_FIELD_MAPPINGS), ...convertRouteNamespace(router)];
+  if (routes.length > 0) return [...routes, ...settingRows];
   if (keyOf(router) === 'smi')
-    return [remark(becomes(router, { route: [`trafficsplit/${router.source.name}`] })), ...others];
-  return [byHand(router, FOUND)];
+    return [remark(becomes(router, { route: [`trafficsplit/${router.source.name}`] })), ...settingRows];
+  return [byHand(router, ROUTE_DISCOVERY_NOTE)];
 };
 
-const routingRows = (routing: Field): readonly Row[] => {
+const convertArgoTrafficRouting = (routing: Field): readonly Row[] => {
   if (!isGiven(routing)) return [byPodsRow(routing)];
   return [
     ...partsOf(routing).flatMap((router) => {
-      const kinds = entryIn(ROUTES, keyOf(router));
-      return kinds === undefined ? [] : routerRows(router, kinds);
+      const kinds = entryIn(ROUTE_KINDS_BY_ROUTER, keyOf(router));
+      return kinds === undefined ? [] : convertRouterSettings(router, kinds);
     }),
-    ...partsOf(at(routing, 'plugins')).flatMap((plugin) => routerRows(plugin, OF_PLUGINS)),
+    ...partsOf(at(routing, 'plugins')).flatMap((plugin) => convertRouterSettings(plugin, PLUGIN_ROUTE_KINDS)),
     ...fatesIn(routing, [
       ['appMesh', byHand, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
       ['managedRoutes', carried, 'Preview rules are created and removed automatically.'],
@@ -168,39 +175,43 @@ const routingRows = (routing: Field): readonly Row[] => {
   ];
 };
 
-/** A weight, and all that holds it until the next one. */
-interface Stage extends Held {
-  /** null: before the first weight. */
+/** One traffic weight, with the pauses, analyses and experiments that run before the next weight. */
+interface WeightStage extends Held {
+  /** The `setWeight` step that starts this stage. Null for the stage before the first weight. */
   readonly field: Field | null;
   readonly holds: readonly Field[];
 }
 
-const HOLDS = ['pause', 'analysis', 'experiment'];
+const HOLDING_STEP_TYPES = ['pause', 'analysis', 'experiment'];
 
-const isApproval = (hold: Field): boolean => keyOf(hold) === 'pause' && !isGiven(at(hold, 'duration'));
+const isIndefinitePause = (hold: Field): boolean => keyOf(hold) === 'pause' && !isGiven(at(hold, 'duration'));
 
-const stagesOf = (parts: readonly Field[], total: number, world: World): readonly Stage[] => {
-  const done: Stage[] = [];
-  let stage: Stage = { field: null, weight: 0, intervalMs: 0, approval: false, holds: [] };
+const groupStepsByWeight = (
+  parts: readonly Field[],
+  maxTrafficWeight: number,
+  context: World,
+): readonly WeightStage[] => {
+  const stages: WeightStage[] = [];
+  let stage: WeightStage = { field: null, weight: 0, intervalMs: 0, approval: false, holds: [] };
   for (const part of parts) {
-    const set = keyOf(part) === 'setWeight' ? numberAt(part) : null;
-    const weight = set === null ? stage.weight : Math.ceil((1000 * set) / total) / 10;
+    const setWeight = keyOf(part) === 'setWeight' ? numberAt(part) : null;
+    const weight = setWeight === null ? stage.weight : Math.ceil((1000 * setWeight) / maxTrafficWeight) / 10;
     if (weight !== stage.weight) {
-      done.push(stage);
+      stages.push(stage);
       stage = { field: part, weight, intervalMs: 0, approval: false, holds: [] };
-    } else if (HOLDS.includes(keyOf(part)) && isGiven(part)) {
-      const length = keyOf(part) === 'analysis' ? lengthOf(part, world) : (durationAt(part, 'duration') ?? 0);
-      const approval = stage.approval || isApproval(part);
-      stage = { ...stage, intervalMs: stage.intervalMs + length, approval, holds: [...stage.holds, part] };
+    } else if (HOLDING_STEP_TYPES.includes(keyOf(part)) && isGiven(part)) {
+      const durationMs = keyOf(part) === 'analysis' ? lengthOf(part, context) : (durationAt(part, 'duration') ?? 0);
+      const approval = stage.approval || isIndefinitePause(part);
+      stage = { ...stage, intervalMs: stage.intervalMs + durationMs, approval, holds: [...stage.holds, part] };
     }
   }
-  return [...done, stage];
+  return [...stages, stage];
 };
 
-const pauseRows = (pause: Field, isFirst: boolean, isKept: boolean): readonly Row[] => {
-  if (isApproval(pause)) {
-    const instead = isFirst ? BEFORE_USERS : `This weight is dropped, so the previous step waits instead. ${APPROVAL}`;
-    return [remark(isKept ? changed(pause, APPROVAL) : byHand(pause, instead))];
+const convertPauseStep = (pause: Field, isFirst: boolean, isKept: boolean): readonly Row[] => {
+  if (isIndefinitePause(pause)) {
+    const advice = isFirst ? BEFORE_USERS : `This weight is dropped, so the previous step waits instead. ${APPROVAL}`;
+    return [remark(isKept ? changed(pause, APPROVAL) : byHand(pause, advice))];
   }
   const duration = at(pause, 'duration');
   if (durationAt(duration) === null) return [];
@@ -209,10 +220,10 @@ const pauseRows = (pause: Field, isFirst: boolean, isKept: boolean): readonly Ro
   ];
 };
 
-const headerRow = (part: Field): Row => {
-  const [match, ...more] = itemsOf(at(part, 'match'));
+const convertHeaderRouteStep = (part: Field): Row => {
+  const [match, ...otherMatches] = itemsOf(at(part, 'match'));
   if (match === undefined) return changed(part, 'A preview lasts until the rollout ends.');
-  const preview = more.length > 0 ? null : cohortIn(textAt(match, 'headerName'), at(match, 'headerValue'));
+  const preview = otherMatches.length > 0 ? null : cohortIn(textAt(match, 'headerName'), at(match, 'headerValue'));
   return preview === null
     ? byHand(part, `Not converted. ${ONE_COHORT}`)
     : changed(part, 'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.', {
@@ -220,7 +231,7 @@ const headerRow = (part: Field): Row => {
       });
 };
 
-const otherRows = (part: Field): readonly Row[] => {
+const convertAuxiliaryStep = (part: Field): readonly Row[] => {
   if (!isGiven(part))
     return [
       byHand(part, 'This step is empty and had no effect. If the following lines belong to it, indent them further.'),
@@ -236,7 +247,7 @@ const otherRows = (part: Field): readonly Row[] => {
         ),
       ];
     case 'setHeaderRoute':
-      return [headerRow(part)];
+      return [convertHeaderRouteStep(part)];
     case 'setMirrorRoute':
       return [
         byHand(
@@ -251,42 +262,45 @@ const otherRows = (part: Field): readonly Row[] => {
   }
 };
 
-const stepRows = (canary: Field, world: World): readonly Row[] => {
+const convertArgoCanarySteps = (canary: Field, context: World): readonly Row[] => {
   const parts = itemsOf(at(canary, 'steps')).flatMap(partsOf);
-  const rows = parts.flatMap(otherRows);
-  const stages = stagesOf(parts, numberAt(canary, 'trafficRouting', 'maxTrafficWeight') || 100, world);
+  const rows = parts.flatMap(convertAuxiliaryStep);
+  const stages = groupStepsByWeight(parts, numberAt(canary, 'trafficRouting', 'maxTrafficWeight') || 100, context);
   const isAnyHeld = stages.some(({ field, holds }) => field !== null && holds.length > 0);
   const hasPreview = rows.some(({ config = {} }) => 'preview' in config);
   const steps: Held[] = [];
   for (const stage of stages) {
     const { field, weight, holds } = stage;
-    const wrong =
+    const weightProblem =
       weight === steps.at(-1)?.weight
         ? 'Not converted. Weights can only increase, and an earlier step already reached this one.'
         : unfit(weight, steps, !isGiven(at(canary, 'trafficRouting')));
-    const isPassed = holds.length === 0 && (isAnyHeld || weight >= 100 || field === null);
-    const isKept = !isPassed && wrong === null && (weight > 0 || hasPreview);
-    // Whoever had to approve still has to.
-    const before = isKept || !stage.approval ? undefined : steps.pop();
-    steps.push(...(isKept ? [stage] : []), ...(before === undefined ? [] : [{ ...before, approval: true }]));
-    if (field !== null && isPassed && weight < 100)
+    const isSkipped = holds.length === 0 && (isAnyHeld || weight >= 100 || field === null);
+    const isKept = !isSkipped && weightProblem === null && (weight > 0 || hasPreview);
+    // If a dropped weight required approval, the previous step requires it instead.
+    const previousStep = isKept || !stage.approval ? undefined : steps.pop();
+    steps.push(
+      ...(isKept ? [stage] : []),
+      ...(previousStep === undefined ? [] : [{ ...previousStep, approval: true }]),
+    );
+    if (field !== null && isSkipped && weight < 100)
       rows.push(changed(field, 'Not converted, because no pause or analysis holds this weight.'));
-    if (field !== null && !isPassed && wrong !== null) rows.push(lost(field, wrong));
+    if (field !== null && !isSkipped && weightProblem !== null) rows.push(lost(field, weightProblem));
     rows.push(
       ...holds
         .filter((hold) => keyOf(hold) === 'pause')
-        .flatMap((pause) => pauseRows(pause, steps.length === 0, isKept)),
+        .flatMap((pause) => convertPauseStep(pause, steps.length === 0, isKept)),
     );
   }
   const weights = parts.filter((part) => keyOf(part) === 'setWeight' && numberAt(part) !== null);
   return [...rows, ...weights.map((part) => carried(part, 'The weights.')), ...courseRows(at(canary, 'steps'), steps)];
 };
 
-const IN_DEPLOYMENT = 'Move this to the Deployment that replaces the Rollout in your manifests.';
+const MOVE_TO_DEPLOYMENT_NOTE = 'Move this to the Deployment that replaces the Rollout in your manifests.';
 
-// The fields: argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
-const OF_SPEC: Fates = [
-  ['replicas selector template minReadySeconds revisionHistoryLimit', byHand, IN_DEPLOYMENT],
+// The Rollout's fields are defined in argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
+const SPEC_FIELD_MAPPINGS: Fates = [
+  ['replicas selector template minReadySeconds revisionHistoryLimit', byHand, MOVE_TO_DEPLOYMENT_NOTE],
   ['workloadRef.scaleDown', carried, 'Not needed, because the Deployment runs the pods.'],
   ['progressDeadlineAbort', changed, 'Pods that are not ready in time always trigger a rollback.'],
   ['paused', changed, 'Use `command: pause` to pause a running rollout.'],
@@ -299,8 +313,8 @@ const OF_SPEC: Fates = [
   ],
 ];
 
-const OF_STRATEGY: Fates = [
-  ['maxSurge maxUnavailable', byHand, IN_DEPLOYMENT],
+const STRATEGY_FIELD_MAPPINGS: Fates = [
+  ['maxSurge maxUnavailable', byHand, MOVE_TO_DEPLOYMENT_NOTE],
   ['antiAffinity', lost, 'No anti-affinity is added between canary and stable.'],
   [
     'canaryMetadata stableMetadata previewMetadata activeMetadata',
@@ -322,44 +336,50 @@ const OF_STRATEGY: Fates = [
   ],
 ];
 
-const canaryRows = (canary: Field, world: World): readonly Row[] => {
-  const [service, dynamic] = [at(canary, 'stableService'), at(canary, 'dynamicStableScale')];
-  const inPlace =
+const convertCanaryStrategy = (canary: Field, context: World): readonly Row[] => {
+  const [service, dynamicStableScale] = [at(canary, 'stableService'), at(canary, 'dynamicStableScale')];
+  const inPlaceNote =
     'Converted to `promote-at: last-step`. Stable is not scaled down, but no second full set of pods is needed.';
   return [
-    ...routingRows(at(canary, 'trafficRouting')),
+    ...convertArgoTrafficRouting(at(canary, 'trafficRouting')),
     ...(isGiven(service) ? [becomes(service, { service: textAt(service) })] : []),
-    ...stepRows(canary, world),
+    ...convertArgoCanarySteps(canary, context),
     ...becomesDuration(at(canary, 'scaleDownDelaySeconds'), 'drain'),
-    ...(isOn(dynamic)
-      ? [changed(dynamic, inPlace, { 'promote-at': 'last-step' })]
+    ...(isOn(dynamicStableScale)
+      ? [changed(dynamicStableScale, inPlaceNote, { 'promote-at': 'last-step' })]
       : fatesIn(canary, [['dynamicStableScale', carried, 'Disabled.']])),
   ];
 };
 
-const AFTER_SWITCH =
+const ANALYSED_AFTER_SWITCH_NOTE =
   'Its metrics are now analysed after the switch, when users have the new version. To catch failures before that, add `load` or `checks`.';
-const SCALE_DOWN_DELAY_MS = 30_000;
+const DEFAULT_SCALE_DOWN_DELAY_MS = 30_000;
 
-const blueGreenRows = (blueGreen: Field, world: World): readonly Row[] => {
-  const [automatic, active] = [at(blueGreen, 'autoPromotionEnabled'), at(blueGreen, 'activeService')];
-  const longer = (key: string, usual: number, analysis: string): number =>
-    Math.max(1000, durationAt(blueGreen, key) ?? usual, lengthOf(at(blueGreen, analysis), world));
-  const before = longer('autoPromotionSeconds', MINUTE, 'prePromotionAnalysis');
-  const after = longer('scaleDownDelaySeconds', SCALE_DOWN_DELAY_MS, 'postPromotionAnalysis');
-  const isGated = isGiven(automatic) && !isOn(automatic);
+const convertBlueGreenStrategy = (blueGreen: Field, context: World): readonly Row[] => {
+  const [autoPromotion, activeService] = [at(blueGreen, 'autoPromotionEnabled'), at(blueGreen, 'activeService')];
+  const computePhaseDuration = (key: string, defaultMs: number, analysis: string): number =>
+    Math.max(1000, durationAt(blueGreen, key) ?? defaultMs, lengthOf(at(blueGreen, analysis), context));
+  const beforeSwitchMs = computePhaseDuration('autoPromotionSeconds', MINUTE, 'prePromotionAnalysis');
+  const afterSwitchMs = computePhaseDuration(
+    'scaleDownDelaySeconds',
+    DEFAULT_SCALE_DOWN_DELAY_MS,
+    'postPromotionAnalysis',
+  );
+  const isGated = isGiven(autoPromotion) && !isOn(autoPromotion);
   return [
-    ...(isGiven(active) ? [becomes(active, { service: textAt(active) })] : []),
-    ...switchRows(blueGreen, before, after, isGated),
+    ...(isGiven(activeService) ? [becomes(activeService, { service: textAt(activeService) })] : []),
+    ...switchRows(blueGreen, beforeSwitchMs, afterSwitchMs, isGated),
     ...(isGated
-      ? [changed(automatic, APPROVAL)]
+      ? [changed(autoPromotion, APPROVAL)]
       : fatesIn(blueGreen, [['autoPromotionEnabled', carried, 'The steps.']])),
     ...fatesIn(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds', carried, 'The steps.']]),
-    ...[at(blueGreen, 'prePromotionAnalysis')].filter(isGiven).map((one) => remark(byHand(one, AFTER_SWITCH))),
+    ...[at(blueGreen, 'prePromotionAnalysis')]
+      .filter(isGiven)
+      .map((analysis) => remark(byHand(analysis, ANALYSED_AFTER_SWITCH_NOTE))),
   ];
 };
 
-const rollbackRows = (window: Field): readonly Row[] => {
+const convertRollbackWindow = (window: Field): readonly Row[] => {
   if (!isGiven(window)) return [];
   if (!numberAt(window, 'revisions')) return [carried(window, 'Disabled.')];
   const text =
@@ -372,43 +392,46 @@ export const strategyOf = (spec: Field): Field =>
 
 export const deploymentNameOf = (spec: Field): string => textAt(spec, 'workloadRef', 'name') || spec.source.name;
 
-const namesOf = (strategy: Field, world: World): Names => {
+const collectCanaryIdentifiers = (strategy: Field, context: World): Names => {
   const { name } = strategy.source;
-  const labels = (...keys: readonly string[]): Readonly<Record<string, string>> =>
+  const readLabels = (...keys: readonly string[]): Readonly<Record<string, string>> =>
     Object.assign({}, ...keys.map((key) => texts(at(strategy, key, 'labels').value)));
   const services = ['stableService', 'canaryService', 'activeService', 'previewService'].map((key) =>
     textAt(strategy, key),
   );
   return {
-    // Its pods are called after the Rollout, whatever Deployment it refers to.
+    // The pods are named after the Rollout, even if its `workloadRef` refers to a Deployment with another name.
     deployment: name,
     services: [name, ...services.filter(Boolean)],
-    apps: appsOf(strategy.source, deploymentNameOf(specOf(strategy.source)), world),
+    apps: appsOf(strategy.source, deploymentNameOf(specOf(strategy.source)), context),
     canaryService: textAt(strategy, 'canaryService') || textAt(strategy, 'previewService'),
     stableService: textAt(strategy, 'stableService'),
     isShared: true,
-    labels: labels('canaryMetadata', 'previewMetadata'),
+    labels: readLabels('canaryMetadata', 'previewMetadata'),
     byPods: !isGiven(at(strategy, 'trafficRouting')),
     isSwitch: keyOf(strategy) === 'blueGreen',
   };
 };
 
-const analysisRows = (strategy: Field, world: World): readonly Row[] => {
+const convertStrategyAnalyses = (strategy: Field, context: World): readonly Row[] => {
   const steps = itemsOf(at(strategy, 'steps'));
   const analyses = [
     ...['analysis', 'prePromotionAnalysis', 'postPromotionAnalysis'].map((key) => at(strategy, key)),
     ...steps.map((step) => at(step, 'analysis')),
   ];
   const experiments = steps.map((step) => at(step, 'experiment', 'analyses'));
-  return metricRows(analyses.filter(isGiven), experiments.filter(isGiven), { world, names: namesOf(strategy, world) });
+  return metricRows(analyses.filter(isGiven), experiments.filter(isGiven), {
+    world: context,
+    names: collectCanaryIdentifiers(strategy, context),
+  });
 };
 
-const notificationRows = (source: Source): readonly Row[] =>
+const convertNotificationAnnotations = (source: Source): readonly Row[] =>
   partsOf(at(wholeOf(source), 'metadata', 'annotations'))
-    .filter((one) => keyOf(one).startsWith('notifications.argoproj.io/subscribe.'))
-    .map((one) => alertRow(one, keyOf(one).split('.').at(-1) ?? ''));
+    .filter((annotation) => keyOf(annotation).startsWith('notifications.argoproj.io/subscribe.'))
+    .map((annotation) => alertRow(annotation, keyOf(annotation).split('.').at(-1) ?? ''));
 
-const rowsOf = (spec: Field, world: World): readonly Row[] => {
+const convertRolloutSpec = (spec: Field, context: World): readonly Row[] => {
   const { source } = spec;
   const [reference, strategy, deadline] = [
     at(spec, 'workloadRef'),
@@ -417,29 +440,31 @@ const rowsOf = (spec: Field, world: World): readonly Row[] => {
   ];
   if (!isGiven(reference) && !(isGiven(at(spec, 'template')) && isGiven(at(spec, 'selector'))))
     return [partial(spec, '`template` with a `selector`, and no `workloadRef`')];
-  const other = otherWorkload(reference);
-  if (other !== null) return [other];
+  const unsupportedRow = otherWorkload(reference);
+  if (unsupportedRow !== null) return [unsupportedRow];
   const name = at(wholeOf(source), 'metadata', 'name');
   return [
     ...(isGiven(reference)
-      ? deploymentRows(reference, world)
+      ? deploymentRows(reference, context)
       : [becomes(name, { deployment: source.name }), imageRow(name, at(spec, 'template'), source.name)]),
     namespaceRow(source),
     ...(isGiven(deadline)
       ? becomesDuration(deadline, 'ready-timeout')
       : [becomes(deadline, { 'ready-timeout': '10m' })]),
-    ...fatesIn(spec, OF_SPEC),
-    ...fatesIn(strategy, OF_STRATEGY),
-    ...(keyOf(strategy) === 'canary' ? canaryRows(strategy, world) : blueGreenRows(strategy, world)),
+    ...fatesIn(spec, SPEC_FIELD_MAPPINGS),
+    ...fatesIn(strategy, STRATEGY_FIELD_MAPPINGS),
+    ...(keyOf(strategy) === 'canary'
+      ? convertCanaryStrategy(strategy, context)
+      : convertBlueGreenStrategy(strategy, context)),
     ...canaryPodRows(strategy),
-    ...rollbackRows(at(spec, 'rollbackWindow')),
-    ...analysisRows(strategy, world),
-    ...notificationRows(source),
+    ...convertRollbackWindow(at(spec, 'rollbackWindow')),
+    ...convertStrategyAnalyses(strategy, context),
+    ...convertNotificationAnnotations(source),
   ];
 };
 
-export const fromRollout = (source: Source, world: World): Release => ({
+export const fromRollout = (source: Source, context: World): Release => ({
   tool: 'Argo Rollouts',
   field: specOf(source),
-  rows: rowsOf(specOf(source), world),
+  rows: convertRolloutSpec(specOf(source), context),
 });

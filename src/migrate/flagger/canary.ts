@@ -29,31 +29,34 @@ import { metricRows } from './metrics.ts';
 import { apexOf, providerOf, routeRows } from './provider.ts';
 import { stepRows } from './steps.ts';
 
-const TEST = 'Move this test to a Job or workflow, and add it to `checks`';
-const GATE = `The gate webhook is not called. ${APPROVAL}`;
+const MOVE_TEST_ADVICE = 'Move this test to a Job or workflow, and add it to `checks`';
+const GATE_WEBHOOK_NOTE = `The gate webhook is not called. ${APPROVAL}`;
 
-/** By `type`: flagger 1.44.0, pkg/controller/scheduler_hooks.go. */
-const HOOKS: Readonly<Record<string, readonly [make: typeof byHand, text: string]>> = {
+/** The report note for each `type` of Flagger webhook. Source: flagger 1.44.0, pkg/controller/scheduler_hooks.go. */
+const WEBHOOK_MAPPINGS: Readonly<Record<string, readonly [make: typeof byHand, text: string]>> = {
   'confirm-rollout': [byHand, BEFORE_USERS],
-  'pre-rollout': [byHand, `${TEST}, with \`at: start\`.`],
-  rollout: [byHand, `${TEST}. It runs at each weight.`],
-  'confirm-traffic-increase': [changed, `${GATE} The first weight needs no approval.`],
-  'confirm-promotion': [changed, GATE],
+  'pre-rollout': [byHand, `${MOVE_TEST_ADVICE}, with \`at: start\`.`],
+  rollout: [byHand, `${MOVE_TEST_ADVICE}. It runs at each weight.`],
+  'confirm-traffic-increase': [changed, `${GATE_WEBHOOK_NOTE} The first weight needs no approval.`],
+  'confirm-promotion': [changed, GATE_WEBHOOK_NOTE],
   'post-rollout': [byHand, 'Call it from a step after the release, using `if: always()` and the `status` output.'],
   rollback: [byHand, 'The webhook is not called. Have that system send `/canary abort` or `command: abort`.'],
 };
 
-/** A GET and nothing else, perhaps with a word that the answer must have. Parameters may hold a token. */
-const PLAIN_GET =
+/**
+ * Matches a plain `curl` GET, optionally piped to `grep` for a word in the response. URLs with parameters do not match,
+ * because a parameter may hold a token.
+ */
+const SIMPLE_CURL_PATTERN =
   /^curl(?: +-[sSf]+)* +http:\/\/([a-z0-9-]+)[a-z0-9.-]*(?::(\d+))?(\/[\w/.-]*)?(?: *\| *grep(?: -q)? +(\w+))?$/;
 
-const hookRow = (hook: Field, canaryService: string): readonly Row[] => {
+const convertFlaggerWebhook = (hook: Field, canaryService: string): readonly Row[] => {
   const type = textAt(hook, 'type') || 'rollout';
   if (type === 'event') return [alertRow(hook, type)];
   const command = ['rollout', 'pre-rollout'].includes(type) ? textAt(hook, 'metadata', 'cmd') : '';
-  const usual = textAt(specOf(hook.source), 'service', 'port');
-  const [, host, port = usual, path = '/', body] = PLAIN_GET.exec(command) ?? [];
-  if (host === canaryService && port === usual) {
+  const servicePort = textAt(specOf(hook.source), 'service', 'port');
+  const [, host, port = servicePort, path = '/', body] = SIMPLE_CURL_PATTERN.exec(command) ?? [];
+  if (host === canaryService && port === servicePort) {
     const checks = [{ path, ...(body === undefined ? {} : { body }) }];
     return [
       changed(
@@ -63,19 +66,19 @@ const hookRow = (hook: Field, canaryService: string): readonly Row[] => {
       ),
     ];
   }
-  const known = entryIn(HOOKS, type);
-  return known === undefined ? [] : [known[0](hook, known[1])];
+  const mapping = entryIn(WEBHOOK_MAPPINGS, type);
+  return mapping === undefined ? [] : [mapping[0](hook, mapping[1])];
 };
 
-const hookRows = (analysis: Field, canaryService: string, provider: string): readonly Row[] => {
+const convertFlaggerWebhooks = (analysis: Field, canaryService: string, provider: string): readonly Row[] => {
   const hooks = itemsOf(at(analysis, 'webhooks'));
   return [
-    ...hooks.filter((hook) => !isLoadTest(hook)).flatMap((hook) => hookRow(hook, canaryService)),
+    ...hooks.filter((hook) => !isLoadTest(hook)).flatMap((hook) => convertFlaggerWebhook(hook, canaryService)),
     ...loadRows(hooks.filter(isLoadTest), provider),
   ];
 };
 
-const alertRows = (analysis: Field, { sources }: World): readonly Row[] =>
+const convertFlaggerAlerts = (analysis: Field, { sources }: World): readonly Row[] =>
   itemsOf(at(analysis, 'alerts')).flatMap((alert) => {
     const name = textAt(alert, 'providerRef', 'name');
     const provider = named(
@@ -101,8 +104,8 @@ const alertRows = (analysis: Field, { sources }: World): readonly Row[] =>
     ];
   });
 
-// The fields: flagger 1.44.0, pkg/apis/flagger/v1beta1/canary.go.
-const OF_SPEC: Fates = [
+// The Canary's fields are defined in flagger 1.44.0, pkg/apis/flagger/v1beta1/canary.go.
+const SPEC_FIELD_MAPPINGS: Fates = [
   [
     'autoscalerRef.apiVersion autoscalerRef.kind autoscalerRef.name',
     carried,
@@ -117,7 +120,7 @@ const OF_SPEC: Fates = [
   ['revertOnDeletion', carried, 'Not needed, because nothing stays in the cluster.'],
 ];
 
-const OF_SERVICE: Fates = [
+const SERVICE_FIELD_MAPPINGS: Fates = [
   [
     'port portName targetPort appProtocol trafficDistribution portDiscovery headless apex',
     byHand,
@@ -131,25 +134,25 @@ const OF_SERVICE: Fates = [
   ['primary canary unmanagedMetadata', lost, "There is no primary, and the canary's Service is a copy of yours."],
 ];
 
-const OF_ANALYSIS: Fates = [
+const ANALYSIS_FIELD_MAPPINGS: Fates = [
   ['stepWeightPromotion', changed, 'Traffic returns to the updated stable in two analysed steps, 20% and 100%.'],
   ['primaryReadyThreshold canaryReadyThreshold', lost, 'The ready threshold is not configurable.'],
 ];
 
-/** `canaryAnalysis` is its name in v1alpha3. */
+/** Flagger's v1alpha3 API calls this field `canaryAnalysis` instead of `analysis`. */
 export const analysisOf = (spec: Field): Field =>
   at(spec, isGiven(at(spec, 'analysis')) || !isGiven(at(spec, 'canaryAnalysis')) ? 'analysis' : 'canaryAnalysis');
 
-const flagRows = (field: Field, text: string, inputs: Inputs = {}): readonly Row[] =>
+const convertBooleanField = (field: Field, text: string, inputs: Inputs = {}): readonly Row[] =>
   isGiven(field) ? [isOn(field) ? { ...changed(field, text), inputs } : carried(field, 'Disabled.')] : [];
 
-const rowsOf = (spec: Field, world: World): readonly Row[] => {
+const convertCanarySpec = (spec: Field, world: World): readonly Row[] => {
   const target = at(spec, 'targetRef');
   const deployment = textAt(target, 'name');
   if (deployment === '') return [partial(spec, '`targetRef`')];
   const isKnative = textAt(target, 'apiVersion').startsWith('serving.knative.dev/');
-  const other = isKnative ? null : otherWorkload(target);
-  if (other !== null) return [other];
+  const unsupportedRow = isKnative ? null : otherWorkload(target);
+  if (unsupportedRow !== null) return [unsupportedRow];
   const provider = isKnative ? 'knative' : providerOf(spec, world.sources);
   const [analysis, deadline] = [analysisOf(spec), at(spec, 'progressDeadlineSeconds')];
   const services = [apexOf(spec), `${apexOf(spec)}-canary`];
@@ -169,24 +172,27 @@ const rowsOf = (spec: Field, world: World): readonly Row[] => {
     ...(isGiven(deadline)
       ? becomesDuration(deadline, 'ready-timeout')
       : [becomes(deadline, { 'ready-timeout': '10m' })]),
-    ...flagRows(at(spec, 'suspend'), 'Flagger is suspended, but the workflow will release unless you disable it.'),
-    ...flagRows(
+    ...convertBooleanField(
+      at(spec, 'suspend'),
+      'Flagger is suspended, but the workflow will release unless you disable it.',
+    ),
+    ...convertBooleanField(
       at(spec, 'skipAnalysis'),
       'Converted to `skip-analysis: true`. The new version gets all traffic once its pods are ready, without steps, approvals or checks. Remove it to run the converted analysis.',
       { 'skip-analysis': 'true' },
     ),
-    ...fatesIn(spec, OF_SPEC),
-    ...fatesIn(at(spec, 'service'), OF_SERVICE),
-    ...fatesIn(analysis, OF_ANALYSIS),
+    ...fatesIn(spec, SPEC_FIELD_MAPPINGS),
+    ...fatesIn(at(spec, 'service'), SERVICE_FIELD_MAPPINGS),
+    ...fatesIn(analysis, ANALYSIS_FIELD_MAPPINGS),
     ...stepRows(analysis, provider),
     ...metricRows({ spec, analysis, provider, world, names }),
-    ...hookRows(analysis, `${apexOf(spec)}-canary`, provider),
-    ...alertRows(analysis, world),
+    ...convertFlaggerWebhooks(analysis, `${apexOf(spec)}-canary`, provider),
+    ...convertFlaggerAlerts(analysis, world),
   ];
 };
 
 export const fromCanary = (source: Source, world: World): Release => ({
   tool: 'Flagger',
   field: specOf(source),
-  rows: rowsOf(specOf(source), world),
+  rows: convertCanarySpec(specOf(source), world),
 });

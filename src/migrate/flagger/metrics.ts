@@ -36,7 +36,7 @@ import { byHand, carried, changed, fatesIn, type Keys, lost, type Row } from '..
 import { apexOf, metricsServerOf } from './provider.ts';
 import { intervalOf } from './steps.ts';
 
-// How metrics are judged: flagger 1.44.0, pkg/controller/scheduler_metrics.go.
+// Converts a Canary's metrics. Flagger's evaluation of them is in flagger 1.44.0, pkg/controller/scheduler_metrics.go.
 
 export interface Analysed extends AnalysisInput {
   readonly spec: Field;
@@ -44,10 +44,10 @@ export interface Analysed extends AnalysisInput {
   readonly provider: string;
 }
 
-const SUCCESS = 'request-success-rate';
-const DURATION = 'request-duration';
+const SUCCESS_RATE_METRIC = 'request-success-rate';
+const DURATION_METRIC = 'request-duration';
 
-const PRESETS: Readonly<Record<string, string>> = {
+const PRESETS_BY_PROVIDER: Readonly<Record<string, string>> = {
   istio: 'istio',
   linkerd: 'linkerd',
   contour: 'contour',
@@ -57,8 +57,11 @@ const PRESETS: Readonly<Record<string, string>> = {
   gatewayapi: 'http',
 };
 
-/** By preset, the series that Flagger takes its 99th percentile of (pkg/metrics/observers): so they exist. */
-const HISTOGRAMS: Readonly<Record<string, string>> = {
+/**
+ * The latency histogram for each preset. Flagger computes its 99th percentile from these series
+ * (pkg/metrics/observers), so they are known to exist.
+ */
+const HISTOGRAMS_BY_PRESET: Readonly<Record<string, string>> = {
   istio:
     'istio_request_duration_milliseconds_bucket{reporter="destination", destination_workload_namespace="{{namespace}}", destination_workload="{{deployment}}"}',
   linkerd: 'response_latency_ms_bucket{direction="inbound", namespace="{{namespace}}", deployment="{{deployment}}"}',
@@ -67,31 +70,31 @@ const HISTOGRAMS: Readonly<Record<string, string>> = {
   http: 'http_request_duration_seconds_bucket{kubernetes_namespace="{{namespace}}", kubernetes_pod_name=~"{{pods}}"}',
 };
 
-const isBuiltIn = (metric: Field, ...names: readonly string[]): boolean =>
+const isFlaggerBuiltInMetric = (metric: Field, ...names: readonly string[]): boolean =>
   names.includes(textAt(metric, 'name')) && !isGiven(at(metric, 'templateRef')) && textAt(metric, 'query') === '';
 
-/** The older `threshold` is the least for the success rate, and the most for all others. */
-const limitsOf = (metric: Field): Limits => {
+/** Flagger's older `threshold` field is a minimum for the success rate, and a maximum for all other metrics. */
+const readMetricThresholds = (metric: Field): Limits => {
   const range = at(metric, 'thresholdRange');
-  const older = isGiven(at(metric, 'threshold')) ? numberAt(metric, 'threshold') : 0;
+  const legacyThreshold = isGiven(at(metric, 'threshold')) ? numberAt(metric, 'threshold') : 0;
   const [min, max] = isGiven(range)
     ? [numberAt(range, 'min'), numberAt(range, 'max')]
-    : isBuiltIn(metric, SUCCESS)
-      ? [older, null]
-      : [null, older];
+    : isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC)
+      ? [legacyThreshold, null]
+      : [null, legacyThreshold];
   return { ...(min === null ? {} : { min }), ...(max === null ? {} : { max }) };
 };
 
-const limitFields = (metric: Field): readonly Field[] =>
+const listThresholdFields = (metric: Field): readonly Field[] =>
   [at(metric, 'threshold'), at(metric, 'thresholdRange', 'min'), at(metric, 'thresholdRange', 'max')].filter(
-    (one) => numberAt(one) !== null,
+    (field) => numberAt(field) !== null,
   );
 
-const commonRows = (
+const convertCommonMetricFields = (
   metric: Field,
-  limit: (field: Field) => Row = (field) => carried(field, 'The threshold.'),
+  convertThreshold: (field: Field) => Row = (field) => carried(field, 'The threshold.'),
 ): readonly Row[] => [
-  ...limitFields(metric).map(limit),
+  ...listThresholdFields(metric).map(convertThreshold),
   ...fatesIn(metric, [
     [
       'name templateRef.name templateRef.namespace templateRef.kind templateRef.apiVersion templateVariables',
@@ -106,34 +109,36 @@ const commonRows = (
   ]),
 ];
 
-const paceOf = ({ analysis }: Analysed): Keys => ({
+const buildMetricTimingConfig = ({ analysis }: Analysed): Keys => ({
   every: formatDuration(intervalOf(analysis)),
   'failed-checks': numberAt(analysis, 'threshold') || 1,
 });
 
-const durationRows = (metric: Field, preset: string, analysed: Analysed): readonly Row[] => {
-  const [histogram, limits] = [entryIn(HISTOGRAMS, preset), limitsOf(metric)];
+const convertRequestDurationMetric = (metric: Field, preset: string, context: Analysed): readonly Row[] => {
+  const [histogram, limits] = [entryIn(HISTOGRAMS_BY_PRESET, preset), readMetricThresholds(metric)];
   if (histogram === undefined || Object.keys(limits).length === 0)
-    return commonRows(metric, (field) =>
+    return convertCommonMetricFields(metric, (field) =>
       lost(
         field,
         'The preset compares latency with stable instead of a fixed threshold. To keep the threshold, add a `query` with `max`.',
       ),
     );
   const query = `histogram_quantile(0.99, sum by (le) (rate(${histogram}[{{window}}])))${histogram.includes('_seconds') ? ' * 1000' : ''}`;
-  const metrics = [{ name: DURATION, language: 'promql', query, ...limits, unit: 'ms', ...paceOf(analysed) }];
-  return [carried(at(metric, 'name'), '`metrics`', { metrics }), ...commonRows(metric)];
+  const metrics = [
+    { name: DURATION_METRIC, language: 'promql', query, ...limits, unit: 'ms', ...buildMetricTimingConfig(context) },
+  ];
+  return [carried(at(metric, 'name'), '`metrics`', { metrics }), ...convertCommonMetricFields(metric)];
 };
 
-/** One preset does for both. */
-const builtInRows = (metrics: readonly Field[], analysed: Analysed): readonly Row[] => {
-  const preset = entryIn(PRESETS, analysed.provider) ?? 'auto';
-  const successes = metrics.filter((metric) => isBuiltIn(metric, SUCCESS));
-  const least = Math.max(0, ...successes.map((metric) => limitsOf(metric).min ?? 0));
-  const hasCeiling = least > 0 && least < 100;
-  const config = { metrics: [{ preset, ...(hasCeiling ? { ceiling: percentText(100 - least) } : {}) }] };
-  const limit = (field: Field): Row =>
-    hasCeiling && numberAt(field) === least
+/** One preset replaces both of Flagger's built-in metrics, `request-success-rate` and `request-duration`. */
+const convertBuiltInMetrics = (metrics: readonly Field[], context: Analysed): readonly Row[] => {
+  const preset = entryIn(PRESETS_BY_PROVIDER, context.provider) ?? 'auto';
+  const successMetrics = metrics.filter((metric) => isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC));
+  const minSuccessRate = Math.max(0, ...successMetrics.map((metric) => readMetricThresholds(metric).min ?? 0));
+  const hasCeiling = minSuccessRate > 0 && minSuccessRate < 100;
+  const config = { metrics: [{ preset, ...(hasCeiling ? { ceiling: percentText(100 - minSuccessRate) } : {}) }] };
+  const convertThreshold = (field: Field): Row =>
+    hasCeiling && numberAt(field) === minSuccessRate
       ? changed(field, ON_EVIDENCE)
       : lost(
           field,
@@ -141,13 +146,18 @@ const builtInRows = (metrics: readonly Field[], analysed: Analysed): readonly Ro
         );
   return metrics.flatMap((metric) => [
     carried(at(metric, 'name'), '`metrics`', config),
-    ...(successes.includes(metric) ? commonRows(metric, limit) : durationRows(metric, preset, analysed)),
+    ...(successMetrics.includes(metric)
+      ? convertCommonMetricFields(metric, convertThreshold)
+      : convertRequestDurationMetric(metric, preset, context)),
   ]);
 };
 
-/** The variables: pkg/apis/flagger/v1beta1/metric.go, `TemplateFunctions`. */
-const limitedOf = (metric: Field, field: Field, analysed: Analysed): Result<Limited, string> => {
-  const { spec, names } = analysed;
+/**
+ * Substitutes Flagger's template variables into the query. They are defined by `TemplateFunctions` in
+ * pkg/apis/flagger/v1beta1/metric.go.
+ */
+const buildThresholdMetric = (metric: Field, field: Field, context: Analysed): Result<Limited, string> => {
+  const { spec, names } = context;
   const values: Readonly<Record<string, string>> = {
     name: spec.source.name,
     namespace: '{{namespace}}',
@@ -158,22 +168,22 @@ const limitedOf = (metric: Field, field: Field, analysed: Analysed): Result<Limi
     interval: '{{window}}',
   };
   const query = filled(textAt(field), (name) => {
-    const own = at(metric, 'templateVariables', name.replace(/^variables\./, ''));
-    return entryIn(values, name) ?? (isGiven(own) ? textAt(own) : null);
+    const templateVariable = at(metric, 'templateVariables', name.replace(/^variables\./, ''));
+    return entryIn(values, name) ?? (isGiven(templateVariable) ? textAt(templateVariable) : null);
   });
   if (!query.ok) return query;
   return ok({
     name: textAt(metric, 'name'),
     field,
     query: query.value,
-    limits: limitsOf(metric),
-    pace: paceOf(analysed),
+    limits: readMetricThresholds(metric),
+    pace: buildMetricTimingConfig(context),
     isDry: false,
     range: formatDuration(durationAt(metric, 'interval') ?? MINUTE),
   });
 };
 
-const prometheusRows = (provider: Field): readonly Row[] => [
+const convertFlaggerPrometheusProvider = (provider: Field): readonly Row[] => [
   addressRow(at(provider, 'address')),
   ...[at(provider, 'secretRef'), at(provider, 'headers')].filter(isGiven).map(headersRow),
   ...fatesIn(provider, [
@@ -184,35 +194,35 @@ const prometheusRows = (provider: Field): readonly Row[] => [
   ]),
 ];
 
-const isPrometheus = (provider: Field): boolean => ['', 'prometheus'].includes(textAt(provider, 'type'));
+const isPrometheusProvider = (provider: Field): boolean => ['', 'prometheus'].includes(textAt(provider, 'type'));
 
-/** `holder` has the query: the template's `spec`, or the metric itself. */
-const translated = (metric: Field, holder: Field, analysed: Analysed): Translated => {
+/** `holder` is the field that contains the query, either the MetricTemplate's `spec` or the metric itself. */
+const convertMetricByProvider = (metric: Field, holder: Field, context: Analysed): Translated => {
   if (textAt(holder, 'query') === '') return problem('it has no query and is not a Flagger built-in');
-  const limited = limitedOf(metric, at(holder, 'query'), analysed);
-  if (!limited.ok) return limited;
+  const thresholdMetric = buildThresholdMetric(metric, at(holder, 'query'), context);
+  if (!thresholdMetric.ok) return thresholdMetric;
   const provider = at(holder, 'provider');
-  if (isPrometheus(provider)) return prometheusMetric(limited.value, analysed);
-  const asking = {
+  if (isPrometheusProvider(provider)) return prometheusMetric(thresholdMetric.value, context);
+  const sourceProvider = {
     type: textAt(provider, 'type'),
     field: provider,
     address: textAt(provider, 'address'),
     hasLogin: isGiven(at(provider, 'secretRef')),
   };
-  const made =
-    asking.type === 'externalmetrics'
-      ? externalMetric(limited.value, analysed)
-      : vendorMetric(limited.value, asking, analysed);
-  return made.ok
-    ? ok([...made.value, ...fatesIn(provider, [['type address secretRef', carried, 'The metrics provider.']])])
-    : made;
+  const conversion =
+    sourceProvider.type === 'externalmetrics'
+      ? convertExternalMetric(thresholdMetric.value, context)
+      : vendorMetric(thresholdMetric.value, sourceProvider, context);
+  return conversion.ok
+    ? ok([...conversion.value, ...fatesIn(provider, [['type address secretRef', carried, 'The metrics provider.']])])
+    : conversion;
 };
 
-const customRows = (metric: Field, analysed: Analysed): readonly Row[] => {
+const convertCustomMetric = (metric: Field, context: Analysed): readonly Row[] => {
   const reference = at(metric, 'templateRef');
   const name = textAt(reference, 'name');
   const template = named(
-    analysed.world.sources,
+    context.world.sources,
     metric.source,
     METRIC_TEMPLATE,
     name,
@@ -221,40 +231,53 @@ const customRows = (metric: Field, analysed: Analysed): readonly Row[] => {
   if (isGiven(reference) && template === null) return [notRead(metric, METRIC_TEMPLATE.kind, name)];
   const holder = template === null ? metric : specOf(template);
   const provider = at(holder, 'provider');
-  const store = template !== null && isPrometheus(provider) ? prometheusRows(provider) : [];
-  const made = translated(metric, holder, analysed);
-  if (made.ok) return [...made.value, ...commonRows(metric), ...store];
-  return [...[metric, holder].map((field) => leftOut(field, textAt(metric, 'name'), made.problem)), ...store];
+  const providerRows =
+    template !== null && isPrometheusProvider(provider) ? convertFlaggerPrometheusProvider(provider) : [];
+  const conversion = convertMetricByProvider(metric, holder, context);
+  if (conversion.ok) return [...conversion.value, ...convertCommonMetricFields(metric), ...providerRows];
+  return [
+    ...[metric, holder].map((field) => leftOut(field, textAt(metric, 'name'), conversion.problem)),
+    ...providerRows,
+  ];
 };
 
-export const metricRows = (analysed: Analysed): readonly Row[] => {
-  const { spec, analysis, world } = analysed;
+export const metricRows = (context: Analysed): readonly Row[] => {
+  const { spec, analysis, world } = context;
   const metrics = itemsOf(at(analysis, 'metrics'));
-  const builtIn = metrics.filter((metric) => isBuiltIn(metric, SUCCESS, DURATION));
-  const custom = metrics
-    .filter((metric) => !builtIn.includes(metric))
-    .flatMap((metric) => customRows(metric, analysed));
+  const builtInMetrics = metrics.filter((metric) =>
+    isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC, DURATION_METRIC),
+  );
+  const customRows = metrics
+    .filter((metric) => !builtInMetrics.includes(metric))
+    .flatMap((metric) => convertCustomMetric(metric, context));
   const server = metricsServerOf(spec, world.sources);
   const hasBuiltIn = metrics.some((metric) => !isGiven(at(metric, 'templateRef')));
-  const hasAddress = server !== '' || !custom.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
-  const threshold =
+  const hasAddress =
+    server !== '' || !customRows.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
+  const thresholdNote =
     'Converted to `failed-checks`, counted separately for each `query`. Error rate and latency metrics and `checks` do not need it, and roll back as soon as there is enough evidence.';
   const rows = [
-    ...builtInRows(builtIn, analysed),
-    ...custom,
+    ...convertBuiltInMetrics(builtInMetrics, context),
+    ...customRows,
     ...(hasBuiltIn && hasAddress
       ? [addressRow(at(spec, 'metricsServer'), server)]
       : fatesIn(spec, [['metricsServer', carried, 'No metric uses it.']])),
-    ...fatesIn(analysis, [['threshold', changed, threshold]]),
+    ...fatesIn(analysis, [['threshold', changed, thresholdNote]]),
   ];
   return metrics.length === 0 ? rows : withFallbackPreset(at(analysis, 'metrics'), rows, server);
 };
 
-/** `NAMESPACE/NAME?labelSelector=…`: flagger 1.44.0, pkg/metrics/providers/externalmetrics.go */
-const QUERY = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
+/**
+ * An external metric's query has the form `NAMESPACE/NAME?labelSelector=…`. Source: flagger 1.44.0,
+ * pkg/metrics/providers/externalmetrics.go.
+ */
+const EXTERNAL_QUERY_PATTERN = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
 
-const externalMetric = ({ name, field, query, limits, pace }: Limited, analysisInput: AnalysisInput): Translated => {
-  const [, external, search] = QUERY.exec(query) ?? [];
+const convertExternalMetric = (
+  { name, field, query, limits, pace }: Limited,
+  analysisInput: AnalysisInput,
+): Translated => {
+  const [, external, search] = EXTERNAL_QUERY_PATTERN.exec(query) ?? [];
   if (external === undefined) return problem('its query is not in the form `NAMESPACE/NAME?labelSelector=…`');
   const { deployment, services } = analysisInput.names;
   const labels = (new URLSearchParams(search).get('labelSelector') ?? '').replace(/(?<==)[\w.-]+/g, (value) => {

@@ -3,8 +3,11 @@ import { at, entryIn, type Field, isGiven, itemsOf, type Source, specOf, textAt,
 import { isA, isOwnedBy } from '../read/sources.ts';
 import { becomes, byHand, carried, fatesIn, type Row } from '../row.ts';
 
-/** By the provider's name before its version: flagger 1.44.0, pkg/router/factory.go. */
-const ROUTES: Readonly<Record<string, string>> = {
+/**
+ * Maps each Flagger provider, without its version suffix, to a route kind. Source: flagger 1.44.0,
+ * pkg/router/factory.go.
+ */
+const ROUTE_KINDS_BY_PROVIDER: Readonly<Record<string, string>> = {
   gatewayapi: 'httproute',
   istio: 'virtualservice',
   traefik: 'traefikservice',
@@ -19,14 +22,21 @@ const ROUTES: Readonly<Record<string, string>> = {
   apisix: 'apisixroute',
 };
 
-/** With these the route is the user's own, and a field names it. */
-const NAMED_BY: Readonly<Record<string, string>> = { nginx: 'ingressRef', skipper: 'ingressRef', apisix: 'routeRef' };
+/** With these providers the user creates the route, and this field of the Canary refers to it. */
+const ROUTE_REFERENCE_FIELDS: Readonly<Record<string, string>> = {
+  nginx: 'ingressRef',
+  skipper: 'ingressRef',
+  apisix: 'routeRef',
+};
 
-/** A controller setting from its Deployment or HelmRelease; '' if it is absent or they disagree. */
-const settingOf = (sources: readonly Source[], flag: string, key: string): string => {
-  const found = sources.flatMap((source) => {
+/**
+ * Reads a setting of the Flagger controller from its Deployment or HelmRelease. Returns an empty string if it is
+ * missing or the sources disagree.
+ */
+const readFlaggerControllerSetting = (sources: readonly Source[], flag: string, key: string): string => {
+  const values = sources.flatMap((source) => {
     const spec = specOf(source);
-    const given = isA(source, DEPLOYMENT)
+    const sourceValues = isA(source, DEPLOYMENT)
       ? itemsOf(at(spec, 'template', 'spec', 'containers'))
           .filter((container) => textAt(container, 'name') === 'flagger')
           .flatMap((container) => [...itemsOf(at(container, 'command')), ...itemsOf(at(container, 'args'))])
@@ -34,44 +44,56 @@ const settingOf = (sources: readonly Source[], flag: string, key: string): strin
       : [source.type.startsWith('HelmRelease.') && source.name === 'flagger' ? textAt(spec, 'values', key) : ''];
     // A host without dots is a Service in the controller's namespace.
     const suffix = source.namespace === null ? '' : `.${source.namespace}.svc`;
-    return given
+    return sourceValues
       .filter(Boolean)
       .map((value) => value.replace(/^https?:\/\/[\w-]+(?=[:/]|$)/, (host) => `${host}${suffix}`));
   });
-  return new Set(found).size === 1 ? (found[0] ?? '') : '';
+  return new Set(values).size === 1 ? (values[0] ?? '') : '';
 };
 
 export const metricsServerOf = (spec: Field, sources: readonly Source[]): string =>
-  textAt(spec, 'metricsServer') || settingOf(sources, 'metrics-server', 'metricsServer');
+  textAt(spec, 'metricsServer') || readFlaggerControllerSetting(sources, 'metrics-server', 'metricsServer');
 
-/** Without its version; '' if unknown. */
+/** Returns Flagger's mesh provider without its version suffix, or an empty string if it is unknown. */
 export const providerOf = (spec: Field, sources: readonly Source[]): string => {
-  const said = textAt(spec, 'provider') || settingOf(sources, 'mesh-provider', 'meshProvider');
-  if (said !== '') return said.split(':')[0] ?? '';
-  const owned = sources.filter((one) => isOwnedBy(one, spec.source));
-  const kinds = owned.map(({ type }) => type.split('.')[0]?.toLowerCase());
-  const made = Object.keys(ROUTES).find((provider) => kinds.includes(ROUTES[provider]));
-  if (made !== undefined) return made;
-  if (owned.some((one) => isGiven(at(wholeOf(one), 'metadata', 'annotations', 'nginx.ingress.kubernetes.io/canary'))))
+  const configuredProvider =
+    textAt(spec, 'provider') || readFlaggerControllerSetting(sources, 'mesh-provider', 'meshProvider');
+  if (configuredProvider !== '') return configuredProvider.split(':')[0] ?? '';
+  const ownedObjects = sources.filter((source) => isOwnedBy(source, spec.source));
+  const kinds = ownedObjects.map(({ type }) => type.split('.')[0]?.toLowerCase());
+  const inferredProvider = Object.keys(ROUTE_KINDS_BY_PROVIDER).find((provider) =>
+    kinds.includes(ROUTE_KINDS_BY_PROVIDER[provider]),
+  );
+  if (inferredProvider !== undefined) return inferredProvider;
+  if (
+    ownedObjects.some((source) =>
+      isGiven(at(wholeOf(source), 'metadata', 'annotations', 'nginx.ingress.kubernetes.io/canary')),
+    )
+  )
     return 'nginx';
   if (isGiven(at(spec, 'service', 'gatewayRefs'))) return 'gatewayapi';
   return isGiven(at(spec, 'service', 'gateways')) ? 'istio' : '';
 };
 
-/** The Service that callers know: pkg/apis/flagger/v1beta1/canary.go, `GetServiceNames`. */
+/**
+ * Returns the name of the apex Service, which clients call. Source: `GetServiceNames` in Flagger's
+ * pkg/apis/flagger/v1beta1/canary.go.
+ */
 export const apexOf = (spec: Field): string => textAt(spec, 'service', 'name') || textAt(spec, 'targetRef', 'name');
 
-/** A TrafficSplit needs a backend other than the Service that it splits. */
+/**
+ * A TrafficSplit needs a backend other than the Service that it splits, so stable keeps the `-primary` Service there.
+ */
 export const stableServiceOf = (spec: Field, provider: string): string =>
-  entryIn(ROUTES, provider) === 'trafficsplit' ? `${apexOf(spec)}-primary` : apexOf(spec);
+  entryIn(ROUTE_KINDS_BY_PROVIDER, provider) === 'trafficsplit' ? `${apexOf(spec)}-primary` : apexOf(spec);
 
-const routeRow = (spec: Field, provider: string): Row => {
+const convertProviderToRoute = (spec: Field, provider: string): Row => {
   const field = at(spec, 'provider');
   if (provider === 'kubernetes') return carried(field, '`route`');
   if (provider === 'knative') return carried(field, 'A Knative Service is its own route.');
   if (provider === 'kuma')
     return byHand(field, "Kuma's TrafficRoute is not supported. Create a MeshHTTPRoute, and set it as `route`.");
-  const [kind, reference] = [entryIn(ROUTES, provider), entryIn(NAMED_BY, provider)];
+  const [kind, reference] = [entryIn(ROUTE_KINDS_BY_PROVIDER, provider), entryIn(ROUTE_REFERENCE_FIELDS, provider)];
   if (kind === undefined)
     return byHand(
       field,
@@ -83,9 +105,9 @@ const routeRow = (spec: Field, provider: string): Row => {
 };
 
 export const routeRows = (spec: Field, provider: string): readonly Row[] => [
-  routeRow(spec, provider),
+  convertProviderToRoute(spec, provider),
   ...fatesIn(spec, [
-    entryIn(NAMED_BY, provider) === undefined
+    entryIn(ROUTE_REFERENCE_FIELDS, provider) === undefined
       ? [
           'ingressRef routeRef',
           byHand,

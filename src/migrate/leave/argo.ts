@@ -41,21 +41,25 @@ import {
 } from './order.ts';
 import { pointerOf, type Rerouted, reroute, rerouteCommands, routesIn, stillNamed, written } from './routes.ts';
 
-/** Of the Rollout as it is when the script runs: its template may hold secrets, and is not printed. */
-const created = ({ rollout, deployment }: Scene): readonly string[] => {
-  const [spec, strategy] = [specOf(rollout), strategyIn(rollout)];
-  const given = (field: Field, ...keys: readonly string[]): object =>
+/**
+ * The script reads the pod template from the Rollout when it runs. The template may hold secrets, so it is not printed.
+ */
+const buildCreateDeploymentCommands = ({ rollout, deployment }: Scene): readonly string[] => {
+  const [spec, strategy] = [specOf(rollout), getRolloutStrategy(rollout)];
+  const pickSetFields = (field: Field, ...keys: readonly string[]): object =>
     Object.fromEntries(
       keys
         .map((key) => at(field, key))
         .filter(isGiven)
-        .map((one) => [keyOf(one), one.value]),
+        .map((subfield) => [keyOf(subfield), subfield.value]),
     );
-  const rollingUpdate = given(strategy, 'maxSurge', 'maxUnavailable');
-  const more = {
-    ...given(spec, 'minReadySeconds', 'revisionHistoryLimit', 'progressDeadlineSeconds'),
+  const rollingUpdate = pickSetFields(strategy, 'maxSurge', 'maxUnavailable');
+  const extraSpec = {
+    ...pickSetFields(spec, 'minReadySeconds', 'revisionHistoryLimit', 'progressDeadlineSeconds'),
     ...(Object.keys(rollingUpdate).length > 0 ? { strategy: { rollingUpdate } } : {}),
-    ...(Object.keys(roleOf(rollout)).length > 0 ? { template: { metadata: { labels: roleOf(rollout) } } } : {}),
+    ...(Object.keys(getStableMetadataLabels(rollout)).length > 0
+      ? { template: { metadata: { labels: getStableMetadataLabels(rollout) } } }
+      : {}),
   };
   const manifest = [
     `${kubectlIn(rollout)} create -f - <<EOF`,
@@ -64,11 +68,14 @@ const created = ({ rollout, deployment }: Scene): readonly string[] => {
     ` "template": ${current(rollout, 'spec.template')}}}`,
     'EOF',
   ];
-  return [manifest.join('\n'), ...(Object.keys(more).length > 0 ? [patch(deployment, { spec: more })] : [])];
+  return [manifest.join('\n'), ...(Object.keys(extraSpec).length > 0 ? [patch(deployment, { spec: extraSpec })] : [])];
 };
 
-/** Until the controller has seen a change, it would undo what follows. */
-const patchAndWait = (rollout: Source, operation: object): readonly string[] => [
+/**
+ * The script waits until Argo Rollouts has observed the patch, because the controller would otherwise undo the
+ * following commands.
+ */
+const buildPatchAndWaitCommands = (rollout: Source, operation: object): readonly string[] => [
   patch(rollout, [operation]),
   kubectl(
     'wait',
@@ -78,178 +85,201 @@ const patchAndWait = (rollout: Source, operation: object): readonly string[] => 
   ),
 ];
 
-const startCommands = (scene: Scene): readonly string[] => {
-  const { rollout, deployment, sources } = scene;
-  const isKeptDown = !['', 'never'].includes(textAt(specOf(rollout), 'workloadRef', 'scaleDown'));
+const buildStartDeploymentCommands = (state: Scene): readonly string[] => {
+  const { rollout, deployment, sources } = state;
+  const isScaledDownByArgo = !['', 'never'].includes(textAt(specOf(rollout), 'workloadRef', 'scaleDown'));
   return [
     `replicas=${current(rollout, 'status.replicas')}`,
-    ...(refers(rollout) ? [] : created(scene)),
-    ...(isKeptDown ? patchAndWait(rollout, addAt('/spec/workloadRef/scaleDown', 'never')) : []),
+    ...(hasWorkloadRef(rollout) ? [] : buildCreateDeploymentCommands(state)),
+    ...(isScaledDownByArgo ? buildPatchAndWaitCommands(rollout, addAt('/spec/workloadRef/scaleDown', 'never')) : []),
     ...scalersOf(deployment, sources).map(hold),
     ...started(deployment),
   ];
 };
 
-const letGo = ({ rollout, services, rule, rerouted }: Scene): readonly string[] => {
-  const labels = roleOf(rollout);
+const buildDetachRolloutCommands = ({ rollout, services, rule, rerouted }: Scene): readonly string[] => {
+  const labels = getStableMetadataLabels(rollout);
   const subsets =
-    rule === null ? [] : itemsOf(at(specOf(rule), 'subsets')).filter((one) => isGiven(at(one, 'labels', HASH)));
-  const freed = subsets.flatMap((one) => [
-    testOf(pointerOf(at(one, 'name')), textAt(one, 'name')),
-    addAt(pointerOf(at(one, 'labels')), withoutHash(at(one, 'labels'))),
+    rule === null
+      ? []
+      : itemsOf(at(specOf(rule), 'subsets')).filter((subset) => isGiven(at(subset, 'labels', ROLLOUTS_HASH_LABEL)));
+  const subsetOperations = subsets.flatMap((subset) => [
+    testOf(pointerOf(at(subset, 'name')), textAt(subset, 'name')),
+    addAt(pointerOf(at(subset, 'labels')), withoutRolloutsHashLabel(at(subset, 'labels'))),
   ]);
   return [
-    ...patchAndWait(
+    ...buildPatchAndWaitCommands(
       rollout,
       addAt('/spec/strategy', { canary: Object.keys(labels).length > 0 ? { stableMetadata: { labels } } : {} }),
     ),
     ...services
-      .filter(isPinned)
-      .map((one) =>
-        patch(one, { metadata: { annotations: { [MANAGED]: null } }, spec: { selector: { [HASH]: null } } }),
+      .filter(hasRolloutsHashSelector)
+      .map((service) =>
+        patch(service, {
+          metadata: { annotations: { [MANAGED_BY_ROLLOUTS_ANNOTATION]: null } },
+          spec: { selector: { [ROLLOUTS_HASH_LABEL]: null } },
+        }),
       ),
-    // A TrafficSplit is the Rollout's own, and would go with it.
+    // A TrafficSplit is owned by the Rollout, and would be garbage-collected with it.
     ...rerouted
       .filter(({ route }) => isOwnedBy(route, rollout))
       .map(({ route }) => patch(route, [removeAt('/metadata/ownerReferences')])),
     ...rerouteCommands(rerouted),
-    // A proxy that still had the old subset would find none of the new pods in it.
-    ...(rule === null || freed.length === 0 ? [] : [patch(rule, freed), DRAIN]),
+    // The script waits for the proxies, because a proxy with the old subset would not find any of the new pods.
+    ...(rule === null || subsetOperations.length === 0 ? [] : [patch(rule, subsetOperations), DRAIN]),
   ];
 };
 
-const drained = ({ deployment, own }: Scene): readonly string[] => {
-  const sets = String.raw`'{range .items[?(@.spec.replicas>0)]}{.metadata.ownerReferences[0].name} {.metadata.labels.pod-template-hash}{"\n"}{end}'`;
+const buildDrainRolloutPodsCommands = ({ deployment, own }: Scene): readonly string[] => {
+  const replicaSetsJsonPath = String.raw`'{range .items[?(@.spec.replicas>0)]}{.metadata.ownerReferences[0].name} {.metadata.labels.pod-template-hash}{"\n"}{end}'`;
   if (own.length === 0) return [];
   return [
-    `hash=$(${kubectlIn(deployment)} get replicasets -l pod-template-hash -o jsonpath=${sets} | awk -v name=${word(deployment.name)} '$1 == name { print $2 }')`,
+    `hash=$(${kubectlIn(deployment)} get replicasets -l pod-template-hash -o jsonpath=${replicaSetsJsonPath} | awk -v name=${word(deployment.name)} '$1 == name { print $2 }')`,
     'test -n "$hash"',
-    ...own.map((one) => patchWith(one, '{"spec":{"selector":{"pod-template-hash":"$hash"}}}')),
+    ...own.map((service) => patchWith(service, '{"spec":{"selector":{"pod-template-hash":"$hash"}}}')),
     DRAIN,
   ];
 };
 
-const movesOf = (scene: Scene): readonly Move[] => {
-  const { rollout, deployment, sources, own, rerouted, spare } = scene;
+const buildArgoCutoverSteps = (state: Scene): readonly Move[] => {
+  const { rollout, deployment, sources, own, rerouted, spare } = state;
   const scaleTargetRef = { apiVersion: DEPLOYMENT.apiVersion, kind: DEPLOYMENT.kind, name: deployment.name };
-  const routes = written(rerouted).map(({ route }) => unchanged(route, 'metadata.generation'));
+  const routeGuards = written(rerouted).map(({ route }) => unchanged(route, 'metadata.generation'));
   return [
-    { why: GUARD, commands: [unchanged(rollout, 'status.phase', 'status.currentPodHash'), ...routes] },
-    { why: "Start the Deployment with the Rollout's pod template and replica count.", commands: startCommands(scene) },
-    { why: 'Detach the Services and route from the Rollout. Both sets of pods serve traffic.', commands: letGo(scene) },
+    { why: GUARD, commands: [unchanged(rollout, 'status.phase', 'status.currentPodHash'), ...routeGuards] },
+    {
+      why: "Start the Deployment with the Rollout's pod template and replica count.",
+      commands: buildStartDeploymentCommands(state),
+    },
+    {
+      why: 'Detach the Services and route from the Rollout. Both sets of pods serve traffic.',
+      commands: buildDetachRolloutCommands(state),
+    },
     {
       why: "Point the Services at the Deployment's pods only, and wait for proxies to update.",
-      commands: drained(scene),
+      commands: buildDrainRolloutPodsCommands(state),
     },
     {
       why: 'Delete the Rollout, its pods and the objects that only it used.',
-      commands: [kubectl('delete', rollout, '--cascade=foreground'), ...spare.map((one) => kubectl('delete', one))],
+      commands: [
+        kubectl('delete', rollout, '--cascade=foreground'),
+        ...spare.map((service) => kubectl('delete', service)),
+      ],
     },
     {
       why: "Restore the Services' original selectors. Do not skip this, or they will not select the next version.",
       commands: own
-        .filter((one) => !spare.includes(one))
-        .map((one) => patch(one, { spec: { selector: { 'pod-template-hash': null } } })),
+        .filter((service) => !spare.includes(service))
+        .map((service) => patch(service, { spec: { selector: { 'pod-template-hash': null } } })),
     },
     {
       why: 'Point the autoscaler at the Deployment.',
       commands: [
-        ...scalersOf(rollout, sources).map((one) => patch(one, { spec: { scaleTargetRef } })),
-        ...scalersOf(deployment, sources).flatMap((one) => free(one)),
+        ...scalersOf(rollout, sources).map((autoscaler) => patch(autoscaler, { spec: { scaleTargetRef } })),
+        ...scalersOf(deployment, sources).flatMap((autoscaler) => free(autoscaler)),
       ],
     },
   ];
 };
 
-/** `world`: of the Rollout's namespace. */
-export const leaveArgo = (rollout: Source, world: World): Leaving => {
-  const scene = sceneOf(rollout, world);
-  const why = obstacle(scene);
-  if (why !== null) return problem(why);
-  const { services, own, rerouted, deployment, spare } = scene;
-  const canary = textAt(strategyIn(rollout), 'canaryService');
-  const stays = `The Service \`${canary}\` is kept, because its backend entry was not found in any route in this namespace. Delete it once nothing refers to it.`;
+/** Plans the cutover from an Argo Rollout to a Deployment. `context` must contain only the Rollout's namespace. */
+export const leaveArgo = (rollout: Source, context: World): Leaving => {
+  const state = collectArgoCutoverState(rollout, context);
+  const blocker = findArgoCutoverBlocker(state);
+  if (blocker !== null) return problem(blocker);
+  const { services, own, rerouted, deployment, spare } = state;
+  const canary = textAt(getRolloutStrategy(rollout), 'canaryService');
+  const keptServiceNote = `The Service \`${canary}\` is kept, because its backend entry was not found in any route in this namespace. Delete it once nothing refers to it.`;
   const routes = written(rerouted).map(({ route }) => route);
   return ok({
     before: [
       ...ownerNotes([rollout, ...services, ...routes]),
       ...services
-        .filter((one) => !own.includes(one))
+        .filter((service) => !own.includes(service))
         .map(
-          (one) =>
-            `\`${titleOf(one)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`,
+          (service) =>
+            `\`${titleOf(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`,
         ),
     ],
-    moves: movesOf(scene),
+    moves: buildArgoCutoverSteps(state),
     after: [
-      ...(canary === '' || spare.length > 0 ? [] : [stillNamed(rerouted, canary) ?? stays]),
+      ...(canary === '' || spare.length > 0 ? [] : [stillNamed(rerouted, canary) ?? keptServiceNote]),
       `In your manifests, replace the Rollout with the Deployment \`${deployment.name}\`, including its \`replicas\`.`,
-      ...spare.map((one) => `Remove \`${titleOf(one)}\` from your manifests.`),
-      ...[...routes, ...scalersOf(rollout, scene.sources)].map(
-        (one) => `Update \`${titleOf(one)}\` in your manifests to match the cluster.`,
+      ...spare.map((service) => `Remove \`${titleOf(service)}\` from your manifests.`),
+      ...[...routes, ...scalersOf(rollout, state.sources)].map(
+        (source) => `Update \`${titleOf(source)}\` in your manifests to match the cluster.`,
       ),
     ],
   });
 };
 
-// What the controller writes and takes back: argo-rollouts 9f8d111, service/service.go and rollout/trafficrouting/istio/controller.go.
-const HASH = 'rollouts-pod-template-hash';
-const MANAGED = 'argo-rollouts.argoproj.io/managed-by-rollouts';
+// Argo Rollouts manages this label and this annotation. Source: argo-rollouts 9f8d111, service/service.go and
+// rollout/trafficrouting/istio/controller.go.
+const ROLLOUTS_HASH_LABEL = 'rollouts-pod-template-hash';
+const MANAGED_BY_ROLLOUTS_ANNOTATION = 'argo-rollouts.argoproj.io/managed-by-rollouts';
 
 type Labels = Readonly<Record<string, string>>;
 
 export interface Scene {
   readonly rollout: Source;
   readonly deployment: Named;
-  /** Of its namespace. */
+  /** All objects that were read from the Rollout's namespace. */
   readonly sources: readonly Source[];
-  /** That select its pods. */
+  /** The Services that select the Rollout's pods. */
   readonly services: readonly Source[];
-  /** Those of them that select no others. */
+  /** The Services that select the Rollout's pods and no other pods. */
   readonly own: readonly Source[];
   readonly rule: Source | null;
   readonly rerouted: readonly Rerouted[];
   readonly spare: readonly Source[];
 }
 
-const strategyIn = (rollout: Source): Field => strategyOf(specOf(rollout));
-const refers = (rollout: Source): boolean => isGiven(at(specOf(rollout), 'workloadRef'));
-const subsetsOf = (rollout: Source): Field => at(strategyIn(rollout), 'trafficRouting', 'istio', 'destinationRule');
-const withoutHash = ({ value }: Field): Labels =>
-  Object.fromEntries(Object.entries(texts(value)).filter(([key]) => key !== HASH));
+const getRolloutStrategy = (rollout: Source): Field => strategyOf(specOf(rollout));
+const hasWorkloadRef = (rollout: Source): boolean => isGiven(at(specOf(rollout), 'workloadRef'));
+const getDestinationRuleSettings = (rollout: Source): Field =>
+  at(getRolloutStrategy(rollout), 'trafficRouting', 'istio', 'destinationRule');
+const withoutRolloutsHashLabel = ({ value }: Field): Labels =>
+  Object.fromEntries(Object.entries(texts(value)).filter(([key]) => key !== ROLLOUTS_HASH_LABEL));
 
-/** Labels that the controller puts on the pods that serve; a Service may select by them. */
-const roleOf = (rollout: Source): Labels =>
+/** Returns the labels that Argo Rollouts adds to the stable or active pods. A Service may select by them. */
+const getStableMetadataLabels = (rollout: Source): Labels =>
   texts(
-    at(strategyIn(rollout), keyOf(strategyIn(rollout)) === 'canary' ? 'stableMetadata' : 'activeMetadata', 'labels')
-      .value,
+    at(
+      getRolloutStrategy(rollout),
+      keyOf(getRolloutStrategy(rollout)) === 'canary' ? 'stableMetadata' : 'activeMetadata',
+      'labels',
+    ).value,
   );
 
-const isPodOf = (pod: Source, rollout: Source): boolean => {
+const isPodOfRollout = (pod: Source, rollout: Source): boolean => {
   const metadata = at(wholeOf(pod), 'metadata');
   const owner = textAt(metadata, 'ownerReferences', 0, 'name');
-  const ofDeployment = `${deploymentNameOf(specOf(rollout))}-${textAt(metadata, 'labels', 'pod-template-hash')}`;
-  return owner === `${rollout.name}-${textAt(metadata, 'labels', HASH)}` || owner === ofDeployment;
+  const deploymentReplicaSet = `${deploymentNameOf(specOf(rollout))}-${textAt(metadata, 'labels', 'pod-template-hash')}`;
+  return (
+    owner === `${rollout.name}-${textAt(metadata, 'labels', ROLLOUTS_HASH_LABEL)}` || owner === deploymentReplicaSet
+  );
 };
 
-/** The pods that a Service has once the hash is out of its selector. */
-const podsBehind = (service: Source, sources: readonly Source[]): readonly Source[] => {
+/** Lists the running pods that a Service selects once Argo's hash label is removed from its selector. */
+const listPodsSelectedByService = (service: Source, sources: readonly Source[]): readonly Source[] => {
   const selector = at(specOf(service), 'selector');
-  const isSelected = (pod: Source): boolean =>
+  const isPodSelected = (pod: Source): boolean =>
     matches(
-      { matchLabels: withoutHash(selector), matchExpressions: [] },
+      { matchLabels: withoutRolloutsHashLabel(selector), matchExpressions: [] },
       texts(at(wholeOf(pod), 'metadata', 'labels').value),
     );
-  const isOver = (pod: Source): boolean => ['Succeeded', 'Failed'].includes(textAt(wholeOf(pod), 'status', 'phase'));
+  const isPodTerminated = (pod: Source): boolean =>
+    ['Succeeded', 'Failed'].includes(textAt(wholeOf(pod), 'status', 'phase'));
   return partsOf(selector).length === 0
     ? []
-    : sources.filter((one) => isA(one, POD) && !isOver(one) && isSelected(one));
+    : sources.filter((source) => isA(source, POD) && !isPodTerminated(source) && isPodSelected(source));
 };
 
-const isPinned = (service: Source): boolean => isGiven(at(specOf(service), 'selector', HASH));
+const hasRolloutsHashSelector = (service: Source): boolean =>
+  isGiven(at(specOf(service), 'selector', ROLLOUTS_HASH_LABEL));
 
-const obstacle = ({ rollout, deployment, sources, services, own }: Scene): string | null => {
-  const [status, strategy] = [at(wholeOf(rollout), 'status'), strategyIn(rollout)];
+const findArgoCutoverBlocker = ({ rollout, deployment, sources, services, own }: Scene): string | null => {
+  const [status, strategy] = [at(wholeOf(rollout), 'status'), getRolloutStrategy(rollout)];
   if (textAt(status, 'phase') === '')
     return 'The Rollout has no `status.phase`. Its controller is missing, or too old to report when it has released the Services.';
   if (textAt(status, 'phase') !== 'Healthy' || textAt(status, 'stableRS') !== textAt(status, 'currentPodHash'))
@@ -257,57 +287,65 @@ const obstacle = ({ rollout, deployment, sources, services, own }: Scene): strin
   if (numberAt(specOf(rollout), 'replicas') === 0)
     return 'The Rollout has no pods, so you can replace it with a Deployment directly.';
   const plugins = partsOf(at(strategy, 'trafficRouting', 'plugins')).filter(
-    (one) => !/gatewayapi|contour|openshift/i.test(keyOf(one)),
+    (plugin) => !/gatewayapi|contour|openshift/i.test(keyOf(plugin)),
   );
-  const unknown = [at(strategy, 'pingPong'), at(strategy, 'trafficRouting', 'appMesh'), ...plugins].find(isGiven);
-  if (unknown !== undefined) return `Cutover is not supported for \`${keyOf(unknown)}\`.`;
-  const exists = named(sources, rollout, DEPLOYMENT, deployment.name) !== null;
-  if (exists !== refers(rollout))
-    return `The Deployment \`${deployment.name}\` ${exists ? 'already exists next to the Rollout. Delete it if it is a leftover' : 'does not exist. Apply it'}, then rerun \`migrate\`.`;
-  const loose = services.find(
-    (one) => isPinned(one) && (!own.includes(one) || partsOf(at(specOf(one), 'selector')).length === 1),
+  const unsupportedField = [at(strategy, 'pingPong'), at(strategy, 'trafficRouting', 'appMesh'), ...plugins].find(
+    isGiven,
   );
-  if (loose !== undefined)
-    return `Only Argo's hash limits \`${titleOf(loose)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
-  return refers(rollout) && Object.keys(roleOf(rollout)).length > 0
+  if (unsupportedField !== undefined) return `Cutover is not supported for \`${keyOf(unsupportedField)}\`.`;
+  const deploymentExists = named(sources, rollout, DEPLOYMENT, deployment.name) !== null;
+  if (deploymentExists !== hasWorkloadRef(rollout))
+    return `The Deployment \`${deployment.name}\` ${deploymentExists ? 'already exists next to the Rollout. Delete it if it is a leftover' : 'does not exist. Apply it'}, then rerun \`migrate\`.`;
+  const overbroadService = services.find(
+    (service) =>
+      hasRolloutsHashSelector(service) &&
+      (!own.includes(service) || partsOf(at(specOf(service), 'selector')).length === 1),
+  );
+  if (overbroadService !== undefined)
+    return `Only Argo's hash limits \`${titleOf(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
+  return hasWorkloadRef(rollout) && Object.keys(getStableMetadataLabels(rollout)).length > 0
     ? "Argo adds pod labels that the Deployment's pods would lack. Move them from the strategy to the pod template, release that change, then rerun `migrate`."
     : null;
 };
 
-const sceneOf = (rollout: Source, world: World): Scene => {
-  const { sources } = world;
-  const isMine = (pod: Source): boolean => isPodOf(pod, rollout);
-  // One with another hash is another Rollout's.
+const collectArgoCutoverState = (rollout: Source, context: World): Scene => {
+  const { sources } = context;
+  const belongsToRollout = (pod: Source): boolean => isPodOfRollout(pod, rollout);
+  // A Service that selects a different pod template hash belongs to another Rollout.
   const hashes = ['', textAt(wholeOf(rollout), 'status', 'stableRS')];
   const services = sources.filter(
-    (one) =>
-      isA(one, SERVICE) &&
-      hashes.includes(textAt(specOf(one), 'selector', HASH)) &&
-      podsBehind(one, sources).some(isMine),
+    (source) =>
+      isA(source, SERVICE) &&
+      hashes.includes(textAt(specOf(source), 'selector', ROLLOUTS_HASH_LABEL)) &&
+      listPodsSelectedByService(source, sources).some(belongsToRollout),
   );
-  const rule = named(sources, rollout, DESTINATION_RULE, textAt(subsetsOf(rollout), 'name'));
+  const rule = named(sources, rollout, DESTINATION_RULE, textAt(getDestinationRuleSettings(rollout), 'name'));
   const stable = rule === null ? '' : (textAt(specOf(rule), 'host').split('.')[0] ?? '');
-  const canary = textAt(strategyIn(rollout), 'canaryService');
-  // The second Ingress for ingress-nginx goes with the Rollout.
-  const routes = routesIn(world).filter((one) => !(isOwnedBy(one, rollout) && one.type.startsWith('Ingress.')));
+  const canary = textAt(getRolloutStrategy(rollout), 'canaryService');
+  // The canary Ingress for ingress-nginx is deleted with the Rollout, so it needs no patch.
+  const routes = routesIn(context).filter((route) => !(isOwnedBy(route, rollout) && route.type.startsWith('Ingress.')));
   const rerouted = reroute(routes, {
     from: stable,
     to: stable,
     canary,
-    canarySubset: textAt(subsetsOf(rollout), 'canarySubsetName'),
+    canarySubset: textAt(getDestinationRuleSettings(rollout), 'canarySubsetName'),
   });
-  // A route that was not seen, as one of another namespace, may still name the Service.
-  const isRouteRead = written(rerouted).length > 0 || routes.length < routesIn(world).length;
-  const isSpare = (one: Source): boolean =>
-    isA(one, SERVICE) && one.name === canary && stillNamed(rerouted, canary) === null;
+  // If no route to the canary Service was found, an unread route, for example in another namespace, may still refer to
+  // it.
+  const isRouteRead = written(rerouted).length > 0 || routes.length < routesIn(context).length;
+  const isUnusedCanaryService = (source: Source): boolean =>
+    isA(source, SERVICE) && source.name === canary && stillNamed(rerouted, canary) === null;
   return {
     rollout,
     deployment: { type: typeOf(DEPLOYMENT), name: deploymentNameOf(specOf(rollout)), namespace: rollout.namespace },
     sources,
     services,
-    own: services.filter((one) => podsBehind(one, sources).every(isMine)),
+    own: services.filter((service) => listPodsSelectedByService(service, sources).every(belongsToRollout)),
     rule,
     rerouted,
-    spare: isRouteRead || !isGiven(at(strategyIn(rollout), 'trafficRouting')) ? sources.filter(isSpare) : [],
+    spare:
+      isRouteRead || !isGiven(at(getRolloutStrategy(rollout), 'trafficRouting'))
+        ? sources.filter(isUnusedCanaryService)
+        : [],
   };
 };

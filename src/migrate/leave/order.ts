@@ -5,22 +5,25 @@ import { numberAt, type Source, specOf, textAt, titleOf, wholeOf } from '../read
 import { isA } from '../read/sources.ts';
 
 export interface Move {
-  /** Must not contain text from the cluster, because it is written into the script. */
+  /**
+   * The step's description. It must not contain text from the cluster, because it is written into the script as a
+   * comment.
+   */
   readonly why: string;
   readonly commands: readonly string[];
 }
 
 export interface Order {
-  /** What a person does first, and afterwards. */
+  /** The manual tasks before the script is run. `after` lists those that follow it. */
   readonly before: readonly string[];
   readonly moves: readonly Move[];
   readonly after: readonly string[];
 }
 
-/** The order, or why none can be given now. */
+/** The cutover plan, or the reason why none can be generated. */
 export type Leaving = Result<Order, string>;
 
-/** One word for a POSIX shell, whatever the text. */
+/** Quotes any text as a single word for a POSIX shell. */
 export const word = (text: string): string =>
   /^[\w./=:-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
@@ -28,29 +31,35 @@ export type Named = Pick<Source, 'type' | 'name' | 'namespace'>;
 
 export const kubectlIn = ({ namespace }: Named): string => `kubectl -n ${word(namespace ?? '')}`;
 
-/** With the kind's group: a cluster may have several `Rollout` or `Canary`. */
+/** The kind includes its API group, because a cluster may have several kinds named `Rollout` or `Canary`. */
 export const kubectl = (verb: string, object: Named, ...rest: readonly string[]): string =>
   [kubectlIn(object), verb, word(`${object.type.toLowerCase()}/${object.name}`), ...rest].join(' ');
 
-/** What the object has at the time that the script runs. */
+/** Builds a command substitution that reads these fields from the object when the script runs. */
 export const current = (object: Named, ...paths: readonly string[]): string =>
   `$(${kubectl('get', object, '-o', `jsonpath='${paths.map((path) => `{.${path}}`).join(' ')}'`)})`;
 
 export const patch = (object: Named, body: object): string =>
   kubectl('patch', object, `--type=${Array.isArray(body) ? 'json' : 'merge'}`, '-p', word(JSON.stringify(body)));
 
-/** A merge patch of our own text, with variables of the script in it. */
+/**
+ * Builds a merge patch in double quotes, so that the shell expands its variables. `json` must not contain text from the
+ * cluster.
+ */
 export const patchWith = (object: Named, json: string): string =>
   kubectl('patch', object, '--type=merge', '-p', `"${json.replaceAll('"', String.raw`\"`)}"`);
 
-/** Fails unless these fields are as they were read. The uid tells one cluster from another. */
+/**
+ * Builds a command that fails if these fields have changed since they were read. The UID is compared too, which detects
+ * a different cluster.
+ */
 export const unchanged = (source: Source, ...paths: readonly string[]): string => {
-  const all = ['metadata.uid', ...paths];
-  return `test "${current(source, ...all)}" = ${word(all.map((path) => textAt(wholeOf(source), ...path.split('.'))).join(' '))}`;
+  const allPaths = ['metadata.uid', ...paths];
+  return `test "${current(source, ...allPaths)}" = ${word(allPaths.map((path) => textAt(wholeOf(source), ...path.split('.'))).join(' '))}`;
 };
 
 export const GUARD = 'Stop if this is a different cluster, or if anything changed since the script was generated.';
-/** The default of `drain`. */
+/** The script waits 30s for proxies to update, which is the default of the `drain` input. */
 export const DRAIN = 'sleep 30';
 
 export const started = (deployment: Named): readonly string[] => [
@@ -58,33 +67,39 @@ export const started = (deployment: Named): readonly string[] => [
   kubectl('rollout status', deployment, '--timeout=15m'),
 ];
 
-/** Not the autoscaler that KEDA makes of a ScaledObject. */
+/** Finds the workload's HPAs and KEDA ScaledObjects. An HPA that KEDA created for a ScaledObject is excluded. */
 export const scalersOf = (workload: Named, sources: readonly Source[]): readonly Source[] =>
   sources.filter(
-    (one) =>
-      isA(one, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT) &&
-      textAt(specOf(one), 'scaleTargetRef', 'name') === workload.name &&
-      workload.type.startsWith(`${textAt(specOf(one), 'scaleTargetRef', 'kind') || 'Deployment'}.`) &&
-      textAt(wholeOf(one), 'metadata', 'ownerReferences', 0, 'kind') !== SCALED_OBJECT.kind,
+    (source) =>
+      isA(source, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT) &&
+      textAt(specOf(source), 'scaleTargetRef', 'name') === workload.name &&
+      workload.type.startsWith(`${textAt(specOf(source), 'scaleTargetRef', 'kind') || 'Deployment'}.`) &&
+      textAt(wholeOf(source), 'metadata', 'ownerReferences', 0, 'kind') !== SCALED_OBJECT.kind,
   );
 
-const PAUSED = 'autoscaling.keda.sh/paused-replicas';
+const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 
-/** Pods that wait for their traffic are idle: an autoscaler would remove them just before it comes. */
-export const hold = (scaler: Source): string =>
-  isA(scaler, SCALED_OBJECT)
-    ? kubectl('annotate', scaler, '--overwrite', `${PAUSED}="$replicas"`)
-    : patchWith(scaler, '{"spec":{"minReplicas":$replicas,"maxReplicas":$replicas}}');
+/**
+ * Pins the autoscaler to `$replicas`. The new pods are idle until they get traffic, so the autoscaler would otherwise
+ * remove them just before it arrives.
+ */
+export const hold = (autoscaler: Source): string =>
+  isA(autoscaler, SCALED_OBJECT)
+    ? kubectl('annotate', autoscaler, '--overwrite', `${KEDA_PAUSED_ANNOTATION}="$replicas"`)
+    : patchWith(autoscaler, '{"spec":{"minReplicas":$replicas,"maxReplicas":$replicas}}');
 
-/** With the range of `like`. */
-export const free = (scaler: Source, like: Source = scaler): readonly string[] => {
-  const isKeda = isA(scaler, SCALED_OBJECT);
+/** Builds the commands that unpin the autoscaler, and give it the replica range of `rangeSource`. */
+export const free = (autoscaler: Source, rangeSource: Source = autoscaler): readonly string[] => {
+  const isKeda = isA(autoscaler, SCALED_OBJECT);
   const keys = isKeda ? ['minReplicaCount', 'maxReplicaCount'] : ['minReplicas', 'maxReplicas'];
-  const spec = Object.fromEntries(keys.map((key) => [key, numberAt(specOf(like), key)]));
-  return [patch(scaler, { spec }), ...(isKeda ? [kubectl('annotate', scaler, `${PAUSED}-`)] : [])];
+  const spec = Object.fromEntries(keys.map((key) => [key, numberAt(specOf(rangeSource), key)]));
+  return [
+    patch(autoscaler, { spec }),
+    ...(isKeda ? [kubectl('annotate', autoscaler, `${KEDA_PAUSED_ANNOTATION}-`)] : []),
+  ];
 };
 
-/** A GitOps tool would recreate the controller's resource during the cutover. */
+/** Syncing must be suspended, because a GitOps tool would recreate the Canary or Rollout during the cutover. */
 export const ownerNotes = (sources: readonly Source[]): readonly string[] => {
   const owners = sources.flatMap((source) => {
     const owner = ownerOf(source.content as KubeObject, []);

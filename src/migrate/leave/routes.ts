@@ -18,11 +18,11 @@ import type { World } from '../release.ts';
 import { patch } from './order.ts';
 
 export interface Rerouting {
-  /** The Service that has the traffic now, and the one that is to have it. */
+  /** The Service that currently gets the traffic. `to` is the Service that gets it after the cutover. */
   readonly from: string;
   readonly to: string;
   readonly canary: string;
-  /** Where both versions are subsets of one Service. */
+  /** The canary's subset. Set only if both versions are subsets of one Service. */
   readonly canarySubset?: string;
 }
 
@@ -32,20 +32,22 @@ export interface Rerouted {
 }
 
 /** The keys under which routes list weighted backends. */
-const LISTS = ['backendRefs', 'services', 'route', 'backends', 'alternateBackends'];
-const NAMES = [['destination', 'host'], ['serviceName'], ['service'], ['name']];
+const BACKEND_LIST_KEYS = ['backendRefs', 'services', 'route', 'backends', 'alternateBackends'];
+const BACKEND_NAME_PATHS = [['destination', 'host'], ['serviceName'], ['service'], ['name']];
 
 export const pointerOf = ({ path }: Field): string => path.map((key) => `/${pointerPart(String(key))}`).join('');
 
-const backendsIn = (field: Field): readonly Field[] =>
-  LISTS.includes(keyOf(field)) && Array.isArray(field.value) ? itemsOf(field) : partsOf(field).flatMap(backendsIn);
+const listBackendFields = (field: Field): readonly Field[] =>
+  BACKEND_LIST_KEYS.includes(keyOf(field)) && Array.isArray(field.value)
+    ? itemsOf(field)
+    : partsOf(field).flatMap(listBackendFields);
 
-const operationsOf = (
+const buildBackendPatchOperations = (
   backend: Field,
   { from, to, canary, canarySubset }: Rerouting,
-  isAlone: boolean,
+  isSoleBackend: boolean,
 ): readonly Operation[] => {
-  const field = NAMES.map((path) => at(backend, ...path)).find((one) => textAt(one) !== '');
+  const field = BACKEND_NAME_PATHS.map((path) => at(backend, ...path)).find((candidate) => textAt(candidate) !== '');
   const { namespace } = backend.source;
   const service =
     field === undefined ? null : serviceOfHost(textAt(field), textAt(backend, 'namespace') || (namespace ?? ''));
@@ -54,43 +56,55 @@ const operationsOf = (
   const guard = testOf(pointerOf(field), textAt(field));
   const isCanary =
     service.name === canary || (service.name === from && textAt(backend, 'destination', 'subset') === canarySubset);
-  if (isCanary) return isAlone || (numberAt(backend, 'weight') ?? 0) > 0 ? [] : [guard, removeAt(pointerOf(backend))];
+  if (isCanary)
+    return isSoleBackend || (numberAt(backend, 'weight') ?? 0) > 0 ? [] : [guard, removeAt(pointerOf(backend))];
   return service.name === from && from !== to
     ? [guard, addAt(pointerOf(field), hostForService(textAt(field), to))]
     : [];
 };
 
-/** A rule for the canary alone is the user's own, and would be left with nothing. OpenShift has its first backend apart. */
-const isAlone = ({ source, path }: Field): boolean =>
+/**
+ * A rule whose only backend is the canary was written by the user, and removing that backend would leave it empty. An
+ * OpenShift Route always has another backend outside `alternateBackends`.
+ */
+const isOnlyBackendOfRule = ({ source, path }: Field): boolean =>
   path.at(-2) !== 'alternateBackends' && itemsOf(at(wholeOf(source), ...path.slice(0, -1))).length === 1;
 
 export const routesIn = ({ sources, catalogue }: World): readonly Source[] =>
   sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
 
-/** Entry by entry, last first, and never a whole rule: headers in a route may be secrets. */
-export const reroute = (routes: readonly Source[], rerouting: Rerouting): readonly Rerouted[] =>
+/**
+ * Patches one backend at a time, last first so that the indexes stay valid. A whole rule is never written, because its
+ * headers may be secrets.
+ */
+export const reroute = (routes: readonly Source[], rewrite: Rerouting): readonly Rerouted[] =>
   routes.map((route) => ({
     route,
-    operations: backendsIn(specOf(route))
+    operations: listBackendFields(specOf(route))
       .toReversed()
-      .flatMap((backend) => operationsOf(backend, rerouting, isAlone(backend))),
+      .flatMap((backend) => buildBackendPatchOperations(backend, rewrite, isOnlyBackendOfRule(backend))),
   }));
 
-export const written = (all: readonly Rerouted[]): readonly Rerouted[] =>
-  all.filter(({ operations }) => operations.length > 0);
+export const written = (routePatches: readonly Rerouted[]): readonly Rerouted[] =>
+  routePatches.filter(({ operations }) => operations.length > 0);
 
-export const rerouteCommands = (all: readonly Rerouted[]): readonly string[] =>
-  written(all).map(({ route, operations }) => patch(route, operations));
+export const rerouteCommands = (routePatches: readonly Rerouted[]): readonly string[] =>
+  written(routePatches).map(({ route, operations }) => patch(route, operations));
 
-/** Why a Service has to stay; null: no route names it any more. An ALB has its backends in annotations. */
-export const stillNamed = (all: readonly Rerouted[], service: string): string | null => {
-  const found = all.find(({ route, operations }) => {
-    const after = wholeOf({ ...route, content: applied(route.content as Json, operations) });
-    const actions = partsOf(at(after, 'metadata', 'annotations')).filter((one) => keyOf(one).includes('/actions.'));
-    const text = [JSON.stringify(at(after, 'spec').value), ...actions.map((one) => textAt(one))].join();
+/**
+ * Returns a note on why a Service must be kept, or null if no patched route refers to it. Annotations are searched too,
+ * because an ALB Ingress has its backends there.
+ */
+export const stillNamed = (routePatches: readonly Rerouted[], service: string): string | null => {
+  const referringPatch = routePatches.find(({ route, operations }) => {
+    const patchedRoute = wholeOf({ ...route, content: applied(route.content as Json, operations) });
+    const actions = partsOf(at(patchedRoute, 'metadata', 'annotations')).filter((annotation) =>
+      keyOf(annotation).includes('/actions.'),
+    );
+    const text = [JSON.stringify(at(patchedRoute, 'spec').value), ...actions.map((action) => textAt(action))].join();
     return text.split(/[^a-z0-9-]+/).includes(service);
   });
-  return found === undefined
+  return referringPatch === undefined
     ? null
-    : `The Service \`${service}\` is kept and points to the Deployment, because \`${titleOf(found.route)}\` still refers to it. Remove that reference, then delete the Service.`;
+    : `The Service \`${service}\` is kept and points to the Deployment, because \`${titleOf(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
 };

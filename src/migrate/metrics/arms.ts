@@ -2,35 +2,35 @@ import { selectsByVersion } from '../../config/metrics/syntax.ts';
 import { nodesOf, readable } from '../../promql/tree.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
-/** Placeholders for the pod template hashes, which the controller only knows during a rollout. */
+/** These placeholders stand for the pod template hashes, which Argo Rollouts only knows during a rollout. */
 export const CANARY_HASH = 'HASH_OF_CANARY';
 export const STABLE_HASH = 'HASH_OF_STABLE';
 
-/** The names by which a controller's query may select the canary. */
+/** The names and labels by which a Flagger or Argo Rollouts query may select the canary. */
 export interface Names {
   readonly deployment: string;
-  /** Of stable and of the canary. */
+  /** The names of stable's and the canary's Services. */
   readonly services: readonly string[];
-  /** What its pods are selected by: the app need not be called as the workload is. */
+  /** The label values that select the workload's pods. The app's name may differ from the workload's name. */
   readonly apps: readonly string[];
-  /** That only the canary's pods have. */
+  /** The labels that only the canary's pods have. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Both versions are behind one Service. */
+  /** True if one Service selects both versions, so that only pod labels distinguish them. */
   readonly byPods: boolean;
-  /** A Service that selects only stable's pods, unless that is `NAME-primary`. */
+  /** The Service that selects only stable's pods. Unset for Flagger, where it is `NAME-primary`. */
   readonly stableService?: string;
-  /** The Service's selector is switched, so the versions never have users at the same time. */
+  /** True if the Service's selector is switched, so that the versions never serve users at the same time. */
   readonly isSwitch?: boolean;
-  /** The Service that only the canary is behind. */
+  /** The Service that selects only the canary's pods. */
   readonly canaryService?: string;
-  /** Stable's pods go by the same workload and app as the canary's, as under a Rollout. */
+  /** True if stable's pods have the same workload and app labels as the canary's, as they do under an Argo Rollout. */
   readonly isShared?: boolean;
 }
 
 export interface Matcher {
   readonly label: string;
   readonly operator: string;
-  /** As written between its quotes. */
+  /** The matcher's value as written between its quotes, without unescaping. */
   readonly value: string;
   readonly quote: string;
 }
@@ -52,96 +52,116 @@ export const matcherOf = (node: Node, query: string): Matcher => {
 export const matcherText = ({ label, operator, value, quote }: Matcher): string =>
   `${label}${operator}${quote}${value}${quote}`;
 
-const OF_POD = /(?:^|_)pod(?:_name)?$/;
-const OF_WORKLOAD = /(?:workload|deployment)(?:_name)?$/;
-const OF_APP =
+const POD_LABEL_PATTERN = /(?:^|_)pod(?:_name)?$/;
+const WORKLOAD_LABEL_PATTERN = /(?:workload|deployment)(?:_name)?$/;
+const APP_LABEL_PATTERN =
   /^(?:(?:k8s_|destination_)?app|application|app_kubernetes_io_(?:name|instance)|job|rollout|destination_canonical_service)$/;
-const OF_SERVICE = /service|svc|backend|upstream|cluster_name|authority|^kubernetes_name$/;
-/** On their series `pod` is the proxy's. */
-const OF_PROXY = /^(?:nginx_ingress|traefik|envoy|haproxy|kong|apisix|skipper|probe)_/;
-/** `-[0-9a-z]+(-[0-9a-z]+)`: what follows a Deployment's name in those of its pods. */
-const POD_SUFFIX = String.raw`-\[[^\]]+\]\+(?:\(-\[[^\]]+\]\+\)|-\[[^\]]+\]\+)`;
+const SERVICE_LABEL_PATTERN = /service|svc|backend|upstream|cluster_name|authority|^kubernetes_name$/;
+/** In the metrics of these proxies, the `pod` label identifies the proxy's pod instead of the app's. */
+const PROXY_METRIC_PATTERN = /^(?:nginx_ingress|traefik|envoy|haproxy|kong|apisix|skipper|probe)_/;
+/**
+ * Matches the regex that queries put after a Deployment's name to select its pods, such as `-[0-9a-z]+(-[0-9a-z]+)`.
+ */
+const POD_SUFFIX_PATTERN = String.raw`-\[[^\]]+\]\+(?:\(-\[[^\]]+\]\+\)|-\[[^\]]+\]\+)`;
 
-/** The last place where a name stands as a word: before it may be a namespace of the same name. In a host it is the first. */
-const withName = (value: string, name: string, instead: string, suffix = ''): string | null => {
+/**
+ * Replaces the last whole-word occurrence of the name, because a namespace of the same name may precede it. In a
+ * hostname, the first occurrence is replaced. Returns null if the name does not occur.
+ */
+const replaceNameInLabelValue = (value: string, name: string, replacement: string, suffix = ''): string | null => {
   if (!/^[a-z0-9.-]+$/.test(name)) return null;
-  const all = [...value.matchAll(new RegExp(`(?<![a-z0-9{])${name}${suffix}(?![a-z0-9}]|-(?!http|grpc)[a-z])`, 'g'))];
-  const found = value.startsWith(`${name}.`) ? all[0] : all.at(-1);
-  return found === undefined
+  const matches = [
+    ...value.matchAll(new RegExp(`(?<![a-z0-9{])${name}${suffix}(?![a-z0-9}]|-(?!http|grpc)[a-z])`, 'g')),
+  ];
+  const match = value.startsWith(`${name}.`) ? matches[0] : matches.at(-1);
+  return match === undefined
     ? null
-    : `${value.slice(0, found.index)}${instead}${value.slice(found.index + found[0].length)}`;
+    : `${value.slice(0, match.index)}${replacement}${value.slice(match.index + match[0].length)}`;
 };
 
-/** `old-checkout` is another's name, unless a proxy has put the namespace before it. */
-const beginsWith = (value: string, name: string): boolean =>
-  /^(?:\^|\.\*|\{\{namespace\}\}-)?@/.test(withName(value, name, '@') ?? '');
+/**
+ * The name must start the label value, because `old-checkout` is a different workload. Only an anchor, a wildcard or
+ * the namespace that a proxy adds may precede it.
+ */
+const startsWithWholeName = (value: string, name: string): boolean =>
+  /^(?:\^|\.\*|\{\{namespace\}\}-)?@/.test(replaceNameInLabelValue(value, name, '@') ?? '');
 
-const byPods = (metric: string): string | null => {
-  if (OF_PROXY.test(metric)) return null;
+const buildPodLabelMatcher = (metric: string): string | null => {
+  if (PROXY_METRIC_PATTERN.test(metric)) return null;
   return metric.startsWith('istio_') ? 'destination_workload="{{deployment}}"' : 'pod=~"{{pods}}"';
 };
 
-/** `checkout.*` would find `checkout-canary` too. */
-const isOpen = (value: string): boolean => /\}\}-?\.[*+]/.test(value);
+/** A pattern such as `checkout.*` would also match `checkout-canary`. */
+const hasWildcardAfterPlaceholder = (value: string): boolean => /\}\}-?\.[*+]/.test(value);
 
-const byService = (matcher: Matcher, metric: string, names: Names): string | null => {
+const rewriteServiceMatcher = (matcher: Matcher, metric: string, names: Names): string | null => {
   const [value] = names.services
-    .filter((name) => OF_PROXY.test(metric) || beginsWith(matcher.value, name))
-    .toSorted((one, other) => other.length - one.length)
-    .flatMap((name) => withName(matcher.value, name, '{{service}}') ?? []);
-  // ingress-nginx counts the canary's requests under stable's Service.
+    .filter((name) => PROXY_METRIC_PATTERN.test(metric) || startsWithWholeName(matcher.value, name))
+    .toSorted((a, b) => b.length - a.length)
+    .flatMap((name) => replaceNameInLabelValue(matcher.value, name, '{{service}}') ?? []);
+  // ingress-nginx counts the canary's requests under stable's Service, so that label cannot select a version.
   if (value === undefined || metric.startsWith('nginx_ingress')) return null;
-  const isOfRouter = OF_PROXY.test(metric) || /^(?:destination|dst|backend|authority)/.test(matcher.label);
-  if (names.byPods || !isOfRouter) return byPods(metric);
-  if (!isOpen(value)) return matcherText({ ...matcher, value });
-  const others = { ...matcher, operator: '!~', value: '.*{{service}}-canary.*' };
-  return `${matcherText({ ...matcher, value })}, ${matcherText(others)}`;
+  const isRouterLabel =
+    PROXY_METRIC_PATTERN.test(metric) || /^(?:destination|dst|backend|authority)/.test(matcher.label);
+  if (names.byPods || !isRouterLabel) return buildPodLabelMatcher(metric);
+  if (!hasWildcardAfterPlaceholder(value)) return matcherText({ ...matcher, value });
+  const canaryExclusion = { ...matcher, operator: '!~', value: '.*{{service}}-canary.*' };
+  return `${matcherText({ ...matcher, value })}, ${matcherText(canaryExclusion)}`;
 };
 
-/** The matcher rewritten for either version; null if it does not select a version. */
-const forEachArm = (matcher: Matcher, metric: string, names: Names): string | null => {
+/**
+ * Rewrites a label matcher with placeholders, so that it works for either version. Returns null if the matcher does not
+ * select a version.
+ */
+const rewriteMatcherForEitherVersion = (matcher: Matcher, metric: string, names: Names): string | null => {
   const { label, operator, value } = matcher;
   if (operator.startsWith('!')) return null;
   const hasHash = value.includes(CANARY_HASH);
-  const isOwn = [names.deployment, ...names.services].includes(value.replace(/^(?:\^|\.\*)|(?:\$|-?\.[*+])$/g, ''));
-  if (OF_POD.test(label))
-    return hasHash || isOwn || beginsWith(value, names.deployment) ? `${label}=~"{{pods}}"` : null;
-  if (hasHash || names.labels[label] === value) return byPods(metric);
-  const pods = withName(value, names.deployment, '({{pods}})', POD_SUFFIX);
-  if (pods !== null) return matcherText({ ...matcher, value: pods });
-  if (OF_WORKLOAD.test(label)) return isOwn ? `${label}="{{deployment}}"` : null;
-  if (OF_APP.test(label)) return isOwn || names.apps.includes(value) ? byPods(metric) : null;
-  return OF_SERVICE.test(label) ? byService(matcher, metric, names) : null;
+  const namesWorkload = [names.deployment, ...names.services].includes(
+    value.replace(/^(?:\^|\.\*)|(?:\$|-?\.[*+])$/g, ''),
+  );
+  if (POD_LABEL_PATTERN.test(label))
+    return hasHash || namesWorkload || startsWithWholeName(value, names.deployment) ? `${label}=~"{{pods}}"` : null;
+  if (hasHash || names.labels[label] === value) return buildPodLabelMatcher(metric);
+  const podValue = replaceNameInLabelValue(value, names.deployment, '({{pods}})', POD_SUFFIX_PATTERN);
+  if (podValue !== null) return matcherText({ ...matcher, value: podValue });
+  if (WORKLOAD_LABEL_PATTERN.test(label)) return namesWorkload ? `${label}="{{deployment}}"` : null;
+  if (APP_LABEL_PATTERN.test(label))
+    return namesWorkload || names.apps.includes(value) ? buildPodLabelMatcher(metric) : null;
+  return SERVICE_LABEL_PATTERN.test(label) ? rewriteServiceMatcher(matcher, metric, names) : null;
 };
 
-/** Whether the matcher left stable out under the controller. */
-const isOfCanary = ({ label, operator, value }: Matcher, names: Names): boolean => {
+/** True if the label matcher excluded stable's series when Flagger or Argo Rollouts ran the query. */
+const selectsOnlyCanary = ({ label, operator, value }: Matcher, names: Names): boolean => {
   if (operator.startsWith('!')) return /primary|stable/.test(value);
   if (value.includes(CANARY_HASH) || names.labels[label] === value) return true;
-  if (withName(value, names.canaryService ?? '', '') !== null) return true;
-  if (names.isShared === true || withName(value, names.deployment, '') === null) return false;
-  // Flagger's primary is `NAME-primary`, which only an open pattern matches. The Service `NAME` is not the canary's.
-  const isOfPods = [OF_POD, OF_WORKLOAD, OF_APP].some((one) => one.test(label)) && !/\.[*+]\$?$/.test(value);
-  return isOfPods || withName(value, names.deployment, '', POD_SUFFIX) !== null;
+  if (replaceNameInLabelValue(value, names.canaryService ?? '', '') !== null) return true;
+  if (names.isShared === true || replaceNameInLabelValue(value, names.deployment, '') === null) return false;
+  // Flagger's primary is named `NAME-primary`, which only a trailing wildcard matches. The Service `NAME` does not
+  // belong to the canary.
+  const isExactWorkloadLabel =
+    [POD_LABEL_PATTERN, WORKLOAD_LABEL_PATTERN, APP_LABEL_PATTERN].some((pattern) => pattern.test(label)) &&
+    !/\.[*+]\$?$/.test(value);
+  return isExactWorkloadLabel || replaceNameInLabelValue(value, names.deployment, '', POD_SUFFIX_PATTERN) !== null;
 };
 
-/** On one line, without comments; texts stay as they are. */
-const compact = (query: string): string =>
+/** Puts a query on one line and removes its comments. String literals are unchanged. */
+const compactQueryWhitespace = (query: string): string =>
   query
     .replace(
       /("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`)|(?:\s|#.*)+/g,
-      (found: string, text: string | undefined, index: number) => {
-        const isAtBracket = /[({]/.test(query.charAt(index - 1)) || /[)}]/.test(query.charAt(index + found.length));
-        return text ?? (isAtBracket ? '' : ' ');
+      (match: string, stringLiteral: string | undefined, index: number) => {
+        const isAtBracket = /[({]/.test(query.charAt(index - 1)) || /[)}]/.test(query.charAt(index + match.length));
+        return stringLiteral ?? (isAtBracket ? '' : ' ');
       },
     )
     .trim();
 
 export interface ForArms {
   readonly query: string;
-  /** Labels that it no longer selects by. */
+  /** The labels whose matchers were replaced with matchers on a different label. */
   readonly replaced: readonly string[];
-  /** Under the controller it measured stable, or both versions together. */
+  /** True if the original query measured stable or both versions together, instead of only the canary. */
   readonly wasWider: boolean;
 }
 
@@ -151,44 +171,52 @@ export const CANNOT_TELL =
 export const READS_STABLE =
   'its query also reads stable. Rewrite it for one version, and compare with `max-increase` or `max-decrease`';
 
-interface Rewritten extends Matcher {
+interface RewrittenMatcher extends Matcher {
   readonly node: Node;
   readonly instead: string | null;
 }
 
-/** With one placeholder for both of its versions, a comparison would be of a version with itself, and never fail. */
-const readsStable = (all: readonly Rewritten[], { deployment, services }: Names): boolean => {
-  const chosen = all.filter(({ operator }) => !operator.startsWith('!'));
-  const marks = [deployment, ...services].map((name) => `${name}-primary`);
-  return chosen.some(
+/**
+ * Detects a query that compares the canary with stable. With one placeholder for both, it would compare a version with
+ * itself and never fail.
+ */
+const selectsStableSeries = (matchers: readonly RewrittenMatcher[], { deployment, services }: Names): boolean => {
+  const positiveMatchers = matchers.filter(({ operator }) => !operator.startsWith('!'));
+  const primaryNames = [deployment, ...services].map((name) => `${name}-primary`);
+  return positiveMatchers.some(
     ({ label, value, instead }) =>
-      marks.some((mark) => value.includes(mark)) ||
-      (instead !== null && chosen.some((other) => other.label === label && other.value !== value)),
+      primaryNames.some((primaryName) => value.includes(primaryName)) ||
+      (instead !== null && positiveMatchers.some((other) => other.label === label && other.value !== value)),
   );
 };
 
-/** Rewrites a query for the controller's canary so that it works for either version. */
-export const forArms = (written: string, names: Names): Result<ForArms, string> => {
-  const text = compact(written);
-  const all = matcherNodes(readable(text).top).map((node): Rewritten => {
+/** Rewrites a Flagger or Argo Rollouts query for the canary with placeholders, so that it works for either version. */
+export const forArms = (sourceQuery: string, names: Names): Result<ForArms, string> => {
+  const text = compactQueryWhitespace(sourceQuery);
+  const matchers = matcherNodes(readable(text).top).map((node): RewrittenMatcher => {
     const matcher = matcherOf(node, text);
     return {
       ...matcher,
       node,
-      instead: forEachArm(matcher, sliceOf(node.parent?.parent?.getChild('Identifier'), text), names),
+      instead: rewriteMatcherForEitherVersion(
+        matcher,
+        sliceOf(node.parent?.parent?.getChild('Identifier'), text),
+        names,
+      ),
     };
   });
-  if (text.includes(STABLE_HASH) || readsStable(all, names)) return problem(READS_STABLE);
-  const query = all.reduceRight(
+  if (text.includes(STABLE_HASH) || selectsStableSeries(matchers, names)) return problem(READS_STABLE);
+  const query = matchers.reduceRight(
     (rest, { node, instead }) =>
       instead === null ? rest : `${rest.slice(0, node.from)}${instead}${rest.slice(node.to)}`,
     text,
   );
-  const replaced = new Set(
-    all.filter(({ label, instead }) => instead?.startsWith(`${label}=`) === false).map(({ label }) => label),
+  const replacedLabels = new Set(
+    matchers.filter(({ label, instead }) => instead?.startsWith(`${label}=`) === false).map(({ label }) => label),
   );
-  const wasWider = !all.some((one) => isOfCanary(one, names));
-  if (selectsByVersion(query) && !query.includes(CANARY_HASH)) return ok({ query, replaced: [...replaced], wasWider });
+  const wasWider = !matchers.some((matcher) => selectsOnlyCanary(matcher, names));
+  if (selectsByVersion(query) && !query.includes(CANARY_HASH))
+    return ok({ query, replaced: [...replacedLabels], wasWider });
   return problem(
     query.includes('nginx_ingress')
       ? 'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`'
@@ -196,16 +224,23 @@ export const forArms = (written: string, names: Names): Result<ForArms, string> 
   );
 };
 
-/** Of two queries that measure the same for the canary and for stable, the one for either version. null: they do not. */
+/**
+ * If two queries measure the same value for the canary and for stable, returns one query for either version. Otherwise
+ * returns null.
+ */
 export const ofBothArms = (canary: string, stable: string, names: Names): ForArms | null => {
-  const own = forArms(canary, names);
-  if (!own.ok || own.value.wasWider) return null;
-  const renamed = [
+  const canaryQuery = forArms(canary, names);
+  if (!canaryQuery.ok || canaryQuery.value.wasWider) return null;
+  const stableAsCanary = [
     stable.replaceAll(STABLE_HASH, CANARY_HASH),
     ...['', '-canary'].map((suffix) => stable.replaceAll('-primary', suffix)),
     ...[names.stableService ?? '']
       .filter(Boolean)
       .map((name) => stable.replaceAll(`"${name}"`, `"${names.canaryService}"`)),
   ];
-  return renamed.some((one) => one !== stable && compact(one) === compact(canary)) ? own.value : null;
+  return stableAsCanary.some(
+    (candidate) => candidate !== stable && compactQueryWhitespace(candidate) === compactQueryWhitespace(canary),
+  )
+    ? canaryQuery.value
+    : null;
 };

@@ -1,4 +1,5 @@
-// Translates Prometheus metrics, by what the syntax tree of a query says about its result.
+// Converts Prometheus metrics. The query's syntax tree shows whether its result is an error ratio, a total or a single
+// series.
 import { expressionOf } from '../../config/metrics/syntax.ts';
 import { listed } from '../../config/text/words.ts';
 import { nodesOf, readable } from '../../promql/tree.ts';
@@ -25,180 +26,225 @@ export type Limits = { readonly min?: number; readonly max?: number };
 interface Counter {
   readonly metric: string;
   readonly matchers: readonly Matcher[];
-  /** Function and range: two counters make a share only where these are the same. */
+  /** The functions and the range around the selector. Two counters form a ratio only if these are identical. */
   readonly around: string;
 }
 
-/** `offset + scale × part / all`; a number has neither counter. */
-interface Term {
+/**
+ * An expression of the form `offset + scale × part / all`, where `part` and `all` are counters. A constant has neither
+ * counter.
+ */
+interface RatioTerm {
   readonly offset: number;
   readonly scale: number;
   readonly part?: Counter;
   readonly all?: Counter;
 }
 
-const counterOf = (node: Node, query: string): Term | null => {
+const parseCounterRate = (node: Node, query: string): RatioTerm | null => {
   const call = node.getChild('FunctionCallBody')?.getChild('FunctionCall');
   const selector = call?.getChild('FunctionCallBody')?.getChild('MatrixSelector')?.getChild('VectorSelector');
   if (selector === null || selector === undefined) return null;
-  const around = `${query.slice(node.from, selector.from)}${query.slice(selector.to, node.to)}`.replaceAll(' ', '');
+  const wrapperText = `${query.slice(node.from, selector.from)}${query.slice(selector.to, node.to)}`.replaceAll(
+    ' ',
+    '',
+  );
   const metric = sliceOf(selector.getChild('Identifier'), query);
-  const isPlain = metric !== '' && !selector.getChild('LabelMatchers')?.getChild('QuotedLabelMatcher');
-  if (!isPlain || !/^sum\((?:i?rate|increase)\(\[[^\]]+\]\)\)$/.test(around)) return null;
-  const matchers = matcherNodes(selector).map((one) => matcherOf(one, query));
-  return { offset: 0, scale: 1, part: { metric, matchers, around } };
+  const isPlainSelector = metric !== '' && !selector.getChild('LabelMatchers')?.getChild('QuotedLabelMatcher');
+  if (!isPlainSelector || !/^sum\((?:i?rate|increase)\(\[[^\]]+\]\)\)$/.test(wrapperText)) return null;
+  const matchers = matcherNodes(selector).map((matcherNode) => matcherOf(matcherNode, query));
+  return { offset: 0, scale: 1, part: { metric, matchers, around: wrapperText } };
 };
 
-const times = (term: Term, factor: number): Term => ({
+const scaleRatioTerm = (term: RatioTerm, factor: number): RatioTerm => ({
   ...term,
   offset: term.offset * factor,
   scale: term.scale * factor,
 });
 
-const combined = (left: Term, operator: string, right: Term): Term | null => {
+const combineRatioTerms = (left: RatioTerm, operator: string, right: RatioTerm): RatioTerm | null => {
   if (left.part !== undefined && right.part !== undefined) {
-    const isShare = operator === '/' && [left, right].every(({ offset, all }) => offset === 0 && all === undefined);
-    return isShare ? { offset: 0, scale: left.scale / right.scale, part: left.part, all: right.part } : null;
+    const isRatio = operator === '/' && [left, right].every(({ offset, all }) => offset === 0 && all === undefined);
+    return isRatio ? { offset: 0, scale: left.scale / right.scale, part: left.part, all: right.part } : null;
   }
-  if (operator === '*') return left.part === undefined ? times(right, left.offset) : times(left, right.offset);
-  if (operator === '-' && left.part === undefined) return { ...times(right, -1), offset: left.offset - right.offset };
+  if (operator === '*')
+    return left.part === undefined ? scaleRatioTerm(right, left.offset) : scaleRatioTerm(left, right.offset);
+  if (operator === '-' && left.part === undefined)
+    return { ...scaleRatioTerm(right, -1), offset: left.offset - right.offset };
   return null;
 };
 
-/** A fallback value for missing data or no traffic. */
-const GUARD = /^(?:or(?:on\(\))?vector\([\d.]+\)|>0)$/i;
+/** Matches a guard against missing data or zero traffic, such as `or vector(0)` or `> 0`. */
+const NO_DATA_GUARD_PATTERN = /^(?:or(?:on\(\))?vector\([\d.]+\)|>0)$/i;
 
-const termOf = (node: Node | null, query: string): Term | null => {
+const parseRatioTerm = (node: Node | null, query: string): RatioTerm | null => {
   if (node === null) return null;
-  if (node.name === 'ParenExpr') return termOf(node.firstChild, query);
-  if (node.name === 'AggregateExpr') return counterOf(node, query);
+  if (node.name === 'ParenExpr') return parseRatioTerm(node.firstChild, query);
+  if (node.name === 'AggregateExpr') return parseCounterRate(node, query);
   if (node.name === 'FunctionCall' && sliceOf(node.firstChild, query) === 'scalar')
-    return termOf(node.lastChild?.firstChild ?? null, query);
+    return parseRatioTerm(node.lastChild?.firstChild ?? null, query);
   const number = numberIn(sliceOf(node, query));
   if (number !== null) return { offset: number, scale: 0 };
   const { firstChild: first, lastChild: last } = node;
   if (node.name !== 'BinaryExpr' || first === null || last === null) return null;
-  const left = termOf(first, query);
-  if (GUARD.test(query.slice(first.to, node.to).replaceAll(' ', ''))) return left;
-  const right = termOf(last, query);
-  return left === null || right === null ? null : combined(left, query.slice(first.to, last.from).trim(), right);
+  const left = parseRatioTerm(first, query);
+  if (NO_DATA_GUARD_PATTERN.test(query.slice(first.to, node.to).replaceAll(' ', ''))) return left;
+  const right = parseRatioTerm(last, query);
+  return left === null || right === null
+    ? null
+    : combineRatioTerms(left, query.slice(first.to, last.from).trim(), right);
 };
 
-const OPPOSITE: Readonly<Record<string, string>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
+const NEGATED_OPERATORS: Readonly<Record<string, string>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
 
-const selectorText = (metric: string, matchers: readonly Matcher[]): string =>
+const formatSeriesSelector = (metric: string, matchers: readonly Matcher[]): string =>
   `${metric}{${[...new Set(matchers.map(matcherText))].join(', ')}}`;
 
 export const percentText = (percent: number): string => `${Number(percent.toFixed(6))}%`;
 
-/** A request is in every bucket above its duration, and seconds or bytes are not requests: neither is evidence to count. */
-const countsEvents = ({ metric, matchers }: Counter): boolean =>
+/**
+ * True if the series counts each request once. Histogram buckets are cumulative, so they need one fixed `le`, and sums
+ * of seconds or bytes do not count requests.
+ */
+const isRequestCounter = ({ metric, matchers }: Counter): boolean =>
   metric.endsWith('_bucket')
     ? matchers.some(({ label, operator }) => label === 'le' && operator === '=')
     : !/_(?:sum|(?:seconds|bytes)_total)$/.test(metric);
 
-/** A limit on a share of one counter as `requests`, `failures` and `ceiling`; null: it is something else. */
+/**
+ * Converts a threshold on an error or success ratio of one counter to `requests`, `failures` and `ceiling`. Returns
+ * null for any other query.
+ */
 export const asCounted = (query: string, { min, max }: Limits): Keys | null => {
-  const term = termOf(expressionOf(readable(query).top), query);
-  if (term?.part === undefined || term.all === undefined || !countsEvents(term.all)) return null;
+  const term = parseRatioTerm(expressionOf(readable(query).top), query);
+  if (term?.part === undefined || term.all === undefined || !isRequestCounter(term.all)) return null;
   const { part, all, offset, scale } = term;
-  const has = ({ matchers }: Counter, one: Matcher): boolean => matchers.map(matcherText).includes(matcherText(one));
-  const [telling, ...more] = part.matchers.filter((one) => !has(all, one));
-  const isPart =
-    part.metric === all.metric && part.around === all.around && all.matchers.every((one) => has(part, one));
-  if (!isPart || telling === undefined || telling.label === 'le' || telling.value.includes('{{')) return null;
-  const ends = [min ?? -Infinity, max ?? Infinity].map((limit) => (limit - offset) / scale);
-  const [least, most] = [Math.min(...ends), Math.max(...ends)];
-  const counted = (failures: readonly Matcher[], ceiling: number): Keys => ({
-    requests: selectorText(all.metric, all.matchers),
-    failures: selectorText(all.metric, failures),
+  const hasMatcher = ({ matchers }: Counter, matcher: Matcher): boolean =>
+    matchers.map(matcherText).includes(matcherText(matcher));
+  const [distinguishingMatcher, ...otherMatchers] = part.matchers.filter((matcher) => !hasMatcher(all, matcher));
+  const isSubset =
+    part.metric === all.metric &&
+    part.around === all.around &&
+    all.matchers.every((matcher) => hasMatcher(part, matcher));
+  if (
+    !isSubset ||
+    distinguishingMatcher === undefined ||
+    distinguishingMatcher.label === 'le' ||
+    distinguishingMatcher.value.includes('{{')
+  )
+    return null;
+  const ratioBounds = [min ?? -Infinity, max ?? Infinity].map((limit) => (limit - offset) / scale);
+  const [minRatio, maxRatio] = [Math.min(...ratioBounds), Math.max(...ratioBounds)];
+  const buildCounterConfig = (failures: readonly Matcher[], ceiling: number): Keys => ({
+    requests: formatSeriesSelector(all.metric, all.matchers),
+    failures: formatSeriesSelector(all.metric, failures),
     ceiling: percentText(100 * ceiling),
   });
   // The direction of the threshold shows whether the numerator counts failures or successes.
-  if (least <= 0 && most > 0 && most < 1) return counted(part.matchers, most);
-  if (!(most >= 1 && least > 0 && least < 1) || more.length > 0) return null;
-  return counted([...all.matchers, { ...telling, operator: OPPOSITE[telling.operator] ?? '' }], 1 - least);
+  if (minRatio <= 0 && maxRatio > 0 && maxRatio < 1) return buildCounterConfig(part.matchers, maxRatio);
+  if (!(maxRatio >= 1 && minRatio > 0 && minRatio < 1) || otherMatchers.length > 0) return null;
+  return buildCounterConfig(
+    [...all.matchers, { ...distinguishingMatcher, operator: NEGATED_OPERATORS[distinguishingMatcher.operator] ?? '' }],
+    1 - minRatio,
+  );
 };
 
-const rootOf = (query: string): Node | null => expressionOf(readable(query).top);
-const nameOf = (node: Node | null | undefined, query: string): string => sliceOf(node?.firstChild, query).toLowerCase();
+const parseRootExpression = (query: string): Node | null => expressionOf(readable(query).top);
+const getFunctionName = (node: Node | null | undefined, query: string): string =>
+  sliceOf(node?.firstChild, query).toLowerCase();
 
-const operandsOf = (node: Node): readonly Node[] => {
-  if (node.name === 'BinaryExpr') return [node.firstChild, node.lastChild].filter((one) => one !== null);
+const listExpressionOperands = (node: Node): readonly Node[] => {
+  if (node.name === 'BinaryExpr') return [node.firstChild, node.lastChild].filter((operand) => operand !== null);
   if (node.name === 'ParenExpr' || node.name === 'UnaryExpr') return node.lastChild === null ? [] : [node.lastChild];
   return node.getChild('FunctionCallBody')?.getChildren('Expr') ?? [];
 };
 
-const isRange = ({ name }: Node): boolean => name === 'MatrixSelector' || name === 'SubqueryExpr';
-const isNumber = ({ name }: Node): boolean => name === 'NumberDurationLiteral';
+const isRangeVectorNode = ({ name }: Node): boolean => name === 'MatrixSelector' || name === 'SubqueryExpr';
+const isNumberLiteralNode = ({ name }: Node): boolean => name === 'NumberDurationLiteral';
 
-/** `gone`: labels that an enclosing function removes. */
-const isSingle = (node: Node, query: string, gone: readonly string[] = []): boolean => {
-  const name = nameOf(node, query);
-  if (isNumber(node) || node.name === 'StringLiteral') return true;
+/**
+ * True if the expression returns at most one series. `removedLabels` are the labels that an enclosing function removes.
+ */
+const isSingleSeriesExpression = (node: Node, query: string, removedLabels: readonly string[] = []): boolean => {
+  const name = getFunctionName(node, query);
+  if (isNumberLiteralNode(node) || node.name === 'StringLiteral') return true;
   if (node.name === 'FunctionCall' && name === 'scalar') return true;
   if (node.name === 'AggregateExpr') {
     const modifier = node.getChild('AggregateModifier');
     if (modifier === null) return !['topk', 'bottomk', 'count_values'].includes(name);
-    const fixed = matcherNodes(node)
-      .map((one) => matcherOf(one, query))
+    const fixedLabels = matcherNodes(node)
+      .map((matcherNode) => matcherOf(matcherNode, query))
       .flatMap(({ label, operator }) => (operator === '=' ? [label] : []));
     const labels = modifier.getChild('GroupingLabels')?.getChildren('LabelName') ?? [];
-    return nameOf(modifier, query) === 'by' && labels.every((one) => [...gone, ...fixed].includes(sliceOf(one, query)));
+    return (
+      getFunctionName(modifier, query) === 'by' &&
+      labels.every((label) => [...removedLabels, ...fixedLabels].includes(sliceOf(label, query)))
+    );
   }
   if (!['FunctionCall', 'BinaryExpr', 'ParenExpr', 'UnaryExpr'].includes(node.name)) return false;
-  return operandsOf(node).every((one) => isSingle(one, query, name === 'histogram_quantile' ? ['le'] : gone));
+  return listExpressionOperands(node).every((operand) =>
+    isSingleSeriesExpression(operand, query, name === 'histogram_quantile' ? ['le'] : removedLabels),
+  );
 };
 
-/** Whether the query gives at most one series, however many pods there are. */
+/** True if the query returns at most one series, however many pods there are. */
 export const givesOneSeries = (query: string): boolean => {
-  const root = rootOf(query);
-  // A range vector is not a number, which metric validation reports.
-  return root === null || isRange(root) || isSingle(root, query);
+  const root = parseRootExpression(query);
+  // A range vector is left unchanged here, because metric validation reports it as an error.
+  return root === null || isRangeVectorNode(root) || isSingleSeriesExpression(root, query);
 };
 
-/** The power to which the value grows with traffic or pods: 1 for a sum, 0 for a ratio of sums or an average. */
-const degreeOf = (node: Node, query: string): number => {
-  const name = nameOf(node, query);
+/**
+ * Returns the power by which the value grows with traffic or pod count. It is 1 for a sum, and 0 for an average or a
+ * ratio of sums.
+ */
+const computeTrafficScalingExponent = (node: Node, query: string): number => {
+  const name = getFunctionName(node, query);
   if (node.name === 'AggregateExpr' && (name === 'sum' || name === 'count')) return 1;
   if (node.name === 'FunctionCall' && name.startsWith('histogram_')) return name === 'histogram_count' ? 1 : 0;
   if (node.name === 'FunctionCall' && ['rate', 'irate', 'increase'].includes(name)) return 1;
-  const degrees = operandsOf(node).map((one) => degreeOf(one, query));
+  const exponents = listExpressionOperands(node).map((operand) => computeTrafficScalingExponent(operand, query));
   const isRatio = node.name === 'BinaryExpr' && node.getChild('Div') !== null;
-  return isRatio ? (degrees[0] ?? 0) - (degrees[1] ?? 0) : Math.max(0, ...degrees);
+  return isRatio ? (exponents[0] ?? 0) - (exponents[1] ?? 0) : Math.max(0, ...exponents);
 };
 
-/** Whether the value is a total, which is lower for a version that has less of the traffic. */
+/** True if the query's value is a total, which is lower for a version that gets less of the traffic. */
 export const isTotal = (query: string): boolean => {
-  const root = rootOf(query);
-  return root !== null && degreeOf(root, query) > 0;
+  const root = parseRootExpression(query);
+  return root !== null && computeTrafficScalingExponent(root, query) > 0;
 };
 
-/** Whether a longer range changes the value's scale, as with `increase` or `max_over_time`; a rate is per second. */
-const dependsOnRange = (query: string): boolean =>
+/**
+ * True if a longer range changes the scale of the query's value, as with `increase` or `max_over_time`. `rate` and
+ * `irate` are per second, so they are unaffected.
+ */
+const isRangeSensitiveQuery = (query: string): boolean =>
   nodesOf(readable(query).top)
-    .filter(isRange)
-    .some((range) => !['rate', 'irate'].includes(nameOf(range.parent?.parent, query)));
+    .filter(isRangeVectorNode)
+    .some((range) => !['rate', 'irate'].includes(getFunctionName(range.parent?.parent, query)));
 
-/** The rows of a metric, or why it is left out. */
+/** The report rows of a converted metric, or the reason why it cannot be converted. */
 export type Translated = Result<readonly Row[], string>;
 
-/** One value checked against thresholds, as in both controllers. */
+/** A metric with one value that is checked against thresholds, as in Flagger and Argo Rollouts. */
 export interface Limited {
   readonly name: string;
-  /** Where its query stands. */
+  /** The source field that contains the query. */
   readonly field: Field;
-  /** With the controller's variables substituted. */
+  /** The query, with the controller's template variables substituted. */
   readonly query: string;
   readonly limits: Limits;
-  /** The interval and failure limit, if it remains a `query` metric. */
+  /** The interval and the failure limit, which apply if the metric remains a `query` metric. */
   readonly pace: Keys;
   readonly isDry: boolean;
   /** The fixed range that `{{window}}` stands for in the query. */
   readonly range?: string;
-  /** Which series have to be within the limits; without it the controller reads one. */
+  /**
+   * Shows whether all series or any one series must be within the limits. Unset if the controller reads a single
+   * series.
+   */
   readonly series?: 'all' | 'any';
-  /** The controller applied the limits only when the canary had more than its first share. */
+  /** True if the controller applied the limits only after the canary's first weight. */
   readonly isLate?: boolean;
 }
 
@@ -215,72 +261,87 @@ export const dryKeys = ({ isDry }: Pick<Limited, 'isDry'>): Keys => (isDry ? { '
 /** Each metric is validated separately, so that an invalid one does not discard the others. */
 export const accepted = (rows: readonly Row[], { world, names }: AnalysisInput): Translated => {
   const { config, inputs } = keysOf(rows);
-  const around = { deployment: names.deployment, prometheus: 'https://example.com' };
-  const [issue] = check({ ...around, ...config }, inputs, world.catalogue).issues;
+  const baseConfig = { deployment: names.deployment, prometheus: 'https://example.com' };
+  const [issue] = check({ ...baseConfig, ...config }, inputs, world.catalogue).issues;
   return issue === undefined ? ok(rows) : problem(issue.message);
 };
 
 export const WIDER =
   "The query measured stable or both versions. The threshold now applies to the canary alone, so check that it suits the canary's share of traffic.";
 
-/** `> 0` asks only that there is traffic, which holds at any share. */
-const ANY_AT_ALL = 1e-9;
+/** A minimum this small comes from `> 0`. It only requires some traffic, which holds at any weight. */
+const NEAR_ZERO_THRESHOLD = 1e-9;
 
-const FLOOR =
+const MINIMUM_ON_TOTAL_REASON =
   'it has a minimum on a total, which the canary cannot reach at its first weight. Use a ratio, or add the `query` with a `min` that suits the first weight';
 
-/** A `query` must give one number, so of several series the one that decides is taken: one metric for each end. */
-const reduced = (query: string, { limits, series }: Limited): readonly Keys[] => {
+/**
+ * A `query` must return one number, so several series are reduced with `min` or `max`. Each of the two thresholds
+ * becomes a separate metric.
+ */
+const aggregateToSingleSeries = (query: string, { limits, series }: Limited): readonly Keys[] => {
   const { min, max } = limits;
-  const [highest, lowest] = series === 'any' ? ['min', 'max'] : ['max', 'min'];
+  const [maxAggregator, minAggregator] = series === 'any' ? ['min', 'max'] : ['max', 'min'];
   return [
-    ...(min === undefined ? [] : [{ query: `${lowest}(${query})`, min }]),
-    ...(max === undefined ? [] : [{ query: `${highest}(${query})`, max }]),
+    ...(min === undefined ? [] : [{ query: `${minAggregator}(${query})`, min }]),
+    ...(max === undefined ? [] : [{ query: `${maxAggregator}(${query})`, max }]),
   ];
 };
 
-const withRange = (query: string, range: string | undefined): string =>
-  range !== undefined && dependsOnRange(query) ? query.replaceAll('{{window}}', range) : query;
+const withOriginalRangeIfNeeded = (query: string, range: string | undefined): string =>
+  range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
 
-const queryRows = (written: string, limited: Limited): readonly Row[] => {
-  const { name, field, limits, pace, range, series } = limited;
-  const query = withRange(written, range);
-  const isSingle = givesOneSeries(query) || Object.keys(limits).length === 0;
-  const metrics = (isSingle ? [{ query, ...limits }] : reduced(query, limited)).map((keys) => ({
+const convertToQueryMetric = (sourceQuery: string, metric: Limited): readonly Row[] => {
+  const { name, field, limits, pace, range, series } = metric;
+  const query = withOriginalRangeIfNeeded(sourceQuery, range);
+  const isSingleSeries = givesOneSeries(query) || Object.keys(limits).length === 0;
+  const metrics = (isSingleSeries ? [{ query, ...limits }] : aggregateToSingleSeries(query, metric)).map((keys) => ({
     name,
     language: 'promql',
     ...keys,
     ...pace,
-    ...dryKeys(limited),
+    ...dryKeys(metric),
   }));
-  const several =
+  const severalSeriesNote =
     'The query may return several series, and the controller read only one. Now every series must meet the threshold. Narrow the selector if you need only one.';
   return [
-    isSingle || series !== undefined ? carried(field, '`query`', { metrics }) : changed(field, several, { metrics }),
+    isSingleSeries || series !== undefined
+      ? carried(field, '`query`', { metrics })
+      : changed(field, severalSeriesNote, { metrics }),
   ];
 };
 
-const unwrapped = (node: Node | null): Node | null => (node?.name === 'ParenExpr' ? unwrapped(node.firstChild) : node);
+const stripParentheses = (node: Node | null): Node | null =>
+  node?.name === 'ParenExpr' ? stripParentheses(node.firstChild) : node;
 
 /**
- * A threshold on `CANARY / STABLE` as `max-decrease` and `max-increase`; null: it is something else. A ratio of totals
- * depends on the weight, and is left to the user.
+ * Converts a threshold on `CANARY / STABLE` to `max-decrease` and `max-increase`. Returns null for any other query. A
+ * ratio of totals depends on the weight, so it is left to the user.
  */
-const relativeRow = (limited: Limited, { names }: AnalysisInput): Row | null => {
-  const { name, field, query, limits, pace, range } = limited;
+const convertCanaryToStableRatio = (metric: Limited, { names }: AnalysisInput): Row | null => {
+  const { name, field, query, limits, pace, range } = metric;
   const { min, max } = limits;
-  const root = unwrapped(rootOf(query));
+  const root = stripParentheses(parseRootExpression(query));
   if (names.isSwitch === true || root?.name !== 'BinaryExpr' || root.getChild('Div') === null) return null;
-  const [canary = '', stable = ''] = operandsOf(root).map((one) => sliceOf(unwrapped(one), query));
-  const found = ofBothArms(canary, stable, names);
-  if (found === null || isTotal(found.query) || !givesOneSeries(found.query)) return null;
+  const [canary = '', stable = ''] = listExpressionOperands(root).map((operand) =>
+    sliceOf(stripParentheses(operand), query),
+  );
+  const mergedQuery = ofBothArms(canary, stable, names);
+  if (mergedQuery === null || isTotal(mergedQuery.query) || !givesOneSeries(mergedQuery.query)) return null;
   if ((min ?? max) === undefined || (min !== undefined && (min <= 0 || min >= 1)) || (max ?? 2) <= 1) return null;
   const keys = {
     ...(min === undefined ? {} : { 'max-decrease': percentText(100 * (1 - min)) }),
     ...(max === undefined ? {} : { 'max-increase': percentText(100 * (max - 1)) }),
   };
   const metrics = [
-    { name, language: 'promql', query: withRange(found.query, range), ...keys, ...pace, ...dryKeys(limited) },
+    {
+      name,
+      language: 'promql',
+      query: withOriginalRangeIfNeeded(mergedQuery.query, range),
+      ...keys,
+      ...pace,
+      ...dryKeys(metric),
+    },
   ];
   return changed(
     field,
@@ -289,24 +350,25 @@ const relativeRow = (limited: Limited, { names }: AnalysisInput): Row | null => 
   );
 };
 
-export const prometheusMetric = (limited: Limited, analysisInput: AnalysisInput): Translated => {
-  const { name, field, limits, series, isLate } = limited;
-  const relative = relativeRow(limited, analysisInput);
-  if (relative !== null) return accepted([relative], analysisInput);
-  const found = forArms(limited.query, analysisInput.names);
-  if (!found.ok) return found;
-  const { query, replaced, wasWider } = found.value;
-  if ((wasWider || isLate === true) && (limits.min ?? 0) > ANY_AT_ALL && isTotal(query)) return problem(FLOOR);
+export const prometheusMetric = (metric: Limited, analysisInput: AnalysisInput): Translated => {
+  const { name, field, limits, series, isLate } = metric;
+  const ratioRow = convertCanaryToStableRatio(metric, analysisInput);
+  if (ratioRow !== null) return accepted([ratioRow], analysisInput);
+  const rewrittenQuery = forArms(metric.query, analysisInput.names);
+  if (!rewrittenQuery.ok) return rewrittenQuery;
+  const { query, replaced, wasWider } = rewrittenQuery.value;
+  if ((wasWider || isLate === true) && (limits.min ?? 0) > NEAR_ZERO_THRESHOLD && isTotal(query))
+    return problem(MINIMUM_ON_TOTAL_REASON);
   if (series === 'any' && Object.keys(limits).length > 1 && !givesOneSeries(query))
     return problem('it passes if any series is within a range. Rewrite the query to return one value');
-  const counted = asCounted(query, limits);
-  const metrics = [{ name, language: 'promql', ...counted, ...dryKeys(limited) }];
-  const relabelled = `The query now selects each version by pod or workload instead of ${listed(replaced)}. The plan checks that your series have that label.`;
+  const counterConfig = asCounted(query, limits);
+  const metrics = [{ name, language: 'promql', ...counterConfig, ...dryKeys(metric) }];
+  const relabelNote = `The query now selects each version by pod or workload instead of ${listed(replaced)}. The plan checks that your series have that label.`;
   const rows = [
-    ...(counted === null
-      ? queryRows(query, limited)
+    ...(counterConfig === null
+      ? convertToQueryMetric(query, metric)
       : [changed(field, `Converted to \`requests\` and \`failures\`. ${ON_EVIDENCE}`, { metrics })]),
-    ...(replaced.length > 0 ? [changed(field, relabelled)] : []),
+    ...(replaced.length > 0 ? [changed(field, relabelNote)] : []),
     ...(wasWider ? [changed(field, WIDER)] : []),
   ];
   return accepted(rows, analysisInput);
@@ -315,17 +377,21 @@ export const prometheusMetric = (limited: Limited, analysisInput: AnalysisInput)
 export const leftOut = (field: Field, name: string, why: string): Row =>
   byHand(field, `The metric \`${name}\` is not converted, because ${why}.`);
 
-const IN_CLUSTER = /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
-/** `prometheus.monitoring` is a Service, `example.com` is not. */
-const TOP_LEVEL = /^(?:com|net|org|io|local|internal|cloud|[a-z]{2})$/;
+const IN_CLUSTER_URL_PATTERN =
+  /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
+/**
+ * The last label distinguishes a Service host such as `prometheus.monitoring` from a public domain such as
+ * `example.com`.
+ */
+const TOP_LEVEL_DOMAIN_PATTERN = /^(?:com|net|org|io|local|internal|cloud|[a-z]{2})$/;
 
 /**
- * Converts an in-cluster URL to one that the runner can reach. null: it is external, has no namespace, or has
- * credentials or parameters.
+ * Converts an in-cluster URL to a `service://` address, and keeps a public URL unchanged. Returns null for a loopback
+ * address, a host without a namespace, or a URL with credentials or parameters.
  */
 export const reachable = (address: string): string | null => {
-  const [, scheme, name, namespace = '', svc, port, path = ''] = IN_CLUSTER.exec(address) ?? [];
-  if (name === undefined || (svc === undefined && TOP_LEVEL.test(namespace)))
+  const [, scheme, name, namespace = '', svc, port, path = ''] = IN_CLUSTER_URL_PATTERN.exec(address) ?? [];
+  if (name === undefined || (svc === undefined && TOP_LEVEL_DOMAIN_PATTERN.test(namespace)))
     return /^https?:\/\/(?!127\.)[\w-]+(?:\.[\w-]+)+(?::\d+)?(?:\/[\w./:-]*)?$/.test(address) ? address : null;
   const service = scheme === 'https' ? `https:${name}:${port ?? 443}` : `${name}:${port ?? 80}`;
   return `service://${namespace}/${service}${path.replace(/\/$/, '')}`;
@@ -352,8 +418,8 @@ export const headersRow = (field: Field): Row => ({
 export const UNVERIFIED = 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.';
 
 /**
- * A release that had analysis must not lose it in conversion. `address` is the Prometheus URL to use if no row sets
- * one.
+ * Adds `preset: auto` if no metric could be converted, so that a release does not lose its analysis. `address` is the
+ * Prometheus URL to use if no row sets one.
  */
 export const withFallbackPreset = (field: Field, rows: readonly Row[], address = ''): readonly Row[] => {
   const { config, inputs } = keysOf(rows);
@@ -361,9 +427,9 @@ export const withFallbackPreset = (field: Field, rows: readonly Row[], address =
   const text =
     'No metrics could be converted. `preset: auto` is used instead, which analyses standard error rate and latency metrics.';
   const hasAddress = 'prometheus' in config || 'prometheus' in inputs;
-  const added = [
+  const fallbackRows = [
     byHand(field, text, { metrics: [{ preset: 'auto' }] }),
     ...(hasAddress ? [] : [addressRow(field, address)]),
   ];
-  return [...rows, ...added.map(remark)];
+  return [...rows, ...fallbackRows.map(remark)];
 };

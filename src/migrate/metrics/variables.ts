@@ -1,14 +1,17 @@
 import { quote } from '../../config/text/words.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
-/** A text with each `{{ name }}` put in. `find` gives null for what has no value that may be printed. */
-export const filled = (text: string, find: (name: string) => string | null): Result<string, string> => {
-  const unknown: string[] = [];
-  const whole = text.replace(/\{\{([^{}]*)\}\}/g, (use: string, name: string) => {
-    const value = find(name.trim());
-    if (value === null) unknown.push(use);
-    return value ?? use;
+/**
+ * Replaces each `{{ name }}` in the text. `findValue` returns null for a variable that is unknown or secret, which
+ * makes the substitution fail.
+ */
+export const filled = (text: string, findValue: (name: string) => string | null): Result<string, string> => {
+  const unresolved: string[] = [];
+  const result = text.replace(/\{\{([^{}]*)\}\}/g, (placeholder: string, name: string) => {
+    const value = findValue(name.trim());
+    if (value === null) unresolved.push(placeholder);
+    return value ?? placeholder;
   });
-  const [first] = unknown;
-  return first === undefined ? ok(whole) : problem(`${quote(first)} is a secret or has no value in the sources`);
+  const [first] = unresolved;
+  return first === undefined ? ok(result) : problem(`${quote(first)} is a secret or has no value in the sources`);
 };

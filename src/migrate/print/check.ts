@@ -7,8 +7,8 @@ import type { Inputs, Keys } from '../row.ts';
 
 export const CONFIG_PATH = '.github/canary.yml';
 
-export const yamlOf = (keys: Keys): string => {
-  const document = new Document(keys, { aliasDuplicateObjects: false });
+export const yamlOf = (values: Keys): string => {
+  const document = new Document(values, { aliasDuplicateObjects: false });
   const steps = document.get('steps');
   if (isSeq(steps))
     visit(steps, {
@@ -19,8 +19,8 @@ export const yamlOf = (keys: Keys): string => {
   return document.toString({ lineWidth: 0 });
 };
 
-/** What the runner could put in for an expression. */
-const sampleValue = (expression: string): string => {
+/** Returns a plausible value for a workflow expression, so that the input can be validated. */
+const getSampleExpressionValue = (expression: string): string => {
   if (/_HEADERS\b/.test(expression)) return 'X-Name: value';
   if (/_ACCOUNT\b/.test(expression)) return '1';
   return /_(?:URL|WEBHOOK)\b/.test(expression) ? 'https://example.com/a' : 'v1';
@@ -31,14 +31,19 @@ export interface Checked {
   readonly warnings: readonly string[];
 }
 
-/** What a release would say of these, before it looks at a cluster. */
-export const check = (config: Keys, given: Inputs, catalogue: Catalogue): Checked => {
-  // An image or a manifest that the workflow makes is known only when it runs.
-  const { manifest: _, image = '$', ...others } = given;
-  const inputs = Object.entries({ ...others, image: image.includes('$') ? 'example.com/app:1' : image }).map(
-    ([name, text]) => [name, text.replace(/\$\{\{.*?\}\}/g, sampleValue)],
+/**
+ * Returns the errors and warnings that a release would report for this configuration, before it contacts the cluster.
+ */
+export const check = (config: Keys, stepInputs: Inputs, catalogue: Catalogue): Checked => {
+  // An image or a manifest that the workflow builds is unknown until it runs, so a sample image is validated instead.
+  const { manifest: _, image = '$', ...otherInputs } = stepInputs;
+  const inputs = Object.entries({ ...otherInputs, image: image.includes('$') ? 'example.com/app:1' : image }).map(
+    ([name, text]) => [name, text.replace(/\$\{\{.*?\}\}/g, getSampleExpressionValue)],
   );
   const file = { path: CONFIG_PATH, text: yamlOf(config) };
-  const read = readSpec({ inputs: Object.fromEntries(inputs), unknownInputs: [], file }, catalogue);
-  return { issues: 'issues' in read ? read.issues : [], warnings: read.warnings.map(renderFinding) };
+  const configResult = readSpec({ inputs: Object.fromEntries(inputs), unknownInputs: [], file }, catalogue);
+  return {
+    issues: 'issues' in configResult ? configResult.issues : [],
+    warnings: configResult.warnings.map(renderFinding),
+  };
 };

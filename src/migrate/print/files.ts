@@ -5,20 +5,20 @@ import { CONFIG_PATH, yamlOf } from './check.ts';
 export const CHECKOUT = 'actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1';
 
 export interface Naming {
-  /** Fit for the name of a file. */
+  /** The release's name, which is safe to use in a file name. */
   readonly name: string;
-  /** The usual paths can be those of one release only. */
+  /** True if only one release is converted, so that it can use the default config file path. */
   readonly isAlone: boolean;
-  /** This action, as the workflow that runs it names it. */
+  /** The reference to this action for `uses:`, taken from the workflow that runs `migrate`. */
   readonly action: string;
 }
 
-const permissionsOf = (inputs: Inputs): string => {
+const formatWorkflowPermissions = (inputs: Inputs): string => {
   const needsToken = Object.keys(inputs).some((key) => key.endsWith('-login'));
   return `permissions: { contents: read, pull-requests: write, statuses: write${needsToken ? ', id-token: write' : ''} }`;
 };
 
-const stepsOf = (action: string, command: string, inputs: Inputs): string => `    runs-on: ubuntu-latest
+const formatWorkflowJobSteps = (action: string, command: string, inputs: Inputs): string => `    runs-on: ubuntu-latest
     steps:
       - uses: ${CHECKOUT}
         with:
@@ -28,33 +28,38 @@ const stepsOf = (action: string, command: string, inputs: Inputs): string => `  
           command: ${command}
 ${yamlOf(inputs).replace(/^(?=.)/gm, ' '.repeat(10))}`;
 
-const workflowOf = (inputs: Inputs, { name, action }: Naming): string => `name: release ${name}
+const formatReleaseWorkflow = (inputs: Inputs, { name, action }: Naming): string => `name: release ${name}
 on:
   push:
     branches: [main]
-${permissionsOf(inputs)}
+${formatWorkflowPermissions(inputs)}
 concurrency: { group: release-${name}, cancel-in-progress: false }
 jobs:
   release:
     # needs: build # your job that pushes the image
-${stepsOf(action, 'plan # remove after reviewing the plan', inputs)}`;
+${formatWorkflowJobSteps(action, 'plan # remove after reviewing the plan', inputs)}`;
 
-/** Without a concurrency group, so that it never waits in a queue. */
-const rollbackOf = ({ image: _, ...inputs }: Inputs, { name, action }: Naming): string => `name: roll back ${name}
+/** The rollback workflow has no concurrency group, so that it never waits in a queue. */
+const formatRollbackWorkflow = (
+  { image: _, ...inputs }: Inputs,
+  { name, action }: Naming,
+): string => `name: roll back ${name}
 on: workflow_dispatch
-${permissionsOf(inputs)}
+${formatWorkflowPermissions(inputs)}
 jobs:
   rollback:
-${stepsOf(action, 'rollback', { 'skip-analysis': 'true', ...inputs })}`;
+${formatWorkflowJobSteps(action, 'rollback', { 'skip-analysis': 'true', ...inputs })}`;
 
-/** The config file and the workflows. */
+/** Builds the config file, the release workflow and, if needed, the rollback workflow. */
 export const filesOf = (config: Keys, inputs: Inputs, naming: Naming, hasRollback: boolean): readonly ConfigFile[] => {
   const { name, isAlone } = naming;
   const path = isAlone ? CONFIG_PATH : `.github/canary/${name}.yml`;
-  const given = { ...(isAlone ? {} : { config: path }), ...inputs, kubeconfig: expression('secrets.KUBECONFIG') };
+  const stepInputs = { ...(isAlone ? {} : { config: path }), ...inputs, kubeconfig: expression('secrets.KUBECONFIG') };
   return [
     { path, text: yamlOf(config) },
-    { path: `.github/workflows/release-${name}.yml`, text: workflowOf(given, naming) },
-    ...(hasRollback ? [{ path: `.github/workflows/rollback-${name}.yml`, text: rollbackOf(given, naming) }] : []),
+    { path: `.github/workflows/release-${name}.yml`, text: formatReleaseWorkflow(stepInputs, naming) },
+    ...(hasRollback
+      ? [{ path: `.github/workflows/rollback-${name}.yml`, text: formatRollbackWorkflow(stepInputs, naming) }]
+      : []),
   ];
 };

@@ -27,91 +27,106 @@ import {
   typeOf,
 } from './sources.ts';
 
-/** All that a migration can do to a cluster. */
+/** `migrate` can only list objects and discover APIs, so it cannot change the cluster. */
 export type Lister = Pick<Cluster, 'list' | 'discover'>;
 
-interface Listed {
+interface KindListing {
   readonly resource: string;
   readonly namespace: string;
   readonly sources: readonly Source[];
   readonly problem: CallProblem | null;
 }
 
-type List = (kinds: readonly ResourceKind[], namespace: string, labels?: string) => Promise<readonly Listed[]>;
+type ListKinds = (
+  kinds: readonly ResourceKind[],
+  namespace: string,
+  labels?: string,
+) => Promise<readonly KindListing[]>;
 
-const AROUND = [DEPLOYMENT, SERVICE, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT, DESTINATION_RULE];
-const OF_FLAGGER = [METRIC_TEMPLATE, ALERT_PROVIDER];
+const CUTOVER_KINDS = [DEPLOYMENT, SERVICE, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT, DESTINATION_RULE];
+const FLAGGER_REFERENCED_KINDS = [METRIC_TEMPLATE, ALERT_PROVIDER];
 
 /** Lists each kind in a version that the cluster serves, and skips kinds that are not installed. */
-const listOf =
-  (cluster: Lister, served: ReadonlyMap<string, readonly string[]>, signal: AbortSignal): List =>
+const createKindLister =
+  (cluster: Lister, servedVersions: ReadonlyMap<string, readonly string[]>, signal: AbortSignal): ListKinds =>
   (kinds, namespace, labels = '') =>
     Promise.all(
       kinds.map(async (kind) => {
-        const versions = served.get(typeOf(kind)) ?? [];
+        const versions = servedVersions.get(typeOf(kind)) ?? [];
         const apiVersion = versions.includes(kind.apiVersion) ? kind.apiVersion : versions[0];
-        const none = {
+        const emptyListing = {
           resource: [kind.plural, groupOf(kind)].filter(Boolean).join('.'),
           namespace,
           sources: [],
           problem: null,
         };
-        if (apiVersion === undefined) return none;
-        const answer = await cluster.list(listRef({ ...kind, apiVersion }, namespace, labels), signal);
-        return answer.kind === 'ok'
-          ? { ...none, sources: answer.value.map((one) => sourceOf(one)) }
-          : { ...none, problem: answer };
+        if (apiVersion === undefined) return emptyListing;
+        const response = await cluster.list(listRef({ ...kind, apiVersion }, namespace, labels), signal);
+        return response.kind === 'ok'
+          ? { ...emptyListing, sources: response.value.map((object) => sourceOf(object)) }
+          : { ...emptyListing, problem: response };
       }),
     );
 
-/** Those of its templates and alert providers. */
-const namespacesOf = (canary: Source): readonly string[] => {
+/** Lists the namespaces of the MetricTemplates and AlertProviders that a Canary refers to. */
+const listReferencedNamespaces = (canary: Source): readonly string[] => {
   const analysis = analysisOf(specOf(canary));
   const references = [
-    ...itemsOf(at(analysis, 'metrics')).map((one) => at(one, 'templateRef')),
-    ...itemsOf(at(analysis, 'alerts')).map((one) => at(one, 'providerRef')),
+    ...itemsOf(at(analysis, 'metrics')).map((metric) => at(metric, 'templateRef')),
+    ...itemsOf(at(analysis, 'alerts')).map((alert) => at(alert, 'providerRef')),
   ];
   return references
-    .filter((one) => textAt(one, 'name') !== '')
-    .map((one) => textAt(one, 'namespace') || (canary.namespace ?? ''));
+    .filter((reference) => textAt(reference, 'name') !== '')
+    .map((reference) => textAt(reference, 'namespace') || (canary.namespace ?? ''));
 };
 
-const sourcesIn = (all: readonly Listed[]): readonly Source[] => all.flatMap(({ sources }) => sources);
+const flattenListedSources = (listings: readonly KindListing[]): readonly Source[] =>
+  listings.flatMap(({ sources }) => sources);
 
-const skippedIn = (all: readonly Listed[]): readonly Skipped[] =>
-  all.flatMap(({ resource, problem }) =>
+const describeFailedListings = (listings: readonly KindListing[]): readonly Skipped[] =>
+  listings.flatMap(({ resource, problem }) =>
     problem === null ? [] : [{ place: resource, why: `Could not be listed: ${problem.message}` }],
   );
 
-/** One namespace after the other: a cluster may have hundreds. */
-const readAround = async (releases: readonly Source[], routes: readonly ResourceKind[], list: List): Promise<Found> => {
+/** Namespaces are read one at a time, because a cluster may have hundreds. */
+const readRelatedObjects = async (
+  releases: readonly Source[],
+  routes: readonly ResourceKind[],
+  list: ListKinds,
+): Promise<Found> => {
   const [canaries, rollouts] = [
-    releases.filter((one) => isA(one, CANARY)),
-    releases.filter((one) => isA(one, ROLLOUT)),
+    releases.filter((release) => isA(release, CANARY)),
+    releases.filter((release) => isA(release, ROLLOUT)),
   ];
   const templates = [...(rollouts.length > 0 ? await list([CLUSTER_TEMPLATE], '') : [])];
-  const around: Listed[] = [];
-  for (const namespace of new Set(canaries.flatMap(namespacesOf)))
-    templates.push(...(await list(OF_FLAGGER, namespace)));
-  for (const namespace of new Set(releases.map((one) => one.namespace ?? ''))) {
-    const hasRollout = rollouts.some((one) => one.namespace === namespace);
+  const cutoverListings: KindListing[] = [];
+  for (const namespace of new Set(canaries.flatMap(listReferencedNamespaces)))
+    templates.push(...(await list(FLAGGER_REFERENCED_KINDS, namespace)));
+  for (const namespace of new Set(releases.map((release) => release.namespace ?? ''))) {
+    const hasRollout = rollouts.some((rollout) => rollout.namespace === namespace);
     if (hasRollout) templates.push(...(await list([ANALYSIS_TEMPLATE], namespace)));
-    around.push(...(await list([...AROUND, ...routes, ...(hasRollout ? [POD] : [])], namespace)));
+    cutoverListings.push(...(await list([...CUTOVER_KINDS, ...routes, ...(hasRollout ? [POD] : [])], namespace)));
   }
-  // Its flags are the defaults of every Canary. If RBAC hides it, the report lists the missing values as manual steps.
+  // The Flagger controller's flags are the defaults for every Canary. If RBAC hides its Deployment, the report lists
+  // the missing values as manual steps.
   const controller = canaries.length > 0 ? await list([DEPLOYMENT], '', 'app.kubernetes.io/name=flagger') : [];
-  const failed = Map.groupBy(
-    around.filter(({ problem }) => problem !== null),
+  const failedByNamespace = Map.groupBy(
+    cutoverListings.filter(({ problem }) => problem !== null),
     ({ namespace }) => namespace,
   );
   return {
-    sources: sourcesIn([...templates, ...around, ...controller]),
-    skipped: skippedIn(templates),
-    unlisted: new Map([...failed].map(([namespace, all]) => [namespace, all.map(({ resource }) => resource)])),
+    sources: flattenListedSources([...templates, ...cutoverListings, ...controller]),
+    skipped: describeFailedListings(templates),
+    unlisted: new Map(
+      [...failedByNamespace].map(([namespace, listings]) => [namespace, listings.map(({ resource }) => resource)]),
+    ),
   };
 };
 
-/** The releases of a namespace ('': of all), what they name, and what an order has to know. Never a Secret or a ConfigMap. */
+/**
+ * Reads the Canaries and Rollouts of a namespace, the templates that they refer to, and the objects that the cutover
+ * script needs. An empty namespace means all namespaces. Secrets and ConfigMaps are never read.
+ */
 export const readCluster = async (
   cluster: Lister,
   namespace: string,
@@ -119,17 +134,33 @@ export const readCluster = async (
   signal: AbortSignal,
 ): Promise<CallResult<Found>> => {
   const routes = [...new Map(routeKinds.map((kind) => [typeOf(kind), kind])).values()];
-  const kinds = [...RELEASE_KINDS, ...OF_FLAGGER, ANALYSIS_TEMPLATE, CLUSTER_TEMPLATE, POD, ...AROUND, ...routes];
-  const served = await cluster.discover(kinds, signal);
-  if (served.kind !== 'ok') return served;
-  const list = listOf(cluster, new Map(kinds.map((kind, index) => [typeOf(kind), served.value[index] ?? []])), signal);
-  const listed = await list(RELEASE_KINDS, namespace);
-  const releases = sourcesIn(listed);
-  const [problem] = listed.flatMap((one) => one.problem ?? []);
+  const kinds = [
+    ...RELEASE_KINDS,
+    ...FLAGGER_REFERENCED_KINDS,
+    ANALYSIS_TEMPLATE,
+    CLUSTER_TEMPLATE,
+    POD,
+    ...CUTOVER_KINDS,
+    ...routes,
+  ];
+  const discovery = await cluster.discover(kinds, signal);
+  if (discovery.kind !== 'ok') return discovery;
+  const list = createKindLister(
+    cluster,
+    new Map(kinds.map((kind, index) => [typeOf(kind), discovery.value[index] ?? []])),
+    signal,
+  );
+  const releaseListings = await list(RELEASE_KINDS, namespace);
+  const releases = flattenListedSources(releaseListings);
+  const [problem] = releaseListings.flatMap((listing) => listing.problem ?? []);
   if (releases.length === 0 && problem !== undefined) return problem;
-  const found = await readAround(releases, routes, list);
+  const relatedObjects = await readRelatedObjects(releases, routes, list);
   return {
     kind: 'ok',
-    value: { ...found, sources: [...releases, ...found.sources], skipped: [...skippedIn(listed), ...found.skipped] },
+    value: {
+      ...relatedObjects,
+      sources: [...releases, ...relatedObjects.sources],
+      skipped: [...describeFailedListings(releaseListings), ...relatedObjects.skipped],
+    },
   };
 };

@@ -5,20 +5,20 @@ import type { Ms } from '../../util/units.ts';
 
 export type Path = readonly (string | number)[];
 
-/** One object of a file or of the cluster, or one workflow. */
+/** One input of `migrate`: a Kubernetes object from a file or from the cluster, or a GitHub workflow. */
 export interface Source {
-  /** With its group: `Canary.flagger.app`. Others have kinds of the same name. */
+  /** The kind with its API group, such as `Canary.flagger.app`. Other API groups have kinds of the same name. */
   readonly type: string;
   readonly name: string;
   readonly namespace: string | null;
-  /** null: it is of the cluster. */
+  /** The path of the object's file. Null if the object was read from the cluster. */
   readonly file: string | null;
   readonly content: unknown;
-  /** Of the nearest part that exists. */
+  /** Returns the line number of a field, or of its nearest existing parent. */
   readonly lineOf: (path: Path) => number | null;
 }
 
-/** A part of a source, which need not exist. */
+/** A field of a source object, with its path. The field need not exist, in which case `value` is undefined. */
 export interface Field {
   readonly source: Source;
   readonly path: Path;
@@ -27,17 +27,17 @@ export interface Field {
 
 export const wholeOf = (source: Source): Field => ({ source, path: [], value: source.content });
 
-const partOf = (value: unknown, key: string | number): unknown =>
+const getChildValue = (value: unknown, key: string | number): unknown =>
   typeof key === 'number' ? listOf(value)[key] : entryIn(fieldsOf(value), key);
 
-/** Keys come from users: `constructor` is in no table. */
+/** Ignores inherited properties, because the key comes from user input and could be `constructor`. */
 export const entryIn = <Value>(table: Readonly<Record<string, Value>>, key: string): Value | undefined =>
   Object.hasOwn(table, key) ? table[key] : undefined;
 
 export const at = (field: Field, ...path: Path): Field => ({
   source: field.source,
   path: [...field.path, ...path],
-  value: path.reduce(partOf, field.value),
+  value: path.reduce(getChildValue, field.value),
 });
 
 export const specOf = (source: Source): Field => at(wholeOf(source), 'spec');
@@ -48,7 +48,7 @@ export const itemsOf = (field: Field): readonly Field[] => listOf(field.value).m
 export const partsOf = (field: Field): readonly Field[] =>
   isFields(field.value) ? Object.keys(field.value).map((key) => at(field, key)) : itemsOf(field);
 
-/** '': there is none. */
+/** Returns a scalar field as trimmed text, or an empty string if the field is missing or not a scalar. */
 export const textAt = (field: Field, ...path: Path): string => {
   const { value } = at(field, ...path);
   return ['string', 'number', 'boolean'].includes(typeof value) ? String(value).trim() : '';
@@ -59,23 +59,26 @@ export const numberIn = (text: string): number | null =>
 
 export const numberAt = (field: Field, ...path: Path): number | null => numberIn(textAt(field, ...path));
 
-/** kubectl reads YAML 1.1, where `yes` is true. */
+/** `yes` and `on` also count as true, because kubectl reads YAML 1.1. */
 export const isOn = (field: Field, ...path: Path): boolean => /^(?:true|yes|on)$/i.test(textAt(field, ...path));
 
-/** A number alone is seconds, in all that is read here. */
+/** A number without a unit means seconds, as it does in the resources that `migrate` reads. */
 export const durationIn = (text: string): Ms | null => {
-  const parsed = parseDuration(/^\d+$/.test(text) ? `${text}s` : text, 0, Number.MAX_SAFE_INTEGER);
-  return parsed.ok ? parsed.value : null;
+  const duration = parseDuration(/^\d+$/.test(text) ? `${text}s` : text, 0, Number.MAX_SAFE_INTEGER);
+  return duration.ok ? duration.value : null;
 };
 
 export const durationAt = (field: Field, ...path: Path): Ms | null => durationIn(textAt(field, ...path));
 
 export const pathText = ({ path }: Field): string => path.reduce<string>(below, '');
 
-/** `Canary shop/checkout` */
+/** Formats an object's kind, namespace and name, such as `Canary shop/checkout`. */
 export const titleOf = ({ type, namespace, name }: Source): string =>
   `${type.split('.')[0]} ${namespace === null ? '' : `${namespace}/`}${name}`;
 
-/** `k8s/canary.yaml:14`. Objects from the cluster have no line numbers. */
+/**
+ * Formats a field's position, such as `k8s/canary.yaml:14`. An object from the cluster has no line numbers, so its kind
+ * and name are used.
+ */
 export const placeOf = ({ source, path }: Field): string =>
   source.file === null ? titleOf(source) : `${source.file}:${source.lineOf(path) ?? 1}`;

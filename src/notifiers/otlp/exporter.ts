@@ -1,4 +1,7 @@
-/** https://github.com/open-telemetry/opentelemetry-specification, specification/protocol/exporter.md at 00ada59 */
+/**
+ * Exports OTLP over HTTP, configured by the standard OTEL_* variables. See specification/protocol/exporter.md at
+ * 00ada59 in https://github.com/open-telemetry/opentelemetry-specification
+ */
 
 import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
@@ -16,14 +19,17 @@ export const ADVICE = 'Check OTEL_EXPORTER_OTLP_HEADERS, and that OTEL_EXPORTER_
 
 export type Attributes = Readonly<Record<string, string | number | null | undefined>>;
 
-/** What is not known is left out. */
-export const attributesOf = (all: Attributes): readonly object[] =>
-  Object.entries(all).flatMap(([key, value]): readonly object[] => {
+/** Converts attributes to OTLP's key-value list. Attributes without a value are omitted. */
+export const attributesOf = (attributes: Attributes): readonly object[] =>
+  Object.entries(attributes).flatMap(([key, value]): readonly object[] => {
     if (typeof value === 'string') return [{ key, value: { stringValue: plain(value, 1_000) } }];
     return Number.isFinite(value) ? [{ key, value: { doubleValue: value } }] : [];
   });
 
-/** Not of the resource: that is the runner, whose own pod a collector may write there. */
+/**
+ * These attributes go on spans and data points instead of the resource. The resource is the runner, and a collector may
+ * set the runner pod's Kubernetes attributes there.
+ */
 export const whereOf = (facts: Facts): Attributes => ({
   'k8s.namespace.name': facts.namespace,
   'k8s.deployment.name': facts.deployment,
@@ -33,7 +39,7 @@ export const whereOf = (facts: Facts): Attributes => ({
 
 export const nanos = (at: Ms): string => String(BigInt(Math.round(at)) * 1_000_000n);
 
-const pairsOf = (text = ''): readonly (readonly [string, string])[] =>
+const parseKeyValuePairs = (text = ''): readonly (readonly [string, string])[] =>
   text
     .split(',')
     .filter((pair) => pair.trim() !== '')
@@ -42,20 +48,23 @@ const pairsOf = (text = ''): readonly (readonly [string, string])[] =>
       return [name.trim(), percentDecoded(value.trim())];
     });
 
-type Signal = 'traces' | 'metrics';
-/** The variable that holds for a signal: its own, else the common one. */
-type Option = (key: string) => { readonly name: string; readonly value: string; readonly isOwn: boolean };
+type OtlpSignal = 'traces' | 'metrics';
+/**
+ * Reads an OTLP option from the signal's own variable, such as OTEL_EXPORTER_OTLP_TRACES_ENDPOINT, or else from the
+ * common variable.
+ */
+type OptionReader = (key: string) => { readonly name: string; readonly value: string; readonly isOwn: boolean };
 
-const optionsOf =
-  ({ environment }: Given, signal: Signal): Option =>
+const createOtlpOptionReader =
+  ({ environment }: Given, signal: OtlpSignal): OptionReader =>
   (key) => {
-    const own = `OTEL_EXPORTER_OTLP_${signal.toUpperCase()}_${key}`;
-    const isOwn = (environment[own]?.trim() ?? '') !== '';
-    const name = isOwn ? own : `OTEL_EXPORTER_OTLP_${key}`;
+    const signalVariable = `OTEL_EXPORTER_OTLP_${signal.toUpperCase()}_${key}`;
+    const isOwn = (environment[signalVariable]?.trim() ?? '') !== '';
+    const name = isOwn ? signalVariable : `OTEL_EXPORTER_OTLP_${key}`;
     return { name, value: environment[name]?.trim() ?? '', isOwn };
   };
 
-const textIn = (path: string): string | null => {
+const tryReadTextFile = (path: string): string | null => {
   try {
     return readFileSync(path, 'utf8');
   } catch {
@@ -63,10 +72,10 @@ const textIn = (path: string): string | null => {
   }
 };
 
-const isHeader = ([name, value]: readonly [string, string]): boolean =>
+const isValidHttpHeader = ([name, value]: readonly [string, string]): boolean =>
   /^[\w.-]+$/.test(name) && /^[ -~]*$/.test(value);
 
-const RULES: readonly (readonly [key: string, isRight: (value: string) => boolean, expected: string])[] = [
+const OPTION_VALIDATORS: readonly (readonly [key: string, isRight: (value: string) => boolean, expected: string])[] = [
   [
     'ENDPOINT',
     (url) => /^https?:\/\//i.test(url) && URL.canParse(url),
@@ -74,11 +83,11 @@ const RULES: readonly (readonly [key: string, isRight: (value: string) => boolea
   ],
   [
     'PROTOCOL',
-    (word) => /^http\/(?:protobuf|json)$/i.test(word),
+    (protocol) => /^http\/(?:protobuf|json)$/i.test(protocol),
     'must be `http/protobuf` or `http/json` for this step, with the port for HTTP, usually 4318',
   ],
-  ['HEADERS', (text) => pairsOf(text).every(isHeader), 'must be `name=value`, separated by commas'],
-  ['CERTIFICATE', (path) => textIn(path) !== null, 'must name a readable file'],
+  ['HEADERS', (text) => parseKeyValuePairs(text).every(isValidHttpHeader), 'must be `name=value`, separated by commas'],
+  ['CERTIFICATE', (path) => tryReadTextFile(path) !== null, 'must name a readable file'],
   [
     'CLIENT_KEY',
     () => false,
@@ -86,15 +95,17 @@ const RULES: readonly (readonly [key: string, isRight: (value: string) => boolea
   ],
 ];
 
-const isOff = ({ environment }: Given, signal: Signal): boolean =>
+const isOtlpExportDisabled = ({ environment }: Given, signal: OtlpSignal): boolean =>
   /^true$/i.test(environment['OTEL_SDK_DISABLED']?.trim() ?? '') ||
   !/\botlp\b/i.test(environment[`OTEL_${signal.toUpperCase()}_EXPORTER`]?.trim() || 'otlp');
 
-const requestOf = ({ environment }: Given, signal: Signal, items: readonly object[]): object => {
-  const given = Object.fromEntries(pairsOf(environment['OTEL_RESOURCE_ATTRIBUTES']).filter(([name]) => name !== ''));
-  const service = environment['OTEL_SERVICE_NAME'] || given['service.name'] || 'canary-rollout';
+const buildOtlpExportRequest = ({ environment }: Given, signal: OtlpSignal, items: readonly object[]): object => {
+  const resourceAttributes = Object.fromEntries(
+    parseKeyValuePairs(environment['OTEL_RESOURCE_ATTRIBUTES']).filter(([name]) => name !== ''),
+  );
+  const service = environment['OTEL_SERVICE_NAME'] || resourceAttributes['service.name'] || 'canary-rollout';
   const [resource, scope] = [
-    { attributes: attributesOf({ ...given, 'service.name': service }) },
+    { attributes: attributesOf({ ...resourceAttributes, 'service.name': service }) },
     { name: 'canary-rollout' },
   ];
   return signal === 'traces'
@@ -102,43 +113,51 @@ const requestOf = ({ environment }: Given, signal: Signal, items: readonly objec
     : { resourceMetrics: [{ resource, scopeMetrics: [{ scope, metrics: items }] }] };
 };
 
-/** In Protobuf: field 1, its length in one or two bytes, and in it field 1, the count, which is not written when it is 0. */
-const isPartlyRejected = (answer: string): boolean => {
-  const { rejectedSpans, rejectedDataPoints } = fieldsOf(jsonFields(answer)['partialSuccess']);
-  const count = answer.charCodeAt(answer.charCodeAt(1) < 128 ? 2 : 3);
-  return Number(rejectedSpans ?? rejectedDataPoints) > 0 || (answer.startsWith('\n') && count === 8);
+/**
+ * Detects a `partial_success` response that rejected some data. In Protobuf it is field 1, followed by a length of one
+ * or two bytes. Its own field 1 is the rejected count, which is omitted if it is 0.
+ */
+const isExportPartlyRejected = (responseBody: string): boolean => {
+  const { rejectedSpans, rejectedDataPoints } = fieldsOf(jsonFields(responseBody)['partialSuccess']);
+  const count = responseBody.charCodeAt(responseBody.charCodeAt(1) < 128 ? 2 : 3);
+  return Number(rejectedSpans ?? rejectedDataPoints) > 0 || (responseBody.startsWith('\n') && count === 8);
 };
 
 export type Export = (items: readonly object[], outbox: Outbox) => Promise<void>;
 
 /**
- * null: no endpoint is named; nobody asked for the default one. A mistake is a warning, never a refusal: the variables may be
- * those of a whole runner, and meant for other programs.
+ * Returns null if no OTLP endpoint is set, because the default endpoint is never assumed. An invalid variable causes a
+ * warning instead of a rejection, because it may be set for the whole runner and meant for other programs.
  */
-export const exporterOf = (given: Given, signal: Signal): Export | null => {
-  const option = optionsOf(given, signal);
-  const endpoint = option('ENDPOINT');
-  if (endpoint.value === '' || isOff(given, signal)) return null;
-  const broken = RULES.filter(([key, isRight]) => option(key).value !== '' && !isRight(option(key).value));
-  for (const [key, , expected] of broken)
-    given.warn(
-      `OTLP export is disabled, because ${option(key).name} ${expected}. Set OTEL_SDK_DISABLED=true to silence this warning.`,
+export const exporterOf = (context: Given, signal: OtlpSignal): Export | null => {
+  const readOption = createOtlpOptionReader(context, signal);
+  const endpoint = readOption('ENDPOINT');
+  if (endpoint.value === '' || isOtlpExportDisabled(context, signal)) return null;
+  const invalidOptions = OPTION_VALIDATORS.filter(
+    ([key, isValid]) => readOption(key).value !== '' && !isValid(readOption(key).value),
+  );
+  for (const [key, , expected] of invalidOptions)
+    context.warn(
+      `OTLP export is disabled, because ${readOption(key).name} ${expected}. Set OTEL_SDK_DISABLED=true to silence this warning.`,
     );
-  if (broken.length > 0) return null;
+  if (invalidOptions.length > 0) return null;
   const url = endpoint.isOwn ? endpoint.value : below(endpoint.value, `v1/${signal}`);
-  const isJson = /json/i.test(option('PROTOCOL').value);
-  const isZipped = /^gzip$/i.test(option('COMPRESSION').value);
+  const isJson = /json/i.test(readOption('PROTOCOL').value);
+  const isGzipped = /^gzip$/i.test(readOption('COMPRESSION').value);
   const options = {
     type: isJson ? 'application/json' : 'application/x-protobuf',
-    headers: [...pairsOf(option('HEADERS').value), ...(isZipped ? [['content-encoding', 'gzip'] as const] : [])],
-    ca: option('CERTIFICATE').value === '' ? null : textIn(option('CERTIFICATE').value),
-    timeoutMs: Number(/^[1-9]\d{0,6}$/.exec(option('TIMEOUT').value)?.[0] ?? 10_000),
+    headers: [
+      ...parseKeyValuePairs(readOption('HEADERS').value),
+      ...(isGzipped ? [['content-encoding', 'gzip'] as const] : []),
+    ],
+    ca: readOption('CERTIFICATE').value === '' ? null : tryReadTextFile(readOption('CERTIFICATE').value),
+    timeoutMs: Number(/^[1-9]\d{0,6}$/.exec(readOption('TIMEOUT').value)?.[0] ?? 10_000),
     passing: [429, 502, 503, 504],
   };
   return async (items, outbox) => {
-    const request = requestOf(given, signal, items);
+    const request = buildOtlpExportRequest(context, signal, items);
     const bytes = isJson ? Buffer.from(JSON.stringify(request)) : toProtobuf(request);
-    if (isPartlyRejected(await outbox.post(url, isZipped ? gzipSync(bytes) : bytes, options)))
+    if (isExportPartlyRejected(await outbox.post(url, isGzipped ? gzipSync(bytes) : bytes, options)))
       throw new DeliveryError('it rejected part of the data. Check its logs', 'refused');
   };
 };

@@ -14,24 +14,28 @@ import type { Ms } from '../../util/units.ts';
 import { DeliveryError } from '../shared/outbox.ts';
 import { ADVICE, type Attributes, attributesOf, type Export, exporterOf, nanos, whereOf } from './exporter.ts';
 
-const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
+const computeSha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex');
 
-const TRACEPARENT = /^(?!ff)[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f]{16})-[\da-f]{2}$/;
+const TRACEPARENT_PATTERN = /^(?!ff)[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f]{16})-[\da-f]{2}$/;
 
 /**
- * The span of the run, as the collector's receiver for GitHub numbers it: opentelemetry-collector-contrib at 045e588,
- * receiver/githubreceiver/trace_event_handling.go. That of the job goes by its displayed name, which a step is not told.
+ * Uses TRACEPARENT if it is valid. Otherwise the parent is the workflow run's span, with the ids that the collector's
+ * GitHub receiver derives (opentelemetry-collector-contrib at 045e588,
+ * receiver/githubreceiver/trace_event_handling.go). The job's span id depends on the job's display name, which a step
+ * cannot read.
  */
-const parentIn = ({ environment }: Given): string => {
-  const given = environment['TRACEPARENT']?.trim() ?? '';
+const resolveTraceparent = ({ environment }: Given): string => {
+  const traceparent = environment['TRACEPARENT']?.trim() ?? '';
   const run = `${environment['GITHUB_RUN_ID'] ?? ''}${environment['GITHUB_RUN_ATTEMPT'] ?? '1'}`;
-  return TRACEPARENT.test(given) ? given : `00-${sha256(`${run}t`).slice(0, 32)}-${sha256(`${run}s`).slice(16, 32)}-01`;
+  return TRACEPARENT_PATTERN.test(traceparent)
+    ? traceparent
+    : `00-${computeSha256Hex(`${run}t`).slice(0, 32)}-${computeSha256Hex(`${run}s`).slice(16, 32)}-01`;
 };
 
 interface Span {
-  /** Its id is made of this, so that every job finds the same. */
+  /** The span id is derived from this key, so that every job computes the same id. */
   readonly key: string;
-  /** null: the workflow's. */
+  /** The key of the parent span. Null if the parent is the workflow's span. */
   readonly parent: string | null;
   readonly name: string;
   readonly from: Ms;
@@ -41,26 +45,35 @@ interface Span {
   readonly error: string | null;
 }
 
-const ROOT = 'rollout';
-const [INTERNAL, ERROR] = [1, 2];
+const ROOT_SPAN_KEY = 'rollout';
+const [SPAN_KIND_INTERNAL, STATUS_CODE_ERROR] = [1, 2];
 
-const timelineSpan = ({ steps }: Facts, { name, from, to, within, withinFrom, step: index }: TimelineSpan): Span => {
+const buildTimelineSpan = (
+  { steps }: Facts,
+  { name, from, to, within, withinFrom, step: index }: TimelineSpan,
+): Span => {
   const step = steps[index ?? -1];
-  const failed = step?.metrics.find(({ verdict }) => verdict === 'failed');
+  const failedMetric = step?.metrics.find(({ verdict }) => verdict === 'failed');
   return {
     key: `${name} ${from}`,
-    parent: within === null ? ROOT : `${within} ${withinFrom}`,
+    parent: within === null ? ROOT_SPAN_KEY : `${within} ${withinFrom}`,
     name,
     from,
     to,
     attributes: { 'canary.weight': step?.weight, 'canary.share': step?.observedShare, 'canary.verdict': step?.verdict },
     verdicts: step?.metrics ?? [],
-    error: step?.verdict === 'failed' ? (failed?.explanation ?? 'the step failed') : null,
+    error: step?.verdict === 'failed' ? (failedMetric?.explanation ?? 'the step failed') : null,
   };
 };
 
-/** A span is sent once, so that of a rollout ends at its first halt: what comes of it later has the verdict's. */
-const endSpans = (notification: Notification, { key, kind, at, text }: ReleaseEvent): readonly Span[] => {
+/**
+ * A span can be exported only once, so the rollout's root span ends at its first halt. A later outcome gets only a
+ * verdict span.
+ */
+const buildRootAndVerdictSpans = (
+  notification: Notification,
+  { key, kind, at, text }: ReleaseEvent,
+): readonly Span[] => {
   const { facts } = notification;
   const attributes = {
     'canary.status': facts.status,
@@ -71,14 +84,20 @@ const endSpans = (notification: Notification, { key, kind, at, text }: ReleaseEv
     'cicd.pipeline.run.url.full': facts.runUrl,
     'vcs.ref.head.revision': facts.commit,
   };
-  const both = { to: at, attributes, verdicts: [], error: kind === 'promoted' ? null : text };
+  const commonFields = { to: at, attributes, verdicts: [], error: kind === 'promoted' ? null : text };
   return [
-    { ...both, key: ROOT, parent: null, name: `rollout ${pathOf(facts)}`, from: startOf(notification) },
-    { ...both, key, parent: ROOT, name: `verdict: ${kind}`, from: at },
+    {
+      ...commonFields,
+      key: ROOT_SPAN_KEY,
+      parent: null,
+      name: `rollout ${pathOf(facts)}`,
+      from: startOf(notification),
+    },
+    { ...commonFields, key, parent: ROOT_SPAN_KEY, name: `verdict: ${kind}`, from: at },
   ];
 };
 
-const verdictEvent = (metric: StepMetric, at: Ms): object => ({
+const buildVerdictSpanEvent = (metric: StepMetric, at: Ms): object => ({
   timeUnixNano: nanos(at),
   name: 'verdict',
   attributes: attributesOf({
@@ -89,47 +108,50 @@ const verdictEvent = (metric: StepMetric, at: Ms): object => ({
   }),
 });
 
-const encoded = (span: Span, facts: Facts, traceparent: string): object => {
-  const [, traceId, workflow] = TRACEPARENT.exec(traceparent) ?? [];
-  const idOf = (key: string): string => sha256(`${facts.id} ${key}`).slice(0, 16);
+const toOtlpSpan = (span: Span, facts: Facts, traceparent: string): object => {
+  const [, traceId, workflowSpanId] = TRACEPARENT_PATTERN.exec(traceparent) ?? [];
+  const computeSpanId = (key: string): string => computeSha256Hex(`${facts.id} ${key}`).slice(0, 16);
   return {
     traceId,
-    spanId: idOf(span.key),
-    parentSpanId: span.parent === null ? workflow : idOf(span.parent),
+    spanId: computeSpanId(span.key),
+    parentSpanId: span.parent === null ? workflowSpanId : computeSpanId(span.parent),
     name: span.name,
-    kind: INTERNAL,
+    kind: SPAN_KIND_INTERNAL,
     startTimeUnixNano: nanos(span.from),
     endTimeUnixNano: nanos(span.to),
     attributes: attributesOf({ ...whereOf(facts), 'deployment.id': facts.id, ...span.attributes }),
-    events: span.verdicts.map((metric) => verdictEvent(metric, span.to)),
-    status: span.error === null ? {} : { code: ERROR, message: span.error.toWellFormed() },
+    events: span.verdicts.map((metric) => buildVerdictSpanEvent(metric, span.to)),
+    status: span.error === null ? {} : { code: STATUS_CODE_ERROR, message: span.error.toWellFormed() },
   };
 };
 
-const notifierOf =
-  (send: Export, ownParent: string): Notify =>
+const createTraceNotifier =
+  (send: Export, defaultTraceparent: string): Notify =>
   async (notification, outbox, timeline) => {
     const { facts, moments } = notification;
     const { memos, notes } = outbox;
-    // One trace, also where another workflow resumes it.
-    const parent = TRACEPARENT.exec(memos.get('parent') ?? '')?.[0] ?? ownParent;
+    // The trace parent is saved with the rollout, so that it stays in one trace even if another workflow resumes it.
+    const parent = TRACEPARENT_PATTERN.exec(memos.get('parent') ?? '')?.[0] ?? defaultTraceparent;
     memos.set('parent', parent);
-    const ends = moments
+    const finalSpans = moments
       .filter(isEnd)
-      .flatMap((end) => endSpans(notification, end))
+      .flatMap((end) => buildRootAndVerdictSpans(notification, end))
       .filter(({ key }) => !memos.has(key));
-    const spans = [...timeline.slice(Number(notes.get('sent') ?? 0)).map((one) => timelineSpan(facts, one)), ...ends];
+    const spans = [
+      ...timeline.slice(Number(notes.get('sent') ?? 0)).map((timelineSpan) => buildTimelineSpan(facts, timelineSpan)),
+      ...finalSpans,
+    ];
     if (spans.length === 0) return;
-    const done = (): void => {
+    const markSpansSent = (): void => {
       notes.set('sent', String(timeline.length));
-      for (const { key } of ends) memos.set(key, '');
+      for (const { key } of finalSpans) memos.set(key, '');
     };
     await send(
-      spans.map((span) => encoded(span, facts, parent)),
+      spans.map((span) => toOtlpSpan(span, facts, parent)),
       outbox,
-    ).then(done, (error: unknown) => {
-      // OTLP forbids sending again what was refused.
-      if (error instanceof DeliveryError && error.trouble === 'refused') done();
+    ).then(markSpansSent, (error: unknown) => {
+      // The OTLP specification forbids retrying data that the server has rejected.
+      if (error instanceof DeliveryError && error.trouble === 'refused') markSpansSent();
       throw error;
     });
   };
@@ -138,8 +160,8 @@ export const otlpTraces: Receiver = {
   name: 'traces',
   title: 'the OTLP traces endpoint',
   advice: `${ADVICE}. Set OTEL_TRACES_EXPORTER=none to disable traces`,
-  open: (given) => {
-    const send = exporterOf(given, 'traces');
-    return send === null ? null : notifierOf(send, parentIn(given));
+  open: (context) => {
+    const send = exporterOf(context, 'traces');
+    return send === null ? null : createTraceNotifier(send, resolveTraceparent(context));
   },
 };

@@ -1,4 +1,4 @@
-/** A path below an address, which may have a path and parameters of its own. */
+/** Appends a path to a URL, and keeps the URL's existing path and query parameters. */
 export const below = (address: string, path: string): string => {
   const url = new URL(address);
   url.pathname = `${url.pathname.replace(/\/+$/, '')}/${path}`;

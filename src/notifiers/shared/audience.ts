@@ -6,17 +6,20 @@ import type { Activity, Notification } from '../../rollout/model/notification.ts
 import type { Ms } from '../../util/units.ts';
 import { createOutbox, DeliveryError } from './outbox.ts';
 
-/** `RECEIVER/KEY` to value. */
+/** The notifiers' saved state. Each key has the form `TARGET/KEY`, where TARGET is the notification target's name. */
 export type NotifierState = Readonly<Record<string, string>>;
 
-/** All receivers of one release. */
+/** Delivers one release's notifications to all notification targets. */
 export interface Audience {
   doing(activities: readonly Activity[]): void;
   notify(notification: Notification): void;
   memos(): NotifierState;
-  /** Until all is delivered, its time after the last notification is over, or the signal fires. */
-  settled(impatient: AbortSignal): Promise<void>;
-  /** Nothing is sent any more; what was not delivered is warned of. */
+  /**
+   * Waits until all notifications are delivered, the deadline after the final notification passes, or the signal
+   * aborts.
+   */
+  settled(giveUpSignal: AbortSignal): Promise<void>;
+  /** Stops all deliveries, and logs a warning for each target with an undelivered notification. */
   close(): void;
 }
 
@@ -27,78 +30,91 @@ export interface Reach {
   readonly complain: (receiver: Receiver, why: string) => void;
 }
 
-/** What all receivers together may add to a job. */
-const LAST_WORD_MS: Ms = 5_000;
+/** The maximum time that the final notifications of all targets may add to a job. */
+const FINAL_DELIVERY_TIMEOUT_MS: Ms = 5_000;
 
-const seatsOf = ({ receivers, http, clock, ...reach }: Reach, saved: NotifierState, signal: AbortSignal) =>
+const createDeliveryChannels = (
+  { receivers, http, clock, ...context }: Reach,
+  savedState: NotifierState,
+  signal: AbortSignal,
+) =>
   receivers.map(({ receiver, notify }) => {
     const prefix = `${receiver.name}/`;
-    const own = Object.entries(saved).filter(([key]) => key.startsWith(prefix));
-    const memos = new Map(own.map(([key, value]) => [key.slice(prefix.length), value]));
-    const complain = (why: string): void => reach.complain(receiver, why);
+    const savedEntries = Object.entries(savedState).filter(([key]) => key.startsWith(prefix));
+    const memos = new Map(savedEntries.map(([key, value]) => [key.slice(prefix.length), value]));
+    const complain = (why: string): void => context.complain(receiver, why);
     const outbox = createOutbox(receiver, memos, { http, signal, complain });
     return { prefix, notify, outbox, complain, queue: createDeliveryQueue(clock, signal, complain) };
   });
 
-export const createAudience = (reach: Reach, saved: NotifierState, start: Timeline): Audience => {
-  const { clock } = reach;
-  const stop = new AbortController();
-  const seats = seatsOf(reach, saved, stop.signal);
-  let timeline = start;
-  let until: Ms | null = null;
+export const createAudience = (context: Reach, savedState: NotifierState, initialTimeline: Timeline): Audience => {
+  const { clock } = context;
+  const stopController = new AbortController();
+  const channels = createDeliveryChannels(context, savedState, stopController.signal);
+  let timeline = initialTimeline;
+  let deadline: Ms | null = null;
   return {
     doing: (activities) => {
       timeline = advanced(timeline, activities, clock.now());
     },
     notify: (notification) => {
       const isLast = notification.facts.status !== 'running';
-      // The end is reported, and then concluded.
-      if (isLast && until !== null) return;
-      until = isLast ? clock.now() + LAST_WORD_MS : null;
+      // The final notification arrives twice, from `report` and from `conclude`, and is sent only once.
+      if (isLast && deadline !== null) return;
+      deadline = isLast ? clock.now() + FINAL_DELIVERY_TIMEOUT_MS : null;
       const { over } = timeline;
-      for (const { queue, notify, outbox } of seats) queue.hand(() => notify(notification, outbox, over), until);
+      for (const { queue, notify, outbox } of channels) queue.hand(() => notify(notification, outbox, over), deadline);
     },
     memos: () => {
-      const own = seats.flatMap(({ prefix, outbox }) => [...outbox.memos].map(([key, value]) => [prefix + key, value]));
-      return { ...saved, ...Object.fromEntries(own) };
+      const entries = channels.flatMap(({ prefix, outbox }) =>
+        [...outbox.memos].map(([key, value]) => [prefix + key, value]),
+      );
+      return { ...savedState, ...Object.fromEntries(entries) };
     },
-    settled: async (impatient) => {
-      const done = new AbortController();
-      void Promise.all(seats.map(({ queue }) => queue.idle())).then(() => done.abort());
-      const signal = AbortSignal.any([done.signal, impatient]);
-      await clock.sleepUntil(until ?? clock.now() + LAST_WORD_MS, signal).catch(() => undefined);
+    settled: async (giveUpSignal) => {
+      const idleController = new AbortController();
+      void Promise.all(channels.map(({ queue }) => queue.idle())).then(() => idleController.abort());
+      const signal = AbortSignal.any([idleController.signal, giveUpSignal]);
+      await clock.sleepUntil(deadline ?? clock.now() + FINAL_DELIVERY_TIMEOUT_MS, signal).catch(() => undefined);
     },
     close: () => {
-      for (const { queue, complain } of stop.signal.aborted ? [] : seats) {
+      for (const { queue, complain } of stopController.signal.aborted ? [] : channels) {
         const why = queue.behind();
         if (why !== null) complain(why);
       }
-      stop.abort();
+      stopController.abort();
     },
   };
 };
 
-/** Delivers to one receiver, one thing at a time; what is newer takes the place of what still waits. */
+/**
+ * Delivers to one notification target, one notification at a time. A newer notification replaces one that is still
+ * waiting.
+ */
 interface DeliveryQueue {
-  /** `until`: the job ends then, and nothing is tried later. */
-  hand(deliver: () => Promise<void>, until: Ms | null): void;
-  /** Never rejects. */
+  /** Queues a delivery. If `deadline` is set, the job ends at that time and no later attempt is made. */
+  hand(deliver: () => Promise<void>, deadline: Ms | null): void;
+  /** Resolves when the queue has stopped delivering. Never rejects. */
   idle(): Promise<void>;
-  /** Why something is still to be delivered; null: nothing is. */
+  /** Returns the reason why a notification is still undelivered, or null if none is. */
   behind(): string | null;
 }
 
-/** Slack takes one message a second in a channel. */
-const PACE_MS: Ms = 1_000;
-/** The last holds for as long as the job runs: a call for an approval must arrive although nothing follows it. */
-const PAUSES_MS: readonly Ms[] = [1_000, 2_000, 8_000, 30_000, 60_000];
-const QUIET_TRIES = 3;
+/** Slack accepts one message per second in a channel. */
+const MIN_DELIVERY_INTERVAL_MS: Ms = 1_000;
+/**
+ * The last retry delay repeats for as long as the job runs, because an approval request must arrive even if no further
+ * notification follows it.
+ */
+const RETRY_DELAYS_MS: readonly Ms[] = [1_000, 2_000, 8_000, 30_000, 60_000];
+const MAX_FAILURES_BEFORE_WARNING = 3;
 
-interface State {
+interface QueueState {
   next: (() => Promise<void>) | null;
   until: Ms | null;
-  /** Our own pause, which the end of the job cuts short, and the receiver's, which nothing does. */
+  /** The end of the queue's own pause between deliveries. The job's final notification cancels this pause. */
   pausedUntil: Ms;
+  /** The end of the wait that the target requested with Retry-After. This wait is never shortened. */
   barredUntil: Ms;
   failures: number;
   why: string | null;
@@ -106,8 +122,8 @@ interface State {
   running: Promise<void> | null;
 }
 
-const attempt = async (
-  state: State,
+const attemptDelivery = async (
+  state: QueueState,
   deliver: () => Promise<void>,
   clock: Clock,
   complain: (why: string) => void,
@@ -117,22 +133,22 @@ const attempt = async (
     await deliver();
     state.failures = 0;
     state.why = null;
-    state.pausedUntil = state.until === null ? clock.now() + PACE_MS : 0;
+    state.pausedUntil = state.until === null ? clock.now() + MIN_DELIVERY_INTERVAL_MS : 0;
   } catch (error) {
     if (!(error instanceof DeliveryError)) return complain('the message could not be built. Please report this bug');
     if (error.trouble === 'refused') return complain(error.message);
     state.next ??= deliver;
     state.why = error.message;
     state.barredUntil = clock.now() + error.retryAfterMs;
-    state.pausedUntil = clock.now() + (PAUSES_MS[Math.min(state.failures, PAUSES_MS.length - 1)] ?? 0);
+    state.pausedUntil = clock.now() + (RETRY_DELAYS_MS[Math.min(state.failures, RETRY_DELAYS_MS.length - 1)] ?? 0);
     state.failures += 1;
-    if (state.failures > QUIET_TRIES) complain(error.message);
+    if (state.failures > MAX_FAILURES_BEFORE_WARNING) complain(error.message);
   }
 };
 
-const createDeliveryQueue = (clock: Clock, stopped: AbortSignal, complain: (why: string) => void): DeliveryQueue => {
+const createDeliveryQueue = (clock: Clock, stopSignal: AbortSignal, complain: (why: string) => void): DeliveryQueue => {
   const wake = new AbortController();
-  const state: State = {
+  const state: QueueState = {
     next: null,
     until: null,
     pausedUntil: 0,
@@ -142,23 +158,24 @@ const createDeliveryQueue = (clock: Clock, stopped: AbortSignal, complain: (why:
     wake,
     running: null,
   };
-  const run = async (): Promise<void> => {
-    while (state.next !== null && !stopped.aborted) {
-      const at = Math.max(state.pausedUntil, state.barredUntil);
-      if (state.until !== null && at >= state.until) break;
+  const processQueue = async (): Promise<void> => {
+    while (state.next !== null && !stopSignal.aborted) {
+      const nextAttemptAt = Math.max(state.pausedUntil, state.barredUntil);
+      if (state.until !== null && nextAttemptAt >= state.until) break;
       state.wake = new AbortController();
-      if (at <= clock.now()) await attempt(state, state.next, clock, complain);
-      else await clock.sleepUntil(at, AbortSignal.any([stopped, state.wake.signal])).catch(() => undefined);
+      if (nextAttemptAt <= clock.now()) await attemptDelivery(state, state.next, clock, complain);
+      else
+        await clock.sleepUntil(nextAttemptAt, AbortSignal.any([stopSignal, state.wake.signal])).catch(() => undefined);
     }
     state.running = null;
   };
   return {
-    hand: (deliver, until) => {
-      if (until !== null && state.until === null) Object.assign(state, { pausedUntil: 0, failures: 0 });
+    hand: (deliver, deadline) => {
+      if (deadline !== null && state.until === null) Object.assign(state, { pausedUntil: 0, failures: 0 });
       state.next = deliver;
-      state.until = until;
+      state.until = deadline;
       state.wake.abort();
-      state.running ??= Promise.resolve().then(run);
+      state.running ??= Promise.resolve().then(processQueue);
     },
     idle: async () => state.running ?? undefined,
     behind: () =>

@@ -6,94 +6,118 @@ import { type Block, isFinal, type Line, type Notification, type Words } from '.
 export interface Message {
   readonly headline: Line;
   readonly blocks: readonly Block[];
-  /** People are to be notified of it. */
+  /** True if the message needs attention, so that people should be notified of it. */
   readonly calls: boolean;
 }
 
-/** A `place` names a message, in the chat's own form. */
+/** A chat service such as Slack or Teams. A `messageId` identifies a message in that service's own format. */
 export interface Chat {
-  /** What only this workflow knows: it signs the place. */
+  /** A secret that only this workflow has, used to sign the saved message id. */
   readonly secret: string;
-  /** Its place; null: the chat does not tell, so it cannot be changed. */
+  /**
+   * Posts a message and returns its id. Returns null if the chat service returns no id, in which case the message
+   * cannot be edited.
+   */
   post(message: Message, outbox: Outbox): Promise<string | null>;
-  /** false: it is gone, or too old to be changed. */
-  edit?(place: string, message: Message, outbox: Outbox): Promise<boolean>;
-  reply?(place: string, message: Message, outbox: Outbox): Promise<unknown>;
+  /** Edits a message. Returns false if it was deleted or is too old to edit. */
+  edit?(messageId: string, message: Message, outbox: Outbox): Promise<boolean>;
+  reply?(messageId: string, message: Message, outbox: Outbox): Promise<unknown>;
 }
 
-const PLACE = 'message';
-const SEAL_LENGTH = 32;
+const MESSAGE_MEMO_KEY = 'message';
+const SIGNATURE_LENGTH = 32;
 
-/** Who can write the state must not be able to have another message overwritten, or another channel written to. */
-const sealed = ({ secret }: Chat, { facts }: Notification, place: string): string => {
-  const signed = JSON.stringify([facts.namespace, facts.deployment, facts.id, place]);
-  return createHmac('sha256', secret).update(signed).digest('hex').slice(0, SEAL_LENGTH) + place;
+/**
+ * The saved message id is signed, so that a user who can edit the rollout's state cannot make the action overwrite
+ * another message or post to another channel.
+ */
+const signMessageId = ({ secret }: Chat, { facts }: Notification, messageId: string): string => {
+  const payload = JSON.stringify([facts.namespace, facts.deployment, facts.id, messageId]);
+  return createHmac('sha256', secret).update(payload).digest('hex').slice(0, SIGNATURE_LENGTH) + messageId;
 };
 
-const replyOf = ({ headline, facts }: Notification): Message => ({
+const buildThreadReply = ({ headline, facts }: Notification): Message => ({
   headline: facts.runUrl === null ? headline : [...headline, words(' · '), words('Report', { url: facts.runUrl })],
   blocks: [],
   calls: true,
 });
 
-const edit = async (chat: Chat, place: string, { headline, blocks }: Notification, outbox: Outbox): Promise<void> => {
+const editMessageIfChanged = async (
+  chat: Chat,
+  messageId: string,
+  { headline, blocks }: Notification,
+  outbox: Outbox,
+): Promise<void> => {
   const text = JSON.stringify([headline, blocks]);
-  if (outbox.notes.get(PLACE) === text) return;
-  if (await chat.edit?.(place, { headline, blocks, calls: false }, outbox)) outbox.notes.set(PLACE, text);
-  else outbox.memos.set(PLACE, '');
+  if (outbox.notes.get(MESSAGE_MEMO_KEY) === text) return;
+  if (await chat.edit?.(messageId, { headline, blocks, calls: false }, outbox))
+    outbox.notes.set(MESSAGE_MEMO_KEY, text);
+  else outbox.memos.set(MESSAGE_MEMO_KEY, '');
 };
 
 /**
- * One message that changes, and a reply for what calls. Where there is none to change, a new one is posted for the start,
- * each call and the end, and none for steps.
+ * Keeps one chat message up to date, and replies to it for events that need attention. If the message cannot be edited,
+ * a new one is posted for the start, the end and each event that needs attention, but not for steps.
  */
 export const inOneMessage =
   (chat: Chat): Notify =>
   async (notification, outbox) => {
-    const news = notification.moments.findLast((event) => event.kind === 'started' || event.calls || isFinal(event));
-    if (news === undefined) return;
-    const memo = outbox.memos.get(PLACE) ?? '';
-    const place = memo.slice(SEAL_LENGTH);
-    if (memo === sealed(chat, notification, place)) {
-      const reply = async (): Promise<unknown> => chat.reply?.(place, replyOf(notification), outbox);
-      // Side by side: the end of a job has no time for two slow answers, and trouble of one must not cost the other.
-      const both = [edit(chat, place, notification, outbox), news.calls ? outbox.once(news.key, reply) : null];
-      await Promise.allSettled(both);
-      await Promise.all(both);
-      if (outbox.memos.get(PLACE) === memo) return;
+    const latestEvent = notification.moments.findLast(
+      (event) => event.kind === 'started' || event.calls || isFinal(event),
+    );
+    if (latestEvent === undefined) return;
+    const memo = outbox.memos.get(MESSAGE_MEMO_KEY) ?? '';
+    const messageId = memo.slice(SIGNATURE_LENGTH);
+    if (memo === signMessageId(chat, notification, messageId)) {
+      const sendReply = async (): Promise<unknown> => chat.reply?.(messageId, buildThreadReply(notification), outbox);
+      // The edit and the reply are sent concurrently. The end of a job has no time for two slow responses, and a
+      // failure of one must not prevent the other.
+      const requests = [
+        editMessageIfChanged(chat, messageId, notification, outbox),
+        latestEvent.calls ? outbox.once(latestEvent.key, sendReply) : null,
+      ];
+      await Promise.allSettled(requests);
+      await Promise.all(requests);
+      if (outbox.memos.get(MESSAGE_MEMO_KEY) === memo) return;
     }
-    await outbox.once(news.key, async () => {
-      const posted = await chat.post({ ...notification, calls: news.calls }, outbox);
-      outbox.memos.set(PLACE, posted === null ? '' : sealed(chat, notification, posted));
+    await outbox.once(latestEvent.key, async () => {
+      const postedId = await chat.post({ ...notification, calls: latestEvent.calls }, outbox);
+      outbox.memos.set(MESSAGE_MEMO_KEY, postedId === null ? '' : signMessageId(chat, notification, postedId));
       outbox.memos.set('started', '');
     });
   };
 
-const SHORTENED: Block = { kind: 'lines', lines: [[words('See the job summary for the rest.')]] };
+const TRUNCATION_NOTICE: Block = { kind: 'lines', lines: [[words('See the job summary for the rest.')]] };
 
-/** The payload of as much of a message as fits: its end goes first, line by line. */
-export const fitted = <Payload>(message: Message, bytes: number, payloadOf: (message: Message) => Payload): Payload => {
+/** Builds a payload of at most `maxBytes`, by removing lines from the end of the message until it fits. */
+export const fitted = <Payload>(
+  message: Message,
+  maxBytes: number,
+  buildPayload: (message: Message) => Payload,
+): Payload => {
   const blocks = [...message.blocks];
-  let payload = payloadOf(message);
-  while (blocks.length > 0 && Buffer.byteLength(JSON.stringify(payload)) > bytes) {
+  let payload = buildPayload(message);
+  while (blocks.length > 0 && Buffer.byteLength(JSON.stringify(payload)) > maxBytes) {
     const last = blocks.pop();
     if (last?.kind === 'lines' && last.lines.length > 1)
       blocks.push({ kind: 'lines', lines: last.lines.slice(0, Math.floor(last.lines.length * 0.9)) });
-    payload = payloadOf({ ...message, blocks: [...blocks, SHORTENED] });
+    payload = buildPayload({ ...message, blocks: [...blocks, TRUNCATION_NOTICE] });
   }
   return payload;
 };
 
-const styleOf = ({ isBold, isCode, url }: Words): string => `${isBold} ${isCode} ${url}`;
+const getTextStyleKey = ({ isBold, isCode, url }: Words): string => `${isBold} ${isCode} ${url}`;
 
-/** Neighbours of one style as one: each costs more bytes than most have text. */
+/**
+ * Merges adjacent text spans that have the same style, because the JSON around a span is usually larger than its text.
+ */
 export const merged = (line: Line): Line => {
-  const done: Words[] = [];
-  for (const next of line) {
-    const last = done.at(-1);
-    if (last !== undefined && styleOf(last) === styleOf(next))
-      done.splice(-1, 1, { ...last, text: last.text + next.text });
-    else done.push(next);
+  const spans: Words[] = [];
+  for (const span of line) {
+    const last = spans.at(-1);
+    if (last !== undefined && getTextStyleKey(last) === getTextStyleKey(span))
+      spans.splice(-1, 1, { ...last, text: last.text + span.text });
+    else spans.push(span);
   }
-  return done;
+  return spans;
 };

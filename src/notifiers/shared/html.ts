@@ -1,3 +1,3 @@
-/** Between tags of HTML, and in a text of Slack, which knows these three entities and no other. */
+/** Escapes `&`, `<` and `>` for HTML content and for Slack text. Slack supports only these three entities. */
 export const htmlText = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');

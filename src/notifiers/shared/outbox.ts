@@ -2,27 +2,36 @@ import type { Http, HttpAnswer } from '../../ports/http.ts';
 import type { Outbox, PostOptions, Receiver } from '../../ports/receiver.ts';
 import type { Ms } from '../../util/units.ts';
 
-/** `unanswered`: it may have arrived all the same. */
-type Trouble = 'passing' | 'unanswered' | 'refused';
+/**
+ * A `passing` failure is temporary, and a `refused` one is permanent. `unanswered` means that no response came, so the
+ * notification may have been delivered.
+ */
+type DeliveryFailureKind = 'passing' | 'unanswered' | 'refused';
 
-/** Its message is ours: an answer may repeat the address or the token, so none is quoted. */
+/** The error message never quotes the target's response, which may repeat the webhook URL or the token. */
 export class DeliveryError extends Error {
-  readonly trouble: Trouble;
+  readonly trouble: DeliveryFailureKind;
   readonly retryAfterMs: Ms;
-  constructor(message: string, trouble: Trouble, retryAfterMs: Ms = 0) {
+  constructor(message: string, failureKind: DeliveryFailureKind, retryAfterMs: Ms = 0) {
     super(message);
-    this.trouble = trouble;
+    this.trouble = failureKind;
     this.retryAfterMs = retryAfterMs;
   }
 }
 
-const JSON_TYPE = 'application/json; charset=utf-8';
-const ANSWER_MS: Ms = 15_000;
-const LARGEST_BYTES = 1024 * 1024;
-/** A receiver that takes everything and answers too late shows each try. Twice is better than never; ten times is not. */
-const MOST_UNANSWERED = 2;
+const JSON_CONTENT_TYPE = 'application/json; charset=utf-8';
+const RESPONSE_TIMEOUT_MS: Ms = 15_000;
+const MAX_RESPONSE_BYTES = 1024 * 1024;
+/**
+ * A target that accepts requests but responds too late shows a duplicate for each attempt. One duplicate is better than
+ * a lost notification, but many are not.
+ */
+const MAX_ATTEMPTS_WITHOUT_RESPONSE = 2;
 
-const unreached = ({ message, cause }: HttpAnswer & { kind: 'unreachable' }, timeoutMs: Ms): DeliveryError => {
+const buildUnreachableError = (
+  { message, cause }: HttpAnswer & { kind: 'unreachable' },
+  timeoutMs: Ms,
+): DeliveryError => {
   if (cause === 'timeout') return new DeliveryError(`no response within ${timeoutMs / 1000}s`, 'unanswered');
   if (cause === 'certificate')
     return new DeliveryError('its certificate is not trusted. Add its CA to NODE_EXTRA_CA_CERTS', 'refused');
@@ -34,16 +43,24 @@ const unreached = ({ message, cause }: HttpAnswer & { kind: 'unreachable' }, tim
   );
 };
 
-const bodyOf = (answer: HttpAnswer & { kind: 'answer' }, advice: string, passing: PostOptions['passing']): string => {
-  const { status, retryAfterMs } = answer;
-  if (status >= 200 && status < 300) return answer.body;
-  const isTheirs = status === 408 || status === 429 || status >= 500;
-  const next = status < 400 ? 'Redirects are not followed, so use the final URL' : advice;
-  const message = `HTTP ${status}${isTheirs ? '' : `. ${next}`}`;
-  throw new DeliveryError(message, (passing?.includes(status) ?? isTheirs) ? 'passing' : 'refused', retryAfterMs ?? 0);
+const getResponseBodyOrThrow = (
+  response: HttpAnswer & { kind: 'answer' },
+  advice: string,
+  retryableStatuses: PostOptions['passing'],
+): string => {
+  const { status, retryAfterMs } = response;
+  if (status >= 200 && status < 300) return response.body;
+  const isTransientStatus = status === 408 || status === 429 || status >= 500;
+  const nextStep = status < 400 ? 'Redirects are not followed, so use the final URL' : advice;
+  const message = `HTTP ${status}${isTransientStatus ? '' : `. ${nextStep}`}`;
+  throw new DeliveryError(
+    message,
+    (retryableStatuses?.includes(status) ?? isTransientStatus) ? 'passing' : 'refused',
+    retryAfterMs ?? 0,
+  );
 };
 
-interface Parts {
+interface OutboxOptions {
   readonly http: Http<string | Buffer>;
   readonly signal: AbortSignal;
   readonly complain: (why: string) => void;
@@ -52,33 +69,37 @@ interface Parts {
 export const createOutbox = (
   { advice }: Receiver,
   memos: Outbox['memos'],
-  { http, signal, complain }: Parts,
+  { http, signal, complain }: OutboxOptions,
 ): Outbox => {
-  const unanswered = new Map<string, number>();
-  const givenUp = new Set<string>();
+  const attemptCounts = new Map<string, number>();
+  const abandonedKeys = new Set<string>();
   return {
     memos,
     notes: new Map(),
-    post: async (url, body, { headers = [], ca = null, timeoutMs = ANSWER_MS, type = JSON_TYPE, passing } = {}) => {
-      const isTyped = headers.some(([name]) => name.toLowerCase() === 'content-type');
-      const typed = isTyped ? headers : [...headers, ['content-type', type] as const];
+    post: async (
+      url,
+      body,
+      { headers = [], ca = null, timeoutMs = RESPONSE_TIMEOUT_MS, type = JSON_CONTENT_TYPE, passing } = {},
+    ) => {
+      const hasContentType = headers.some(([name]) => name.toLowerCase() === 'content-type');
+      const allHeaders = hasContentType ? headers : [...headers, ['content-type', type] as const];
       const content = body instanceof Uint8Array ? Buffer.from(body) : JSON.stringify(body);
-      const options = { headers: typed, ca, timeoutMs, signal, largestBytes: LARGEST_BYTES };
-      const answer = await http.send('POST', url, content, options);
-      if (answer.kind === 'unreachable') throw unreached(answer, timeoutMs);
-      return bodyOf(answer, advice, passing);
+      const options = { headers: allHeaders, ca, timeoutMs, signal, largestBytes: MAX_RESPONSE_BYTES };
+      const response = await http.send('POST', url, content, options);
+      if (response.kind === 'unreachable') throw buildUnreachableError(response, timeoutMs);
+      return getResponseBodyOrThrow(response, advice, passing);
     },
     once: async (key, send) => {
-      if (memos.has(key) || givenUp.has(key)) return;
+      if (memos.has(key) || abandonedKeys.has(key)) return;
       try {
         await send();
         memos.set(key, '');
       } catch (error) {
         if (!(error instanceof DeliveryError) || error.trouble === 'passing') throw error;
-        const tries = (unanswered.get(key) ?? 0) + 1;
-        unanswered.set(key, tries);
-        if (error.trouble === 'unanswered' && tries < MOST_UNANSWERED) throw error;
-        givenUp.add(key);
+        const attempts = (attemptCounts.get(key) ?? 0) + 1;
+        attemptCounts.set(key, attempts);
+        if (error.trouble === 'unanswered' && attempts < MAX_ATTEMPTS_WITHOUT_RESPONSE) throw error;
+        abandonedKeys.add(key);
         complain(error.message);
       }
     },
