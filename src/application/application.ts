@@ -1,4 +1,4 @@
-// What one job knows of the application: its inputs, and the files and the Helm release that they name.
+// Gives one job access to the application: its inputs, and the manifests or Helm release that they name.
 import { type Finding, finding } from '../findings/finding.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { Tools } from '../ports/application.ts';
@@ -14,7 +14,10 @@ import { createSecrets, type Secrets } from './secrets.ts';
 import { digestOf, type Loaded, loadManifests, objectsIn, type Source, withMigrations } from './source.ts';
 import type { SourceReader } from './source-reader.ts';
 
-/** When this process first saw a revision pending, and last saw Helm with something to wait for. */
+/**
+ * Records when this process first saw a Helm revision as pending, and when it last saw that Helm still had something to
+ * wait for.
+ */
 export interface PendingWatch {
   readonly firstSeenAt: Ms;
   readonly lastBusyAt: Ms;
@@ -30,21 +33,27 @@ export interface InstalledRevision {
 export interface Application {
   readonly cluster: Cluster;
   readonly clock: Clock;
-  /** undefined: the job has none of the inputs, as in a sweep. */
+  /** Undefined if the job has none of the application inputs, as in a sweep. */
   readonly spec: ApplicationSpec | undefined;
   readonly secrets: Secrets;
   readonly tools: Tools;
-  /** The pending Helm revisions that this process is watching, by the name of their record. */
+  /** The pending Helm revisions that this process is watching, keyed by the name of their release record. */
   readonly pendingRevisions: Map<string, PendingWatch>;
-  /** The namespace that `helm` or the manifests give the Deployment; null: they give none. */
+  /** Returns the Deployment's namespace according to `helm` or the manifests, or null if they do not set one. */
   namespaceOf(deployment: string): Promise<string | null>;
-  /** null: there is no `helm` input. */
+  /** Returns the Helm client for a namespace, or null if there is no `helm` input. */
   helm(namespace: string): Loaded<Helm> | null;
-  /** The first source that was read is kept. `isInstall`: there is no Helm release yet. `images`: with moving tags resolved. */
+  /**
+   * Loads the chart or manifests once and caches the result. `isInstall` means that no Helm release exists yet.
+   * `images` has moving tags already resolved.
+   */
   source(namespace: string, isInstall?: boolean, images?: readonly string[]): Promise<Loaded<Source>>;
-  /** Renders the fetched chart for a plan. The cluster, which a chart can read, may have changed while this run waited. */
+  /**
+   * Renders the fetched chart again for planning. A chart can look up cluster objects, which may have changed while
+   * this run waited.
+   */
   renderForPlan(helm: Helm, namespace: string, isInstall: boolean): Promise<Loaded<Source>>;
-  /** From now on the source has these documents in place of its own. */
+  /** Replaces the matching documents of the cached source with these generated ones. */
   useGenerated(documents: readonly GeneratedDocument[]): Promise<Loaded<Source>>;
   revision(helm: Helm, number: number): Promise<Loaded<InstalledRevision>>;
 }
@@ -52,11 +61,11 @@ export interface Application {
 export interface ApplicationOptions extends Pick<Application, 'cluster' | 'clock' | 'spec' | 'tools'> {
   /** The name of the kubeconfig context in use. */
   readonly context: string | null;
-  /** Writes a line to the job's log that no report repeats. */
+  /** Writes a line only to the job's log, never to a report. */
   readonly logOnly: (text: string) => void;
 }
 
-const NO_INPUTS: Finding = finding(
+const NO_INPUTS_FINDING: Finding = finding(
   'apply-unreadable',
   'apply',
   'This job has no `helm`, `apply` or `migrations` input',
@@ -68,10 +77,13 @@ export const openApplication = ({ cluster, clock, spec, tools, context, logOnly 
   if (command?.ok) secrets.addCommand(command.value);
   const clients = new Map<string, Helm>();
   const revisions = new Map<number, InstalledRevision>();
-  let known: Source | null = null;
+  let cachedSource: Source | null = null;
   let lastToolError = '';
 
-  /** The only place where the text of a tool's error leaves this folder. A poll that keeps failing logs it once. */
+  /**
+   * This is the only place that outputs the error text of an external tool such as Helm. A repeated error is logged
+   * once.
+   */
   const logToolError = (tool: string, error: string): void => {
     const text = `${tool} failed: ${secrets.hideInToolError(error)}`;
     if (text !== lastToolError) logOnly(text);
@@ -79,62 +91,68 @@ export const openApplication = ({ cluster, clock, spec, tools, context, logOnly 
   };
   const reader: SourceReader = { tools, secrets, logToolError };
 
-  const helm: Application['helm'] = (namespace) => {
+  const getHelmClient: Application['helm'] = (namespace) => {
     if (!command?.ok) return command;
     const client = clients.get(namespace) ?? createHelm({ ...reader, command: command.value, namespace });
     clients.set(namespace, client);
     return ok(client);
   };
 
-  const remember = (loaded: Loaded<Source>): Loaded<Source> => {
-    if (loaded.ok) known = loaded.value;
-    return loaded;
+  const cacheSource = (sourceResult: Loaded<Source>): Loaded<Source> => {
+    if (sourceResult.ok) cachedSource = sourceResult.value;
+    return sourceResult;
   };
 
-  const load = async (namespace: string, isInstall: boolean, images: readonly string[]): Promise<Loaded<Source>> => {
-    if (spec === undefined) return problem([NO_INPUTS]);
-    const client = helm(namespace);
+  const loadSource = async (
+    namespace: string,
+    isInstall: boolean,
+    images: readonly string[],
+  ): Promise<Loaded<Source>> => {
+    if (spec === undefined) return problem([NO_INPUTS_FINDING]);
+    const client = getHelmClient(namespace);
     if (client !== null) return client.ok ? loadChart(reader, spec, client.value, isInstall) : client;
     if (spec.apply.length > 0) return loadManifests(reader, spec);
-    const split = await withMigrations(reader, spec, [], { images });
-    return split.ok ? ok({ ...split.value, digest: digestOf([images, spec.followers, split.value]) }) : split;
+    const splitResult = await withMigrations(reader, spec, [], { images });
+    return splitResult.ok
+      ? ok({ ...splitResult.value, digest: digestOf([images, spec.followers, splitResult.value]) })
+      : splitResult;
   };
 
-  const source: Application['source'] = async (namespace, isInstall = false, images = spec?.images ?? []) =>
-    known === null ? remember(await load(namespace, isInstall, images)) : ok(known);
+  const getSource: Application['source'] = async (namespace, isInstall = false, images = spec?.images ?? []) =>
+    cachedSource === null ? cacheSource(await loadSource(namespace, isInstall, images)) : ok(cachedSource);
 
   const renderForPlan: Application['renderForPlan'] = async (client, namespace, isInstall) => {
-    const earlier = await source(namespace, isInstall);
-    if (!earlier.ok || spec === undefined) return earlier;
-    return remember(await loadChartAgain(reader, spec, client, isInstall, earlier.value));
+    const earlierSource = await getSource(namespace, isInstall);
+    if (!earlierSource.ok || spec === undefined) return earlierSource;
+    return cacheSource(await loadChartAgain(reader, spec, client, isInstall, earlierSource.value));
   };
 
-  const useGenerated: Application['useGenerated'] = async (documents) =>
-    known === null || spec === undefined
-      ? problem([NO_INPUTS])
-      : remember(await withGeneratedValues(reader, spec, known, documents));
+  const applyGeneratedDocuments: Application['useGenerated'] = async (documents) =>
+    cachedSource === null || spec === undefined
+      ? problem([NO_INPUTS_FINDING])
+      : cacheSource(await withGeneratedValues(reader, spec, cachedSource, documents));
 
-  const namespaceOf: Application['namespaceOf'] = async (deployment) => {
+  const findDeploymentNamespace: Application['namespaceOf'] = async (deployment) => {
     if (command !== null) return command.ok ? command.value.namespace : null;
-    const loaded = spec === undefined || spec.apply.length === 0 ? null : await source('');
-    const objects = loaded?.ok ? loaded.value.objects : [];
+    const sourceResult = spec === undefined || spec.apply.length === 0 ? null : await getSource('');
+    const objects = sourceResult?.ok ? sourceResult.value.objects : [];
     return (
       objects.find(({ kind, metadata }) => kind === 'Deployment' && metadata.name === deployment)?.metadata.namespace ??
       null
     );
   };
 
-  const revision: Application['revision'] = async (client, number) => {
-    const cached = revisions.get(number);
-    if (cached !== undefined) return ok(cached);
+  const getInstalledRevision: Application['revision'] = async (client, number) => {
+    const cachedRevision = revisions.get(number);
+    if (cachedRevision !== undefined) return ok(cachedRevision);
     const release = await client.revision(number);
     if (!release.ok) return problem([release.problem]);
     const objects = await objectsIn(reader, 'helm', `revision ${number}`, release.value.manifest, { mayRound: true });
     if (!objects.ok) return objects;
     const rollbackHooks = await readRollbackHooks(reader, release.value);
-    const installed = { release: release.value, objects: objects.value, rollbackHooks };
-    revisions.set(number, installed);
-    return ok(installed);
+    const installedRevision = { release: release.value, objects: objects.value, rollbackHooks };
+    revisions.set(number, installedRevision);
+    return ok(installedRevision);
   };
 
   const pendingRevisions = new Map<string, PendingWatch>();
@@ -145,11 +163,11 @@ export const openApplication = ({ cluster, clock, spec, tools, context, logOnly 
     secrets,
     tools,
     pendingRevisions,
-    namespaceOf,
-    helm,
-    source,
+    namespaceOf: findDeploymentNamespace,
+    helm: getHelmClient,
+    source: getSource,
     renderForPlan,
-    useGenerated,
-    revision,
+    useGenerated: applyGeneratedDocuments,
+    revision: getInstalledRevision,
   };
 };

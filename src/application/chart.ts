@@ -23,13 +23,13 @@ import type { SourceReader } from './source-reader.ts';
 type UnparsedChart = Omit<RenderedChart, 'hooks' | 'guardsHooks' | 'images'>;
 
 /** Helm runs hooks by weight, then by name: https://helm.sh/docs/topics/charts_hooks/ */
-const compareHooks = (first: Fields, second: Fields): number => {
-  const [firstName, secondName] = [String(first['name']), String(second['name'])];
-  const byWeight = Number(first['weight'] ?? 0) - Number(second['weight'] ?? 0);
-  return byWeight || Number(firstName > secondName) - Number(firstName < secondName);
+const compareHookOrder = (a: Fields, b: Fields): number => {
+  const [nameA, nameB] = [String(a['name']), String(b['name'])];
+  const byWeight = Number(a['weight'] ?? 0) - Number(b['weight'] ?? 0);
+  return byWeight || Number(nameA > nameB) - Number(nameA < nameB);
 };
 
-const readHook = async (
+const parseHelmHook = async (
   reader: SourceReader,
   hook: Fields,
   when: Migration['when'],
@@ -42,49 +42,57 @@ const readHook = async (
   return ok(parsed.value.map((object) => ({ object, origin: 'hook', when, replaces, deleteOn })));
 };
 
-const readHooks = async (
+const parseReleaseHooks = async (
   reader: SourceReader,
   { release, isInstall, skipsHooks }: UnparsedChart,
 ): Promise<Loaded<readonly SourceMigration[]>> => {
   if (skipsHooks) return ok([]);
   const verb = isInstall ? 'install' : 'upgrade';
-  const read = (event: string, when: Migration['when']): readonly Promise<Loaded<readonly SourceMigration[]>>[] =>
+  const parseHooksForEvent = (
+    event: string,
+    when: Migration['when'],
+  ): readonly Promise<Loaded<readonly SourceMigration[]>>[] =>
     release.hooks
       .filter(({ events }) => listOf(events).includes(event))
-      .toSorted(compareHooks)
-      .map((hook) => readHook(reader, hook, when));
-  return concatLoaded(await Promise.all([...read(`pre-${verb}`, 'before'), ...read(`post-${verb}`, 'after')]));
+      .toSorted(compareHookOrder)
+      .map((hook) => parseHelmHook(reader, hook, when));
+  return concatLoaded(
+    await Promise.all([...parseHooksForEvent(`pre-${verb}`, 'before'), ...parseHooksForEvent(`post-${verb}`, 'after')]),
+  );
 };
 
-/** Helm reports a hook that cannot be read when it runs it. */
+/** A rollback hook that cannot be parsed is skipped here, because Helm reports it when it runs the hook. */
 export const readRollbackHooks = async (
   reader: SourceReader,
   { hooks }: HelmRelease,
 ): Promise<readonly KubeObject[]> => {
-  const selected = hooks.filter(({ events }) => listOf(events).some((event) => String(event).endsWith('-rollback')));
-  const parsed = await Promise.all(selected.map((hook) => readHook(reader, hook, 'before')));
+  const rollbackHooks = hooks.filter(({ events }) =>
+    listOf(events).some((event) => String(event).endsWith('-rollback')),
+  );
+  const parsed = await Promise.all(rollbackHooks.map((hook) => parseHelmHook(reader, hook, 'before')));
   return parsed.flatMap((result) => (result.ok ? result.value.map(({ object }) => object) : []));
 };
 
 /**
- * Pre-upgrade hooks must run before the canary, and only once, so Helm gets `--no-hooks`. That flag skips the post-upgrade
- * hooks too, which the action then runs as well. It also runs them if Helm might delete data for a hook policy.
+ * Pre-upgrade hooks must run once, before the canary, so the action runs them and passes `--no-hooks` to Helm. That
+ * flag also skips the post-upgrade hooks, so the action runs those too. It also takes over the hooks if a hook's delete
+ * policy could make Helm delete data.
  */
-const parseRendering = async (
+const parseRenderedChart = async (
   reader: SourceReader,
   spec: ApplicationSpec,
   chart: UnparsedChart,
 ): Promise<Loaded<Omit<Source, 'digest'> & { readonly chart: RenderedChart }>> => {
-  const hooks = await readHooks(reader, chart);
+  const hooks = await parseReleaseHooks(reader, chart);
   if (!hooks.ok) return hooks;
   const objects = await objectsIn(reader, 'helm', 'the rendered chart', chart.release.manifest, { mayRound: true });
   if (!objects.ok) return objects;
   const guardsHooks = hooks.value.some(({ object }) => isGuardedHook(object));
   const runsHooks = guardsHooks || hooks.value.some(({ when }) => when === 'before');
-  const split = await withMigrations(reader, spec, objects.value, { hooks: runsHooks ? hooks.value : [] });
-  if (!split.ok) return split;
+  const splitResult = await withMigrations(reader, spec, objects.value, { hooks: runsHooks ? hooks.value : [] });
+  if (!splitResult.ok) return splitResult;
   const images = objects.value.flatMap(imagesOf);
-  return ok({ ...split.value, chart: { ...chart, hooks: hooks.value, guardsHooks, images } });
+  return ok({ ...splitResult.value, chart: { ...chart, hooks: hooks.value, guardsHooks, images } });
 };
 
 export const loadChart = async (
@@ -100,12 +108,12 @@ export const loadChart = async (
   }
   const inputs = await helm.inputs();
   if (!inputs.ok) return problem([inputs.problem]);
-  const rendered = await helm.render(isInstall);
-  if (!rendered.ok) return problem([rendered.problem]);
-  const release = rendered.value;
+  const renderResult = await helm.render(isInstall);
+  if (!renderResult.ok) return problem([renderResult.problem]);
+  const release = renderResult.value;
   if (release === null) return ok({ objects: [], migrations: [], digest: digestOf([args, inputs.value.digest]) });
 
-  const parsed = await parseRendering(reader, spec, {
+  const parsed = await parseRenderedChart(reader, spec, {
     release,
     isInstall,
     skipsHooks: has('--no-hooks'),
@@ -121,23 +129,26 @@ export const loadChart = async (
   });
 };
 
-/** Renders the chart again, and finds the values that it generates. */
+/** Renders the chart again, and detects the values that it generates anew on each render, such as random passwords. */
 export const loadChartAgain = async (
   reader: SourceReader,
   spec: ApplicationSpec,
   helm: Helm,
   isInstall: boolean,
-  earlier: Source,
+  earlierSource: Source,
 ): Promise<Loaded<Source>> => {
   const loaded = await loadChart(reader, spec, helm, isInstall);
   const chart = loaded.ok ? loaded.value.chart : undefined;
   if (!loaded.ok || chart === undefined) return loaded;
-  const differing = earlier.chart && (await findGenerated(reader.tools, chart.release, earlier.chart.release));
-  if (differing?.length === 0) return loaded;
-  // The earlier rendering may differ because the cluster has changed since. One made right now differs only by chance.
-  const second = await helm.render(isInstall);
-  if (!second.ok) return problem([second.problem]);
-  const generated = second.value === null ? [] : await findGenerated(reader.tools, chart.release, second.value);
+  const differingDocuments =
+    earlierSource.chart && (await findGenerated(reader.tools, chart.release, earlierSource.chart.release));
+  if (differingDocuments?.length === 0) return loaded;
+  // The earlier render may differ because the cluster has changed since. A second render made right away differs only
+  // in generated values.
+  const secondRender = await helm.render(isInstall);
+  if (!secondRender.ok) return problem([secondRender.problem]);
+  const generated =
+    secondRender.value === null ? [] : await findGenerated(reader.tools, chart.release, secondRender.value);
   return ok({ ...loaded.value, chart: { ...chart, generated } });
 };
 
@@ -150,6 +161,6 @@ export const withGeneratedValues = async (
   if (source.chart === undefined) return ok(source);
   const release = await withGenerated(reader.tools, source.chart.release, generated);
   if (release === source.chart.release) return ok({ ...source, chart: { ...source.chart, generated } });
-  const parsed = await parseRendering(reader, spec, { ...source.chart, release, generated });
+  const parsed = await parseRenderedChart(reader, spec, { ...source.chart, release, generated });
   return parsed.ok ? ok({ ...source, ...parsed.value }) : parsed;
 };

@@ -1,5 +1,5 @@
-// A release with nothing for a canary to test: a first install, or changes that leave stable's pods alone. It saves no
-// state. If it is killed, the next run finds what still differs.
+// Runs a release that needs no canary: a first install, or changes that do not affect stable's pods. No state is saved.
+// If the run is killed, the next run applies the remaining differences.
 import { type ApplicationProgress, type ApplicationStep, NO_PROGRESS } from '../rollout/model/application.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import type { LockLoss } from '../rollout/reconciler/lease.ts';
@@ -17,53 +17,59 @@ export interface Direct {
   readonly warn: (text: string) => void;
 }
 
-const POLL_MS: Ms = 1_000;
-const UNREACHABLE_MS: Ms = 60_000;
+const POLL_INTERVAL_MS: Ms = 1_000;
+const API_OUTAGE_TIMEOUT_MS: Ms = 60_000;
 
-/** null: the step is complete. */
-const runStep = async (
+/** Returns null if the step completed, and otherwise the reason why it stopped. */
+const runApplicationStep = async (
   work: Work,
   step: ApplicationStep,
-  direct: Direct,
-  until: Ms,
+  options: Direct,
+  giveUpAt: Ms,
   isRolledBack = false,
 ): Promise<Reason | null> => {
   const { clock } = work.application;
   const tasks = tasksOf(work, step, NO_PROGRESS, isRolledBack);
-  let [progress, answeredAt]: [ApplicationProgress, Ms] = [NO_PROGRESS, clock.now()];
-  const isCancelled = (): boolean => direct.cancelled.aborted && step !== 'clean-up';
+  let [progress, lastResponseAt]: [ApplicationProgress, Ms] = [NO_PROGRESS, clock.now()];
+  const isCancelled = (): boolean => options.cancelled.aborted && step !== 'clean-up';
   for (;;) {
-    const lost = await direct.lockLoss();
-    if (lost !== null) return { code: 'lock-lost', text: lost, metric: null };
-    const { result, left, ...advanced } = await runTasks(work, tasks, progress, () => !isCancelled());
-    const stop = (code: Reason['code'], text: string): Reason => withDue({ code, text, metric: null }, left);
-    progress = advanced.progress;
+    const lockLossMessage = await options.lockLoss();
+    if (lockLossMessage !== null) return { code: 'lock-lost', text: lockLossMessage, metric: null };
+    const { result, left, ...taskRun } = await runTasks(work, tasks, progress, () => !isCancelled());
+    const buildStopReason = (code: Reason['code'], text: string): Reason => withDue({ code, text, metric: null }, left);
+    progress = taskRun.progress;
     if (result.kind === 'failed') return withDue(result.reason, left);
-    if (result.kind === 'done' && result.note !== undefined) direct.warn(result.note);
+    if (result.kind === 'done' && result.note !== undefined) options.warn(result.note);
     if (left.length === 0) return null;
-    if (isCancelled()) return stop('cancelled', 'The workflow run was cancelled');
+    if (isCancelled()) return buildStopReason('cancelled', 'The workflow run was cancelled');
     if (result.kind === 'done') continue;
-    if (result.kind === 'waiting') answeredAt = clock.now();
-    if (clock.now() - answeredAt >= UNREACHABLE_MS) return stop('cluster-unreachable', result.why);
-    if (clock.now() >= until) return stop('timeout', `\`timeout\` expired while waiting for ${result.why}`);
-    await pause(clock, POLL_MS);
+    if (result.kind === 'waiting') lastResponseAt = clock.now();
+    if (clock.now() - lastResponseAt >= API_OUTAGE_TIMEOUT_MS)
+      return buildStopReason('cluster-unreachable', result.why);
+    if (clock.now() >= giveUpAt)
+      return buildStopReason('timeout', `\`timeout\` expired while waiting for ${result.why}`);
+    await pause(clock, POLL_INTERVAL_MS);
   }
 };
 
-/** null: all of it is applied and ready. `isRolledBack`: it failed before anything existing was changed. */
+/**
+ * Returns null if everything is applied and ready. `isRolledBack` is true if the release failed before it changed any
+ * existing object.
+ */
 export const releaseDirectly = async (
   work: Work,
-  direct: Direct,
+  options: Direct,
 ): Promise<{ readonly reason: Reason; readonly isRolledBack: boolean } | null> => {
-  const until = work.application.clock.now() + direct.timeoutMs;
-  const early = await runStep(work, 'prepare', direct, until);
-  const upgraded = early ?? (await runStep(work, 'promote', direct, until));
-  const reason = upgraded ?? (await runStep(work, 'finish', direct, until));
-  // A first install that failed must not pass for a stable that the next release has to compare with.
-  if (early === null && upgraded !== null && upgraded.code !== 'lock-lost') await writeRecord(work, false).run(0);
-  // What a first release created may hold the data of its migration.
-  const isRolledBack = early !== null && work.plan.isFirst !== true;
-  const left = await runStep(work, 'clean-up', direct, Number.POSITIVE_INFINITY, isRolledBack);
-  if (left !== null) direct.warn(`Could not clean up. ${left.text}`);
+  const giveUpAt = work.application.clock.now() + options.timeoutMs;
+  const prepareFailure = await runApplicationStep(work, 'prepare', options, giveUpAt);
+  const upgradeFailure = prepareFailure ?? (await runApplicationStep(work, 'promote', options, giveUpAt));
+  const reason = upgradeFailure ?? (await runApplicationStep(work, 'finish', options, giveUpAt));
+  // Records the failure, so that the next release does not use a failed first install as its stable baseline.
+  if (prepareFailure === null && upgradeFailure !== null && upgradeFailure.code !== 'lock-lost')
+    await writeRecord(work, false).run(0);
+  // The objects of a failed first release are kept, because they may hold data that its migration wrote.
+  const isRolledBack = prepareFailure !== null && work.plan.isFirst !== true;
+  const cleanUpFailure = await runApplicationStep(work, 'clean-up', options, Number.POSITIVE_INFINITY, isRolledBack);
+  if (cleanUpFailure !== null) options.warn(`Could not clean up. ${cleanUpFailure.text}`);
   return reason === null ? null : { reason, isRolledBack };
 };

@@ -1,4 +1,4 @@
-// Carries out the application's steps for the reconciler, which saves their progress.
+// Runs an application's release steps on behalf of the reconciler, which saves their progress.
 import { hasEnvDigests, withEnvValues } from '../kube/objects/env-digests.ts';
 import { DEPLOYMENT, objectRef } from '../kube/objects/objects.ts';
 import type { ApplicationDriver } from '../ports/application.ts';
@@ -14,48 +14,51 @@ import { describeMissingFiles, findHelm, findSource, withReleaseObjects } from '
 import { tasksOf } from './tasks/steps.ts';
 import { type Advanced, DONE, runTasks, type Task, type Work } from './tasks/task.ts';
 
-const MOST_NAMED = 20;
+const MAX_LISTED_TASKS = 20;
 
-/** The failure, and what was not done because of it. */
-export const withDue = (reason: Reason, left: readonly Task[]): Reason => {
-  const due = left.flatMap(({ title }) => title ?? []);
-  const more = due.length > MOST_NAMED ? `, and ${due.length - MOST_NAMED} more` : '';
-  return due.length === 0
+/** Appends to a failure's text the tasks that were not run because of it. */
+export const withDue = (reason: Reason, remainingTasks: readonly Task[]): Reason => {
+  const taskTitles = remainingTasks.flatMap(({ title }) => title ?? []);
+  const moreSuffix = taskTitles.length > MAX_LISTED_TASKS ? `, and ${taskTitles.length - MAX_LISTED_TASKS} more` : '';
+  return taskTitles.length === 0
     ? reason
-    : { ...reason, text: `${reason.text}. Still due: ${due.slice(0, MOST_NAMED).join(', ')}${more}` };
+    : {
+        ...reason,
+        text: `${reason.text}. Still due: ${taskTitles.slice(0, MAX_LISTED_TASKS).join(', ')}${moreSuffix}`,
+      };
 };
 
-const outcomeOf = (step: ApplicationStep, { progress, result, left }: Advanced): WriteOutcome => {
-  const next = (progress: ApplicationProgress, more = {}, note?: string): WriteOutcome => ({
+const toWriteOutcome = (step: ApplicationStep, { progress, result, left }: Advanced): WriteOutcome => {
+  const buildDoneOutcome = (progress: ApplicationProgress, extraFields = {}, note?: string): WriteOutcome => ({
     kind: 'done',
     notes: note === undefined ? [] : [note],
-    advanced: { progress, waitingFor: null, ...more },
+    advanced: { progress, waitingFor: null, ...extraFields },
   });
   if (result.kind === 'done')
-    return next(progress, result.template === undefined ? {} : { template: result.template }, result.note);
-  if (result.kind === 'waiting') return next(progress, { waitingFor: result.why });
+    return buildDoneOutcome(progress, result.template === undefined ? {} : { template: result.template }, result.note);
+  if (result.kind === 'waiting') return buildDoneOutcome(progress, { waitingFor: result.why });
   if (result.kind === 'unreachable') return { kind: 'failed', code: 'cluster-unreachable', reason: result.why };
   const { reason } = result;
-  // Traffic is back on stable by now, so the rollout still cleans up and releases its lock.
+  // Traffic is already back on stable, so the rollout still cleans up and releases its lock despite this failure.
   if (step === 'finish')
-    return next({
+    return buildDoneOutcome({
       ...progress,
       done: [...progress.done, 'record'],
       failure: withDue({ ...reason, code: 'release-incomplete' }, left),
     });
   if (step === 'clean-up' || step === 'revert')
-    return next(
+    return buildDoneOutcome(
       { ...progress, done: [...progress.done, left[0]?.key ?? ''] },
       {},
       `Could not ${left[0]?.title ?? 'clean up'}. ${reason.text}`,
     );
   return result.undoes
-    ? next(progress, { undoes: reason })
+    ? buildDoneOutcome(progress, { undoes: reason })
     : { kind: 'refused', code: reason.code, reason: reason.text, final: true };
 };
 
 export const createDriver = (application: Application): ApplicationDriver => {
-  const workOf = ({ plan: rollout }: Rollout, log: Work['log']): Work | null => {
+  const buildTaskContext = ({ plan: rollout }: Rollout, log: Work['log']): Work | null => {
     const { application: plan, namespace, deployment, rolloutId } = rollout.target;
     const stable = objectRef(DEPLOYMENT, namespace, deployment);
     return plan === undefined
@@ -64,36 +67,39 @@ export const createDriver = (application: Application): ApplicationDriver => {
   };
   return {
     advance: async (rollout, step, { isWanted, log }) => {
-      const work = workOf(rollout, log);
+      const work = buildTaskContext(rollout, log);
       if (work === null) return null;
       const progress = rollout.application ?? NO_PROGRESS;
       const tasks = tasksOf(work, step, progress, rollout.phase === 'rolling-back' || rollout.undoes);
       if (tasks.every(({ key }) => progress.done.includes(key))) return null;
-      const advanced = await runTasks(work, tasks, progress, isWanted);
-      const isStuck = advanced.progress === progress && advanced.result.kind === 'done';
+      const taskRun = await runTasks(work, tasks, progress, isWanted);
+      const isStuck = taskRun.progress === progress && taskRun.result.kind === 'done';
       return isStuck
         ? { kind: 'failed', code: 'cancelled', reason: 'the rollout no longer holds its lock' }
-        : outcomeOf(step, advanced);
+        : toWriteOutcome(step, taskRun);
     },
     restoreEnv: async (rollout) => {
-      const [work, saved] = [workOf(rollout, () => undefined), rollout.plan.target.template];
-      if (work === null || !hasEnvDigests(saved)) return null;
-      let template = saved;
+      const [work, savedTemplate] = [buildTaskContext(rollout, () => undefined), rollout.plan.target.template];
+      if (work === null || !hasEnvDigests(savedTemplate)) return null;
+      let template = savedTemplate;
       await withReleaseObjects(work, (objects) => {
-        template = withEnvValues(fieldsOf(saved), objects.map(podTemplateOf)) as Json;
+        template = withEnvValues(fieldsOf(savedTemplate), objects.map(podTemplateOf)) as Json;
         return DONE;
       });
       const advanced = { progress: rollout.application ?? NO_PROGRESS, waitingFor: null, template };
-      return canonical(template) === canonical(saved) ? null : { kind: 'done', notes: [], advanced };
+      return canonical(template) === canonical(savedTemplate) ? null : { kind: 'done', notes: [], advanced };
     },
     lacks: async (rollout) => {
-      const work = workOf(rollout, () => undefined);
+      const work = buildTaskContext(rollout, () => undefined);
       if (work === null || work.plan.undoes !== undefined) return null;
       const { via, helm, migrations } = work.plan;
-      if (via === 'followers' && migrations.every((one) => rollout.application?.done.includes(startKey(one))))
+      if (
+        via === 'followers' &&
+        migrations.every((migration) => rollout.application?.done.includes(startKey(migration)))
+      )
         return null;
-      const has = helm?.rollbackTo === undefined ? (await findSource(work)) !== null : findHelm(work) !== null;
-      return has ? null : `${describeMissingFiles(work)}. Add the input, and check out the same commit`;
+      const hasFiles = helm?.rollbackTo === undefined ? (await findSource(work)) !== null : findHelm(work) !== null;
+      return hasFiles ? null : `${describeMissingFiles(work)}. Add the input, and check out the same commit`;
     },
   };
 };

@@ -1,4 +1,5 @@
-// `run`, `plan` and `rollback` of a whole application: what happens before pre-flight, and releases without a canary.
+// Implements `run`, `plan` and `rollback` for a Helm chart or a set of manifests: the steps before the pre-flight
+// checks, and releases that need no canary.
 
 import type { Application } from '../application/application.ts';
 import { releaseDirectly } from '../application/direct.ts';
@@ -36,36 +37,43 @@ export interface ApplicationInput extends Dependencies, Pick<TurnInput, 'storeOf
   readonly files: Application;
 }
 
-const logger =
+const createApplicationLogger =
   ({ log, clock }: ApplicationInput, level: 'info' | 'warning' = 'info') =>
   (text: string): void =>
     log({ at: clock.now(), group: 'Application', level, text });
 
-/** Reads the chart or the manifests. Their digest tells whether an open rollout is this release. */
+/**
+ * Loads the Helm chart or the manifests, and adds their digest to the spec. The digest identifies whether an open
+ * rollout is the same release.
+ */
 export const loadApplication = async (input: ApplicationInput, namespace: string): Promise<Spec | Released> => {
   const { spec, files } = input;
   if (spec.application === undefined) return spec;
   const subject = { namespace, deployment: spec.deployment, images: spec.images.map(({ image }) => image) };
   const helm = files.helm(namespace);
-  const other = helm?.ok ? helm.value.command.namespace : null;
-  if (other !== null && other !== namespace) {
-    const message = `\`helm\` is for the namespace ${other}, and \`namespace\` is ${namespace}`;
+  const helmNamespace = helm?.ok ? helm.value.command.namespace : null;
+  if (helmNamespace !== null && helmNamespace !== namespace) {
+    const message = `\`helm\` is for the namespace ${helmNamespace}, and \`namespace\` is ${namespace}`;
     return released(refused([finding('helm-arguments', 'helm', message, 'Remove one of them')], subject));
   }
-  const ended = helm?.ok ? await settlePendingRelease(input, helm.value, subject) : null;
-  if (ended !== null || spec.command === 'rollback') return ended ?? { ...spec, namespace };
+  const earlyResult = helm?.ok ? await settlePendingRelease(input, helm.value, subject) : null;
+  if (earlyResult !== null || spec.command === 'rollback') return earlyResult ?? { ...spec, namespace };
   const history = helm?.ok ? await helm.value.history() : null;
   if (history?.ok === false) return released(refused([history.problem], subject));
-  // Helm's error may quote a value that `--reuse-values` takes from there.
-  const deployed = history?.value.findLast(({ status }) => status === 'deployed');
-  if (helm?.ok && deployed !== undefined) await files.revision(helm.value, deployed.number);
+  // Reading the deployed revision registers its secrets for masking, because Helm's error may quote a value that
+  // `--reuse-values` takes from it.
+  const deployedRevision = history?.value.findLast(({ status }) => status === 'deployed');
+  if (helm?.ok && deployedRevision !== undefined) await files.revision(helm.value, deployedRevision.number);
   const source = await files.source(namespace, history?.value.length === 0, subject.images);
   if (!source.ok) return released(refused(source.problem, subject));
   const { digest, earlierDigest } = source.value;
   return { ...spec, namespace, application: { ...spec.application, digest, ...(earlierDigest && { earlierDigest }) } };
 };
 
-/** The other Deployments of the chart or the manifests. A rollback by Helm writes those of the latest revision. */
+/**
+ * Lists the other Deployments in the chart or the manifests. For a Helm rollback, they are taken from the latest
+ * revision.
+ */
 export const findOtherDeployments = async (
   { spec, files }: ApplicationInput,
   namespace: string,
@@ -77,8 +85,8 @@ export const findOtherDeployments = async (
     return source.ok ? listOtherDeployments(source.value.objects, namespace, spec.deployment) : [];
   }
   const history = await helm.value.history();
-  const latest = history.ok ? history.value.at(-1) : undefined;
-  const revision = latest && (await files.revision(helm.value, latest.number));
+  const latestRevision = history.ok ? history.value.at(-1) : undefined;
+  const revision = latestRevision && (await files.revision(helm.value, latestRevision.number));
   return revision?.ok ? listOtherDeployments(revision.value.objects, namespace, spec.deployment) : [];
 };
 
@@ -87,9 +95,12 @@ export interface DirectReady {
   readonly planned: ApplicationPlan;
 }
 
-/** The files name the same image, so a new build under its tag changes nothing. */
-const movingTags = (main: KubeObject | null): readonly Finding[] =>
-  imagesOf(main)
+/**
+ * Warns about tags such as `latest`. The manifests still name the same image, so a new build pushed under that tag is
+ * not released.
+ */
+const checkMovingTags = (deployment: KubeObject | null): readonly Finding[] =>
+  imagesOf(deployment)
     .filter(({ image }) => isMoving(image))
     .map(({ image }) =>
       finding(
@@ -100,54 +111,67 @@ const movingTags = (main: KubeObject | null): readonly Finding[] =>
       ),
     );
 
-/** Plans the application, and runs `check` on its Deployment if a canary has anything to test. */
-export const checkApplication = async <Given extends ApplicationInput>(
-  input: Given,
+/**
+ * Plans the application's changes, and runs the pre-flight checks on its Deployment if there is anything for a canary
+ * to test.
+ */
+export const checkApplication = async <Input extends ApplicationInput>(
+  input: Input,
   namespace: string,
-  check: (input: Given) => Promise<Preflight>,
+  runPreflight: (input: Input) => Promise<Preflight>,
 ): Promise<Preflight | DirectReady> => {
   const { spec, cluster, rolloutId, cancelled: signal } = input;
   if (spec.application === undefined && (spec.command !== 'rollback' || spec.workload !== undefined))
-    return check(input);
+    return runPreflight(input);
   const ref = objectRef(DEPLOYMENT, namespace, spec.deployment);
-  const found = await cluster.read(ref, signal);
-  if (found.kind !== 'ok' && found.kind !== 'missing')
+  const stableResult = await cluster.read(ref, signal);
+  if (stableResult.kind !== 'ok' && stableResult.kind !== 'missing')
     return spec.application === undefined
-      ? check(input)
-      : { kind: 'rejected', findings: [problemFinding(found, refText(ref), cluster.server)] };
-  const stable = found.kind === 'ok' ? found.value : null;
+      ? runPreflight(input)
+      : { kind: 'rejected', findings: [problemFinding(stableResult, refText(ref), cluster.server)] };
+  const stable = stableResult.kind === 'ok' ? stableResult.value : null;
   const planning: Planning = { application: input.files, spec, namespace, rolloutId, stable, signal };
-  const planned = await planApplication(
+  const planResult = await planApplication(
     planning,
     input.routers.flatMap(({ kinds }) => kinds),
   );
-  if (!planned.ok) return { kind: 'rejected', findings: planned.problem };
-  if (planned.value === null) return check(input);
-  const whole = { ...planned.value, warnings: withoutAcknowledged(planned.value.warnings, spec.surroundings.allow) };
-  const canary = canarySpec(planning, whole);
-  const checked: Preflight =
-    canary === null
-      ? { kind: 'unchanged', left: whole.warnings }
-      : await check({ ...input, spec: canary, cluster: withPlannedObjects(cluster, whole) });
-  if (whole.plan.via === 'helm' && spec.command !== 'plan' && checked.kind !== 'rejected')
-    await repairObjects(cluster, whole.items, logger(input));
-  if (checked.kind === 'ready' && spec.command !== 'plan') changeLines(whole.plan).forEach(logger(input));
-  if (checked.kind !== 'unchanged') return withApplication(checked, planning, whole);
-  const moving = withoutAcknowledged(whole.plan.isFirst ? [] : movingTags(whole.main), spec.surroundings.allow);
-  if (!whole.isDue) return { ...checked, left: [...checked.left, ...moving] };
-  const plan = withoutCanary(whole.plan, spec.deployment);
-  return { kind: 'direct', planned: { ...whole, plan, warnings: [...whole.warnings, ...moving] } };
+  if (!planResult.ok) return { kind: 'rejected', findings: planResult.problem };
+  if (planResult.value === null) return runPreflight(input);
+  const applicationPlan = {
+    ...planResult.value,
+    warnings: withoutAcknowledged(planResult.value.warnings, spec.surroundings.allow),
+  };
+  const specForCanary = canarySpec(planning, applicationPlan);
+  const preflightResult: Preflight =
+    specForCanary === null
+      ? { kind: 'unchanged', left: applicationPlan.warnings }
+      : await runPreflight({ ...input, spec: specForCanary, cluster: withPlannedObjects(cluster, applicationPlan) });
+  if (applicationPlan.plan.via === 'helm' && spec.command !== 'plan' && preflightResult.kind !== 'rejected')
+    await repairObjects(cluster, applicationPlan.items, createApplicationLogger(input));
+  if (preflightResult.kind === 'ready' && spec.command !== 'plan')
+    changeLines(applicationPlan.plan).forEach(createApplicationLogger(input));
+  if (preflightResult.kind !== 'unchanged') return withApplication(preflightResult, planning, applicationPlan);
+  const movingTagWarnings = withoutAcknowledged(
+    applicationPlan.plan.isFirst ? [] : checkMovingTags(applicationPlan.main),
+    spec.surroundings.allow,
+  );
+  if (!applicationPlan.isDue) return { ...preflightResult, left: [...preflightResult.left, ...movingTagWarnings] };
+  const plan = withoutCanary(applicationPlan.plan, spec.deployment);
+  return {
+    kind: 'direct',
+    planned: { ...applicationPlan, plan, warnings: [...applicationPlan.warnings, ...movingTagWarnings] },
+  };
 };
 
-/** The lock is kept in the namespace, so a first install creates that before anything else. */
-const createNamespace = async ({ cluster, files }: ApplicationInput, work: Work): Promise<void> => {
+/** The lock is stored in the namespace, so a first install creates the namespace before anything else. */
+const createNamespaceIfRequested = async ({ cluster, files }: ApplicationInput, work: Work): Promise<void> => {
   const { namespace } = work.stable;
   const ref = objectRef(NAMESPACE, '', namespace);
   const helm = files.helm(namespace);
-  const own = work.plan.changes.find(
+  const namespaceChange = work.plan.changes.find(
     (change) => change.action === 'create' && change.ref.kind === ref.kind && change.ref.name === namespace,
   );
-  if (own !== undefined) await createEarly(work, own).run(0);
+  if (namespaceChange !== undefined) await createEarly(work, namespaceChange).run(0);
   else if (
     helm?.ok &&
     helm.value.command.has('--create-namespace') &&
@@ -162,7 +186,7 @@ export const runDirectly = async (
   input: ApplicationInput,
   { planned }: DirectReady,
   namespace: string,
-  lock: () => Promise<{ readonly token: string } | { readonly ended: Released }>,
+  acquireLock: () => Promise<{ readonly token: string } | { readonly ended: Released }>,
 ): Promise<Released> => {
   const { spec, clock, rolloutId, cancelled } = input;
   const { plan, main, permissions } = planned;
@@ -171,12 +195,12 @@ export const runDirectly = async (
     deployment: spec.deployment,
     images: [...new Set([...spec.images, ...imagesOf(main)].map(({ image }) => image))],
   };
-  const why = plan.isFirst
+  const explanation = plan.isFirst
     ? 'This is the first release, so there is no stable to compare a canary with'
     : "Stable's pods do not change, so there is nothing for a canary to test";
   const startedAt = clock.now();
   const findings = [...planned.warnings];
-  const end = (status: FirstRelease['status'], reason: Reason): Released => {
+  const buildReleaseResult = (status: FirstRelease['status'], reason: Reason): Released => {
     const isPlan = status === 'planned';
     const times = isPlan ? null : { startedAt, finishedAt: clock.now() };
     return released({
@@ -191,7 +215,8 @@ export const runDirectly = async (
       application: plan,
     });
   };
-  if (spec.command === 'plan') return end('planned', { code: 'planned', text: why, metric: null });
+  if (spec.command === 'plan')
+    return buildReleaseResult('planned', { code: 'planned', text: explanation, metric: null });
   const stable = objectRef(DEPLOYMENT, namespace, spec.deployment);
   const work: Work = {
     application: input.files,
@@ -200,22 +225,22 @@ export const runDirectly = async (
     rolloutId,
     readyMs: spec.readyTimeoutMs,
     rollout: null,
-    log: logger(input),
+    log: createApplicationLogger(input),
   };
-  if (plan.isFirst) await createNamespace(input, work);
-  const locked = await lock();
-  if ('ended' in locked) return locked.ended;
-  [why, ...changeLines(plan)].forEach(work.log);
-  planned.warnings.map(warningText).forEach(logger(input, 'warning'));
-  const warn = (note: string): void => {
+  if (plan.isFirst) await createNamespaceIfRequested(input, work);
+  const lockResult = await acquireLock();
+  if ('ended' in lockResult) return lockResult.ended;
+  [explanation, ...changeLines(plan)].forEach(work.log);
+  planned.warnings.map(warningText).forEach(createApplicationLogger(input, 'warning'));
+  const reportLeftOver = (note: string): void => {
     const [message = '', ...command] = note.split('\n');
     findings.push(finding('application-left-over', plan.via, message, command.join('\n') || null));
-    logger(input, 'warning')(note);
+    createApplicationLogger(input, 'warning')(note);
   };
   const failure = await withLease(input, (lockLoss) =>
-    releaseDirectly(work, { cancelled, lockLoss, timeoutMs: spec.timeoutMs, warn }),
+    releaseDirectly(work, { cancelled, lockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
   );
-  if (failure === null) return end('promoted', { code: 'completed', text: why, metric: null });
+  if (failure === null) return buildReleaseResult('promoted', { code: 'completed', text: explanation, metric: null });
   const { reason, isRolledBack } = failure;
-  return end(!isRolledBack ? 'halted' : reason.code === 'cancelled' ? 'aborted' : 'rolled-back', reason);
+  return buildReleaseResult(!isRolledBack ? 'halted' : reason.code === 'cancelled' ? 'aborted' : 'rolled-back', reason);
 };

@@ -1,4 +1,5 @@
-// The entry points of a front end. Each goes to our own reconciler, or to the controller that owns the workload.
+// The entry points for the front ends. Each dispatches to the built-in reconciler, or to the external controller
+// (Flagger or Argo Rollouts) that owns the workload.
 
 import { createDriver } from '../application/driver.ts';
 import { NO_METRICS } from '../config/release/followed.ts';
@@ -22,7 +23,7 @@ import { finish, type Release, release, settleEarlier } from './release.ts';
 import { type Control, status, steer } from './steer.ts';
 import { sweep } from './sweep.ts';
 
-/** The implementations of the ports, as the front end chose them. */
+/** The adapters that the front end chose to implement the ports. */
 export interface Adapters
   extends Omit<Dependencies, 'holder' | 'cancelled' | 'log' | 'locked' | 'progress' | 'watch' | 'notifier'>,
     Pick<Control, 'storeOf' | 'listOpen'>,
@@ -30,10 +31,10 @@ export interface Adapters
   readonly controllers: readonly ExternalController[];
 }
 
-/** Saved in place of the lock's holder: a followed release has no lock. */
-const FOLLOWS = 'follows';
+/** This value is saved instead of a lock holder for a release run by an external controller, which takes no lock. */
+const FOLLOWED_RELEASE_HOLDER = 'follows';
 
-const dependenciesOf = (
+const buildCommandDependencies = (
   { log, cancelled, files, identity, reporters }: Host,
   adapters: Adapters,
 ): Adapters & Dependencies & Following => ({
@@ -46,52 +47,67 @@ const dependenciesOf = (
   locked: (target) =>
     files.saveRun({ target, holder: identity.holder.id, rolloutId: identity.rolloutId, finished: false }),
   began: (namespace, { deployment, id }) =>
-    files.saveRun({ target: { namespace, deployment }, rolloutId: id, holder: FOLLOWS, finished: false }),
+    files.saveRun({
+      target: { namespace, deployment },
+      rolloutId: id,
+      holder: FOLLOWED_RELEASE_HOLDER,
+      finished: false,
+    }),
   progress: reporters.progress,
   watch: reporters.watch,
   reportOther: reporters.reportOther,
   notifier: reporters.notifier,
 });
 
-/** `run`, `plan` and `rollback`. What an earlier run of ours left open is settled first, whoever owns the workload now. */
+/**
+ * Runs the commands `run`, `plan` and `rollback`. A rollout that an earlier run left open is resumed or ended first,
+ * even if an external controller has since taken over the workload.
+ */
 export const runRelease = async (
   host: Host,
   adapters: Adapters,
   request: Pick<Release, 'spec' | 'sourcePermissions' | 'sourceNotices'>,
 ): Promise<Released> => {
-  const { namespace: named, deployment, followed, metrics } = request.spec;
-  const namespace = named ?? (await adapters.files.namespaceOf(deployment)) ?? adapters.cluster.defaultNamespace;
+  const { namespace: requestedNamespace, deployment, followed, metrics } = request.spec;
+  const namespace =
+    requestedNamespace ?? (await adapters.files.namespaceOf(deployment)) ?? adapters.cluster.defaultNamespace;
   const store = adapters.storeOf({ namespace, deployment });
-  const given = { ...dependenciesOf(host, adapters), ...request, rolloutId: host.identity.rolloutId, store };
-  const native = (ended: Released): Released => {
+  const baseInput = {
+    ...buildCommandDependencies(host, adapters),
+    ...request,
+    rolloutId: host.identity.rolloutId,
+    store,
+  };
+  const warnIfNoMetrics = (result: Released): Released => {
     if (
       metrics.length === 0 &&
       !request.spec.load &&
       !isAllowed('metrics-not-configured', request.spec.surroundings.allow)
     )
       host.log.warning(NO_METRICS);
-    return ended;
+    return result;
   };
-  const resolved = followed === undefined ? await resolveMovingTags(given) : { input: given, pins: [], unmoved: [] };
-  if ('outcome' in resolved) return native(resolved);
-  const loaded = await loadApplication(resolved.input, namespace);
-  const withRole = (ended: Released): Promise<Released> =>
-    withApplicationRole({ ...given, namespace, now: adapters.clock.now(), signal: host.cancelled }, ended);
-  if ('outcome' in loaded) return withRole(loaded);
-  const input = { ...given, ...resolved.input, spec: loaded };
-  const settled = followed === undefined ? await settleEarlier(input) : undefined;
-  if (settled !== undefined && 'outcome' in settled) return native(settled);
+  const resolvedTags =
+    followed === undefined ? await resolveMovingTags(baseInput) : { input: baseInput, pins: [], unmoved: [] };
+  if ('outcome' in resolvedTags) return warnIfNoMetrics(resolvedTags);
+  const loadedSpec = await loadApplication(resolvedTags.input, namespace);
+  const addRoleAdvice = (result: Released): Promise<Released> =>
+    withApplicationRole({ ...baseInput, namespace, now: adapters.clock.now(), signal: host.cancelled }, result);
+  if ('outcome' in loadedSpec) return addRoleAdvice(loadedSpec);
+  const input = { ...baseInput, ...resolvedTags.input, spec: loadedSpec };
+  const recovery = followed === undefined ? await settleEarlier(input) : undefined;
+  if (recovery !== undefined && 'outcome' in recovery) return warnIfNoMetrics(recovery);
   const { owner, unread } = await findOwner(input, namespace);
   const spec = owner === null ? null : host.files.readForController();
   if (owner !== null && spec !== null && 'images' in spec) return followRelease({ ...input, spec }, owner);
-  const ended =
+  const result =
     followed === undefined
-      ? ((await pinStable(resolved)) ?? withoutTagWarning(resolved, await release(input, settled)))
+      ? ((await pinStable(resolvedTags)) ?? withoutTagWarning(resolvedTags, await release(input, recovery)))
       : released(misconfigured(followed.otherwise));
-  return (await withPermissionHints(input, ended, unread, namespace)) ?? native(await withRole(ended));
+  return (await withPermissionHints(input, result, unread, namespace)) ?? warnIfNoMetrics(await addRoleAdvice(result));
 };
 
-/** `status`, `sweep`, `pause`, `resume`, `promote` and `abort`. */
+/** Runs the commands `status`, `sweep`, `pause`, `resume`, `promote` and `abort`. */
 export const runControl = async (
   host: Host,
   adapters: Adapters,
@@ -100,17 +116,29 @@ export const runControl = async (
 ): Promise<Released> => {
   const { command, engine } = spec;
   const namespace = spec.namespace ?? (await adapters.files.namespaceOf(spec.deployment ?? ''));
-  const input = { ...dependenciesOf(host, adapters), ...sender, spec: { ...spec, namespace } };
-  const reread = host.files.readForController();
-  const following = { ...input, spec: reread === null || 'images' in reread ? spec : reread };
+  const input = { ...buildCommandDependencies(host, adapters), ...sender, spec: { ...spec, namespace } };
+  const controllerSpec = host.files.readForController();
+  const followedInput = {
+    ...input,
+    spec: controllerSpec === null || 'images' in controllerSpec ? spec : controllerSpec,
+  };
   if (command !== 'status' && command !== 'sweep')
-    return steer(input, command, input.run, async () => (engine === 'none' ? null : steerFollowed(following, command)));
-  const own = await (command === 'status' ? status(input) : sweep(input));
-  return engine === 'none' ? own : withFollowed(following, own);
+    return steer(input, command, input.run, async () =>
+      engine === 'none' ? null : steerFollowed(followedInput, command),
+    );
+  const nativeResult = await (command === 'status' ? status(input) : sweep(input));
+  return engine === 'none' ? nativeResult : withFollowed(followedInput, nativeResult);
 };
 
-/** Finishes the rollout of a process that was not given the time. */
-export const finishRun = (host: Host, adapters: Adapters, saved: SavedRun, giveUpAt: Ms): ReturnType<typeof finish> => {
-  const input = { ...dependenciesOf(host, adapters), store: adapters.storeOf(saved.target) };
-  return saved.holder === FOLLOWS ? finishFollowed(input, saved, giveUpAt) : finish(input, giveUpAt);
+/** Finishes the rollout of a process that was killed before it could do so itself. */
+export const finishRun = (
+  host: Host,
+  adapters: Adapters,
+  savedRun: SavedRun,
+  giveUpAt: Ms,
+): ReturnType<typeof finish> => {
+  const input = { ...buildCommandDependencies(host, adapters), store: adapters.storeOf(savedRun.target) };
+  return savedRun.holder === FOLLOWED_RELEASE_HOLDER
+    ? finishFollowed(input, savedRun, giveUpAt)
+    : finish(input, giveUpAt);
 };

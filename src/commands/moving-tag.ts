@@ -1,5 +1,5 @@
-// Releases a tag that stable already uses, such as `latest`, by its digest. Stable is pinned to its own digest first, or
-// its restarted pods would pull the build that is being analysed.
+// Releases a moving tag that stable already uses, such as `latest`, by its digest. Stable is first pinned to the digest
+// that it runs. Otherwise a restarted stable pod would pull the build that is still being analysed.
 import { type Finding, finding } from '../findings/finding.ts';
 import { isReady } from '../kube/objects/conditions.ts';
 import { registryDigest } from '../kube/objects/image-id.ts';
@@ -39,71 +39,75 @@ import { setImage } from '../workloads/requests.ts';
 import { lockHeld } from './recovery.ts';
 import type { Release } from './release.ts';
 
-/** Containers of stable that use a tag without a digest, and the digest that they run. */
-interface Pin {
+/** Stable's containers that use a tag without a digest, and the digest that they currently run. */
+interface StablePin {
   readonly containers: readonly Container[];
   readonly digest: string;
 }
 
 export interface Resolved {
-  /** Its spec has digests in place of the tags. */
+  /** The release input, with digests in place of the moving tags in its spec. */
   readonly input: Release;
-  readonly pins: readonly Pin[];
-  /** Tags that still point to the build that stable runs. They stay in the spec as they are. */
+  readonly pins: readonly StablePin[];
+  /** The tags that still point to the build that stable runs. They are left unchanged in the spec. */
   readonly unmoved: readonly string[];
 }
 
-/** A plan creates no pod, so it cannot learn the digest. */
+/** `command: plan` creates no pod, so it cannot resolve a tag, and shows this placeholder digest. */
 const UNKNOWN_DIGEST = `sha256:${'0'.repeat(64)}`;
-const BY_DIGEST =
+const USE_DIGEST_ADVICE =
   'Pass the digest in `image` (`NAME@sha256:…`), or give each build a unique tag such as the commit SHA.';
 
-const deadline = (): AbortSignal => AbortSignal.timeout(15_000);
+const createRequestTimeout = (): AbortSignal => AbortSignal.timeout(15_000);
 
-const stableRef = ({ spec, cluster }: Release): ObjectRef =>
+const buildStableDeploymentRef = ({ spec, cluster }: Release): ObjectRef =>
   objectRef(DEPLOYMENT, spec.namespace ?? cluster.defaultNamespace, spec.deployment);
 
-const subjectOf = (input: Release): Subject => ({
-  namespace: stableRef(input).namespace,
+const buildReleaseSubject = (input: Release): Subject => ({
+  namespace: buildStableDeploymentRef(input).namespace,
   deployment: input.spec.deployment,
   images: requestedImages(input.spec),
 });
 
-const info = ({ log, clock }: Release, text: string): void =>
+const logTagResolution = ({ log, clock }: Release, text: string): void =>
   log({ at: clock.now(), group: 'Resolve the image tag', level: 'info', text });
 
-const ended = (input: Release, findings: readonly Finding[]): Released =>
+const buildRejectedResult = (input: Release, findings: readonly Finding[]): Released =>
   released(
     input.cancelled.aborted
-      ? rejection('cancelled', 'The workflow run was cancelled before the canary was created', subjectOf(input))
-      : refused(findings, subjectOf(input)),
+      ? rejection(
+          'cancelled',
+          'The workflow run was cancelled before the canary was created',
+          buildReleaseSubject(input),
+        )
+      : refused(findings, buildReleaseSubject(input)),
   );
 
-/** The image IDs of the tag in stable's ready pods, oldest pod first. */
-const runningIds = (pods: readonly KubeObject[], { image }: MovingTag): readonly string[] =>
+/** Lists the image IDs that stable's ready pods run for this tag, oldest pod first. */
+const listRunningImageIds = (pods: readonly KubeObject[], { image }: MovingTag): readonly string[] =>
   pods
     .filter((pod) => isReady(pod) && pod.metadata.deletionTimestamp === undefined)
-    .toSorted((one, other) =>
-      (one.metadata.creationTimestamp ?? '').localeCompare(other.metadata.creationTimestamp ?? ''),
-    )
+    .toSorted((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''))
     .flatMap((pod) => {
-      const names = containersOf({ ...podSpecOf(pod) }).filter((one) => isSameImage(one.image, image));
-      return containerStatusesOf(pod).filter((status) => names.some(({ name }) => name === status.name));
+      const tagContainers = containersOf({ ...podSpecOf(pod) }).filter((container) =>
+        isSameImage(container.image, image),
+      );
+      return containerStatusesOf(pod).filter((status) => tagContainers.some(({ name }) => name === status.name));
     })
     .map(({ imageID }) => imageID ?? '');
 
-const notPinned = (input: Release, { image }: MovingTag, why: string, advice: string): Finding =>
+const buildStableNotPinnedFinding = (input: Release, { image }: MovingTag, why: string, advice: string): Finding =>
   finding(
     'image-stable-not-pinned',
     'image',
     `Stable uses ${image} without a digest, so its new pods would run the new build without analysis. It cannot be pinned: ${why}.`,
-    `${advice} Or deploy the new build once without a canary: \`kubectl -n ${stableRef(input).namespace} set image deployment/${input.spec.deployment} CONTAINER=NAME@sha256:…\`.`,
+    `${advice} Or deploy the new build once without a canary: \`kubectl -n ${buildStableDeploymentRef(input).namespace} set image deployment/${input.spec.deployment} CONTAINER=NAME@sha256:…\`.`,
   );
 
-/** Why stable must not get a rolling update from this run. */
-const cannotPin = (input: Release, { stable }: Pulling, tag: MovingTag): Finding | null => {
+/** Returns a finding if this run must not trigger the rolling update that pinning stable would cause. */
+const checkStableCanBePinned = (input: Release, { stable }: Pulling, tag: MovingTag): Finding | null => {
   if (input.spec.conduct.until?.kind === 'promotion')
-    return notPinned(
+    return buildStableNotPinnedFinding(
       input,
       tag,
       'with `until: promotion` the action never writes stable',
@@ -111,7 +115,7 @@ const cannotPin = (input: Release, { stable }: Pulling, tag: MovingTag): Finding
     );
   return fenceposts(stable).unavailable < stable.replicas
     ? null
-    : notPinned(
+    : buildStableNotPinnedFinding(
         input,
         tag,
         'its update strategy would stop all pods at once',
@@ -119,157 +123,185 @@ const cannotPin = (input: Release, { stable }: Pulling, tag: MovingTag): Finding
       );
 };
 
-/** null: stable runs the build that the tag points to. */
-const pinFor = async (
+/** Returns null if stable needs no pin, because it is already pinned or runs the build that the tag points to. */
+const planStablePin = async (
   input: Release,
-  pulling: Pulling,
+  pullContext: Pulling,
   tag: MovingTag,
-  running: readonly string[],
+  runningImageIds: readonly string[],
   digest: string,
-): Promise<Result<Pin | null, Finding>> => {
-  const containers = tag.containers.filter((one) => !isPinned(one));
-  const old = running.map(registryDigest).find((one) => one !== digest);
-  const [first] = containers;
-  if (old === undefined || first === undefined) return ok(null);
-  const byHand = 'Set the digest of the running build in the Deployment.';
-  if (old === null) return problem(notPinned(input, tag, 'its nodes do not report a registry digest', byHand));
-  const refusal = cannotPin(input, pulling, tag);
-  if (refusal !== null) return problem(refusal);
-  // Registries delete untagged images. Pods that cannot pull would stall stable's rolling update.
-  const pulled = await pullDigest(pulling, first, `${first.image}@${old}`);
+): Promise<Result<StablePin | null, Finding>> => {
+  const containers = tag.containers.filter((container) => !isPinned(container));
+  const oldDigest = runningImageIds.map(registryDigest).find((runningDigest) => runningDigest !== digest);
+  const [firstContainer] = containers;
+  if (oldDigest === undefined || firstContainer === undefined) return ok(null);
+  const manualAdvice = 'Set the digest of the running build in the Deployment.';
+  if (oldDigest === null)
+    return problem(buildStableNotPinnedFinding(input, tag, 'its nodes do not report a registry digest', manualAdvice));
+  const pinFinding = checkStableCanBePinned(input, pullContext, tag);
+  if (pinFinding !== null) return problem(pinFinding);
+  // Checks that the old digest can still be pulled, because registries delete untagged images. A failed pull would
+  // stall stable's rolling update.
+  const pullResult = await pullDigest(pullContext, firstContainer, `${firstContainer.image}@${oldDigest}`);
   const advice = 'Keep untagged images in the registry.';
-  return pulled.ok ? ok({ containers, digest: old }) : problem(notPinned(input, tag, pulled.problem, advice));
+  return pullResult.ok
+    ? ok({ containers, digest: oldDigest })
+    : problem(buildStableNotPinnedFinding(input, tag, pullResult.problem, advice));
 };
 
-const plannedNotice = ({ image, containers }: MovingTag): Finding =>
+const buildUnresolvedTagFinding = ({ image, containers }: MovingTag): Finding =>
   finding(
     'image-mutable-tag',
     'image',
     `A plan does not resolve ${image}, and shows a digest of zeros. \`command: run\` releases the digest that the tag points to then.${containers.every(isPinned) ? '' : ' It first pins stable to its running digest, with a rolling update.'}`,
   );
 
-const resolveTag = async (
-  before: Resolved,
-  pulling: Pulling,
+const resolveMovingTag = async (
+  resolvedSoFar: Resolved,
+  pullContext: Pulling,
   tag: MovingTag,
   pods: readonly KubeObject[],
 ): Promise<Result<Resolved, Finding>> => {
-  const { input } = before;
-  const using = (digest: string): Release => ({
+  const { input } = resolvedSoFar;
+  const withResolvedDigest = (digest: string): Release => ({
     ...input,
-    spec: { ...input.spec, ...withDigest(pulling.stable, input.spec, tag, digest) },
+    spec: { ...input.spec, ...withDigest(pullContext.stable, input.spec, tag, digest) },
   });
-  const [running, [first]] = [runningIds(pods, tag), tag.containers];
-  const isFree = !tag.containers.some(isPinned);
-  // Without a ready pod there is nothing to compare with. Pre-flight reports that, unless Flagger scaled it to zero.
-  if (first === undefined || (isFree && running.length === 0)) return ok(before);
+  const [runningImageIds, [firstContainer]] = [listRunningImageIds(pods, tag), tag.containers];
+  const isUnpinned = !tag.containers.some(isPinned);
+  // Without a ready stable pod, there is no running digest to compare with. The pre-flight checks report that, unless
+  // Flagger scaled the Deployment to zero.
+  if (firstContainer === undefined || (isUnpinned && runningImageIds.length === 0)) return ok(resolvedSoFar);
   if (input.spec.command === 'plan')
     return ok({
-      ...before,
-      input: { ...using(UNKNOWN_DIGEST), sourceNotices: [...input.sourceNotices, plannedNotice(tag)] },
+      ...resolvedSoFar,
+      input: {
+        ...withResolvedDigest(UNKNOWN_DIGEST),
+        sourceNotices: [...input.sourceNotices, buildUnresolvedTagFinding(tag)],
+      },
     });
-  const digest = await pullDigest(pulling, first, tag.image);
+  const digest = await pullDigest(pullContext, firstContainer, tag.image);
   if (!digest.ok) {
     const message = `Could not resolve ${tag.image} to a digest: ${digest.problem}. Stable uses the same tag, so nothing was released.`;
-    return problem(finding('image-tag-unresolved', 'image', message, BY_DIGEST));
+    return problem(finding('image-tag-unresolved', 'image', message, USE_DIGEST_ADVICE));
   }
-  info(input, `${tag.image} points to ${digest.value}`);
-  const pin = await pinFor(input, pulling, tag, running, digest.value);
+  logTagResolution(input, `${tag.image} points to ${digest.value}`);
+  const pin = await planStablePin(input, pullContext, tag, runningImageIds, digest.value);
   if (!pin.ok) return pin;
-  return pin.value === null && isFree
-    ? ok({ ...before, unmoved: [...before.unmoved, tag.image] })
-    : ok({ ...before, input: using(digest.value), pins: [...before.pins, ...(pin.value === null ? [] : [pin.value])] });
+  return pin.value === null && isUnpinned
+    ? ok({ ...resolvedSoFar, unmoved: [...resolvedSoFar.unmoved, tag.image] })
+    : ok({
+        ...resolvedSoFar,
+        input: withResolvedDigest(digest.value),
+        pins: [...resolvedSoFar.pins, ...(pin.value === null ? [] : [pin.value])],
+      });
 };
 
-/** Comes before an open rollout is compared with this release, because only the digest tells whether they are the same. */
+/**
+ * Resolves moving tags to digests. This must run before an open rollout is compared with this release, because only the
+ * digest shows whether they are the same.
+ */
 export const resolveMovingTags = async (input: Release): Promise<Resolved | Released> => {
   const { spec, cluster, clock, cancelled, rolloutId } = input;
   let resolved: Resolved = { input, pins: [], unmoved: [] };
   if (spec.command === 'rollback' || spec.workload !== undefined || !requestedImages(spec).some(isMoving))
     return resolved;
-  const ref = stableRef(input);
-  const found = await cluster.read(ref, cancelled);
-  // Pre-flight reports these two, with the Role or the names that exist.
-  if (found.kind === 'missing' || found.kind === 'forbidden') return resolved;
-  if (found.kind !== 'ok') return ended(input, [problemFinding(found, refText(ref), cluster.server)]);
-  const stable = deploymentOf(found.value);
+  const ref = buildStableDeploymentRef(input);
+  const stableResult = await cluster.read(ref, cancelled);
+  // The pre-flight checks report a missing or forbidden Deployment, with a list of existing names or the required Role.
+  if (stableResult.kind === 'missing' || stableResult.kind === 'forbidden') return resolved;
+  if (stableResult.kind !== 'ok')
+    return buildRejectedResult(input, [problemFinding(stableResult, refText(ref), cluster.server)]);
+  const stable = deploymentOf(stableResult.value);
   const tags = movingTags(stable, spec);
   if (tags.length === 0) return resolved;
   const { namespace } = ref;
   const pods = await cluster.list(listRef(POD, namespace, selectorText(stable.selector)), cancelled);
   if (pods.kind === 'forbidden') return resolved;
-  if (pods.kind !== 'ok') return ended(input, [problemFinding(pods, `pods in ${namespace}`, cluster.server)]);
-  const pulling = { cluster, clock, cancelled, namespace, rolloutId, stable, timeoutMs: spec.readyTimeoutMs };
+  if (pods.kind !== 'ok')
+    return buildRejectedResult(input, [problemFinding(pods, `pods in ${namespace}`, cluster.server)]);
+  const pullContext = { cluster, clock, cancelled, namespace, rolloutId, stable, timeoutMs: spec.readyTimeoutMs };
   for (const tag of tags) {
-    const next = await resolveTag(resolved, pulling, tag, pods.value);
-    if (!next.ok) return ended(input, [next.problem]);
-    resolved = next.value;
+    const tagResult = await resolveMovingTag(resolved, pullContext, tag, pods.value);
+    if (!tagResult.ok) return buildRejectedResult(input, [tagResult.problem]);
+    resolved = tagResult.value;
   }
   return resolved;
 };
 
-/** The warning that a tag may have been pushed again does not apply to a tag that was looked up. */
+/** Drops the warning that a tag may have been pushed again if every moving tag was resolved and has not moved. */
 export const withoutTagWarning = ({ input, unmoved }: Resolved, result: Released): Released => {
   const { outcome } = result;
-  const moving = requestedImages(input.spec).filter(isMoving);
-  if (outcome.kind !== 'unchanged' || unmoved.length === 0 || !moving.every((image) => unmoved.includes(image)))
+  const movingImages = requestedImages(input.spec).filter(isMoving);
+  if (outcome.kind !== 'unchanged' || unmoved.length === 0 || !movingImages.every((image) => unmoved.includes(image)))
     return result;
   const findings = outcome.findings.filter(({ rule }) => rule !== 'image-mutable-tag');
   return { ...result, outcome: { ...outcome, findings } };
 };
 
-/** One patch, which is safe by itself: a run that is killed afterwards leaves stable on the build that it had. */
-const writePins = async (input: Release, pins: readonly Pin[], stable: KubeObject): Promise<Finding | null> => {
+/** Pins stable with a single patch. If the run is killed afterwards, stable still runs the same build as before. */
+const applyStablePinsAndWait = async (
+  input: Release,
+  pins: readonly StablePin[],
+  stable: KubeObject,
+): Promise<Finding | null> => {
   const { cluster, clock, cancelled, spec } = input;
-  const ref = stableRef(input);
-  info(
+  const ref = buildStableDeploymentRef(input);
+  logTagResolution(
     input,
     `Pinning stable to the digest it runs (${pins.map(({ digest }) => digest).join(', ')}), with a rolling update`,
   );
   const changes = pins.flatMap(({ containers, digest }) =>
-    containers.flatMap((one) => setImage(one, `${one.image}@${digest}`)),
+    containers.flatMap((container) => setImage(container, `${container.image}@${digest}`)),
   );
   const patch = jsonPatch(ref, [testOf('/metadata/uid', stable.metadata.uid ?? ''), ...changes]);
-  const answer = await cluster.send(patch, { dryRun: false, signal: deadline() });
-  if (answer.kind !== 'ok') return problemFinding(answer, refText(ref), cluster.server);
-  const patience = spec.readyTimeoutMs * Math.max(1, deploymentOf(stable).replicas);
-  const until = clock.now() + patience;
-  while (!cancelled.aborted && clock.now() < until) {
-    const found = await cluster.read(ref, deadline());
-    if (found.kind === 'ok' && isRolledOut(deploymentOf(found.value))) return null;
+  const patchResult = await cluster.send(patch, { dryRun: false, signal: createRequestTimeout() });
+  if (patchResult.kind !== 'ok') return problemFinding(patchResult, refText(ref), cluster.server);
+  const timeoutMs = spec.readyTimeoutMs * Math.max(1, deploymentOf(stable).replicas);
+  const giveUpAt = clock.now() + timeoutMs;
+  while (!cancelled.aborted && clock.now() < giveUpAt) {
+    const stableResult = await cluster.read(ref, createRequestTimeout());
+    if (stableResult.kind === 'ok' && isRolledOut(deploymentOf(stableResult.value))) return null;
     await clock.sleepUntil(clock.now() + 1_000, cancelled).catch(() => undefined);
   }
   return finding(
     'image-stable-not-pinned',
     refText(ref),
-    `${refText(ref)} was pinned to the digest it runs, but its rolling update did not finish within ${formatDuration(patience)}. The new build was not released.`,
+    `${refText(ref)} was pinned to the digest it runs, but its rolling update did not finish within ${formatDuration(timeoutMs)}. The new build was not released.`,
     `Check \`kubectl -n ${ref.namespace} rollout status deployment/${ref.name}\`, then re-run the job.`,
   );
 };
 
-/** Pins stable once pre-flight has accepted the release, so that a rejected one restarts nothing. null: go on. */
+/**
+ * Pins stable only after the pre-flight checks have passed, so that a rejected release restarts no pods. Returns null
+ * if the release can continue.
+ */
 export const pinStable = async ({ input, pins }: Resolved): Promise<Released | null> => {
   if (pins.length === 0) return null;
   const { store, cluster, clock, cancelled: signal } = input;
-  const ref = stableRef(input);
-  const checked = await preflight({ ...input, namespace: ref.namespace, now: clock.now(), signal });
-  if (checked.kind === 'rejected' || signal.aborted) return ended(input, 'findings' in checked ? checked.findings : []);
-  const stable = checked.kind === 'ready' ? objectIn(checked.seen, ref) : null;
-  // An earlier rollout that this run finished may have pinned it since.
-  const now = stable === null ? [] : deploymentOf(stable).containers;
-  const due = pins.filter(({ containers }) =>
-    containers.every((one) => now.some(({ name, image }) => name === one.name && image === one.image)),
+  const ref = buildStableDeploymentRef(input);
+  const preflightResult = await preflight({ ...input, namespace: ref.namespace, now: clock.now(), signal });
+  if (preflightResult.kind === 'rejected' || signal.aborted)
+    return buildRejectedResult(input, 'findings' in preflightResult ? preflightResult.findings : []);
+  const stable = preflightResult.kind === 'ready' ? objectIn(preflightResult.seen, ref) : null;
+  // Stable may have been pinned in the meantime, by an earlier rollout that this run finished.
+  const liveContainers = stable === null ? [] : deploymentOf(stable).containers;
+  const pendingPins = pins.filter(({ containers }) =>
+    containers.every((container) =>
+      liveContainers.some(({ name, image }) => name === container.name && image === container.image),
+    ),
   );
-  if (stable === null || due.length === 0) return null;
-  const acquired = await store.acquire(input.holder, AbortSignal.timeout(60_000));
-  if (acquired.kind === 'held') return released(lockHeld(acquired, subjectOf(input)));
-  if (acquired.kind === 'failed') return ended(input, [problemFinding(acquired.problem, 'the Lease', cluster.server)]);
-  if (acquired.rollout !== null) {
+  if (stable === null || pendingPins.length === 0) return null;
+  const lockResult = await store.acquire(input.holder, AbortSignal.timeout(60_000));
+  if (lockResult.kind === 'held') return released(lockHeld(lockResult, buildReleaseSubject(input)));
+  if (lockResult.kind === 'failed')
+    return buildRejectedResult(input, [problemFinding(lockResult.problem, 'the Lease', cluster.server)]);
+  if (lockResult.rollout !== null) {
     await releaseLock(input, 'keep');
     return released(
-      rejection('lock-held', 'Another rollout started in the meantime. Re-run the job', subjectOf(input)),
+      rejection('lock-held', 'Another rollout started in the meantime. Re-run the job', buildReleaseSubject(input)),
     );
   }
-  const failure = await withLease(input, () => writePins(input, due, stable));
-  return failure === null ? null : ended(input, [failure]);
+  const failure = await withLease(input, () => applyStablePinsAndWait(input, pendingPins, stable));
+  return failure === null ? null : buildRejectedResult(input, [failure]);
 };

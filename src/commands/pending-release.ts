@@ -1,4 +1,5 @@
-// A Helm release with a pending revision cannot even be rendered, so that is settled before anything else.
+// A Helm release with a pending revision cannot even be rendered, so the pending revision is recovered before anything
+// else.
 import type { Application } from '../application/application.ts';
 import type { Helm } from '../application/helm/client.ts';
 import { isPending, type Revision } from '../application/helm/history.ts';
@@ -19,83 +20,96 @@ import type { Ms } from '../util/units.ts';
 import { lockHeld } from './recovery.ts';
 import { listOtherDeployments, type TurnInput, waitForTurn } from './turns.ts';
 
-interface Input extends Dependencies, Pick<TurnInput, 'storeOf'> {
+interface PendingReleaseInput extends Dependencies, Pick<TurnInput, 'storeOf'> {
   readonly spec: Spec;
   readonly store: StateStore;
   readonly files: Application;
 }
 
-type Target = Subject & { readonly namespace: string };
+type NamespacedSubject = Subject & { readonly namespace: string };
 
-const POLL_MS: Ms = 2_000;
-const ACQUIRE_MS: Ms = 120_000;
+const POLL_INTERVAL_MS: Ms = 2_000;
+const LOCK_ACQUIRE_TIMEOUT_MS: Ms = 120_000;
 
-const isStartedByAction = async (
-  { cluster, store, spec }: Input,
+const isRevisionStartedByAction = async (
+  { cluster, store, spec }: PendingReleaseInput,
   namespace: string,
-  pending: Revision,
+  pendingRevision: Revision,
 ): Promise<boolean> => {
   const stable = await cluster.read(objectRef(DEPLOYMENT, namespace, spec.deployment), deadline());
-  if (isOwnRevision(stable.kind === 'ok' ? stable.value : null, pending)) return true;
-  // A first install has no Deployment to mark, and leaves only its lock.
+  if (isOwnRevision(stable.kind === 'ok' ? stable.value : null, pendingRevision)) return true;
+  // A first install has no Deployment to annotate, so its only trace is the lock that it left behind.
   const state = await store.load(deadline());
-  return pending.number === 1 && state.kind === 'none' && state.lock !== null;
+  return pendingRevision.number === 1 && state.kind === 'none' && state.lock !== null;
 };
 
-/** Call it with the lock held. */
-const awaitSettlement = async (input: Input, helm: Helm, namespace: string, pending: Revision): Promise<Settlement> => {
+/** The caller must hold the rollout lock. */
+const waitForRevisionRecovery = async (
+  input: PendingReleaseInput,
+  helm: Helm,
+  namespace: string,
+  pendingRevision: Revision,
+): Promise<Settlement> => {
   const { files, clock, cancelled } = input;
   const { release, timeoutMs } = helm.command;
   const log = (text: string): void => input.log({ at: clock.now(), group: 'Application', level: 'info', text });
-  const settle = (): Promise<Settlement> =>
-    settleRevision(files, { namespace, release, revision: pending.number }, () => true, { timeoutMs, log });
-  let settlement = await settle();
-  if (settlement.kind === 'waiting')
-    log(`Waiting for ${settlement.why}. The Helm of an interrupted run may still be running`);
-  while (settlement.kind === 'waiting' && !cancelled.aborted) {
-    await pause(clock, POLL_MS);
-    settlement = await settle();
+  const tryRecoverRevision = (): Promise<Settlement> =>
+    settleRevision(files, { namespace, release, revision: pendingRevision.number }, () => true, { timeoutMs, log });
+  let recovery = await tryRecoverRevision();
+  if (recovery.kind === 'waiting')
+    log(`Waiting for ${recovery.why}. The Helm of an interrupted run may still be running`);
+  while (recovery.kind === 'waiting' && !cancelled.aborted) {
+    await pause(clock, POLL_INTERVAL_MS);
+    recovery = await tryRecoverRevision();
   }
-  return settlement;
+  return recovery;
 };
 
-/** Returns null once no revision is pending. */
-export const settlePendingRelease = async (input: Input, helm: Helm, subject: Target): Promise<Released | null> => {
+/** Returns null once the Helm release has no pending revision, and otherwise the rejection that ends this run. */
+export const settlePendingRelease = async (
+  input: PendingReleaseInput,
+  helm: Helm,
+  subject: NamespacedSubject,
+): Promise<Released | null> => {
   const { files, cluster, store, clock, spec } = input;
   const { namespace } = subject;
   const lockUntil = clock.now() + spec.lockWaitMs;
-  let settledNumber = 0;
+  let handledRevisionNumber = 0;
   for (;;) {
     const history = await helm.history();
-    const latest = history.ok ? history.value.at(-1) : undefined;
-    if (latest === undefined || !isPending(latest)) return null;
-    const refusal = released(refused([pendingFinding(helm, namespace, latest)], subject));
-    if (spec.command === 'plan' || latest.number === settledNumber) return refusal;
+    const latestRevision = history.ok ? history.value.at(-1) : undefined;
+    if (latestRevision === undefined || !isPending(latestRevision)) return null;
+    const rejectedResult = released(refused([pendingFinding(helm, namespace, latestRevision)], subject));
+    if (spec.command === 'plan' || latestRevision.number === handledRevisionNumber) return rejectedResult;
 
-    if (!(await isStartedByAction(input, namespace, latest))) {
-      // The run for another Deployment of the chart may be promoting.
-      const revision = await files.revision(helm, latest.number);
-      const others = listOtherDeployments(revision.ok ? revision.value.objects : [], namespace, spec.deployment);
-      const turn = await waitForTurn(input, others);
+    if (!(await isRevisionStartedByAction(input, namespace, latestRevision))) {
+      // The pending revision may belong to a run that is promoting another Deployment of the same chart.
+      const revision = await files.revision(helm, latestRevision.number);
+      const otherDeployments = listOtherDeployments(
+        revision.ok ? revision.value.objects : [],
+        namespace,
+        spec.deployment,
+      );
+      const turn = await waitForTurn(input, otherDeployments);
       if (!turn.ok) return released(rejection('lock-held', turn.problem, subject));
-      if (clock.now() >= lockUntil || input.cancelled.aborted) settledNumber = latest.number;
-      else await pause(clock, POLL_MS);
+      if (clock.now() >= lockUntil || input.cancelled.aborted) handledRevisionNumber = latestRevision.number;
+      else await pause(clock, POLL_INTERVAL_MS);
       continue;
     }
 
-    const acquired = await store.acquire(input.holder, AbortSignal.timeout(ACQUIRE_MS));
-    if (acquired.kind === 'failed')
-      return released(refused([problemFinding(acquired.problem, 'the lock', cluster.server)], subject));
-    if (acquired.kind === 'held') {
-      if (clock.now() >= lockUntil || input.cancelled.aborted) return released(lockHeld(acquired, subject));
-      await pause(clock, POLL_MS);
+    const lockResult = await store.acquire(input.holder, AbortSignal.timeout(LOCK_ACQUIRE_TIMEOUT_MS));
+    if (lockResult.kind === 'failed')
+      return released(refused([problemFinding(lockResult.problem, 'the lock', cluster.server)], subject));
+    if (lockResult.kind === 'held') {
+      if (clock.now() >= lockUntil || input.cancelled.aborted) return released(lockHeld(lockResult, subject));
+      await pause(clock, POLL_INTERVAL_MS);
       continue;
     }
-    const over = new AbortController();
-    const keeper = keepLease(input, over.signal, () => undefined);
-    await awaitSettlement(input, helm, namespace, latest).finally(() => over.abort());
-    await keeper;
-    await releaseLock(input, acquired.rollout === null ? 'delete' : 'keep');
-    settledNumber = latest.number;
+    const leaseAbort = new AbortController();
+    const leaseRenewal = keepLease(input, leaseAbort.signal, () => undefined);
+    await waitForRevisionRecovery(input, helm, namespace, latestRevision).finally(() => leaseAbort.abort());
+    await leaseRenewal;
+    await releaseLock(input, lockResult.rollout === null ? 'delete' : 'keep');
+    handledRevisionNumber = latestRevision.number;
   }
 };

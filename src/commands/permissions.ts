@@ -1,4 +1,5 @@
-// The RBAC permissions of a release, including those for the other objects of `helm`, `apply` and `followers`.
+// Collects the RBAC permissions for a release, including those for the other objects in `helm`, `apply` and
+// `followers`.
 
 import type { Application } from '../application/application.ts';
 import { applicationPermissions } from '../application/plan/permissions.ts';
@@ -12,18 +13,23 @@ export type PermissionsInput = PreflightInput & { readonly files: Application };
 
 export const allPermissions = async (input: PermissionsInput): Promise<NeededPermissions> => {
   const { permissions, watchdog } = await permissionsOfRelease(input);
-  const more = await applicationPermissions({ ...input, application: input.files, stable: null });
-  return { permissions: [...permissions, ...more], watchdog };
+  const applicationRules = await applicationPermissions({ ...input, application: input.files, stable: null });
+  return { permissions: [...permissions, ...applicationRules], watchdog };
 };
 
-/** An application is read before pre-flight runs, so its first denied call would otherwise hide all other permissions. */
-export const withApplicationRole = async (input: PermissionsInput, ended: Released): Promise<Released> => {
-  const { outcome } = ended;
-  if (input.spec.application === undefined || outcome.kind !== 'rejected') return ended;
+/**
+ * Adds a Role with all required permissions to a rejection. An application is loaded before the pre-flight checks, so
+ * its first forbidden request would otherwise hide the other missing permissions.
+ */
+export const withApplicationRole = async (input: PermissionsInput, result: Released): Promise<Released> => {
+  const { outcome } = result;
+  if (input.spec.application === undefined || outcome.kind !== 'rejected') return result;
   const { findings, subject } = outcome;
   const mayBeDenied = findings.some(
     ({ severity, code, rule }) =>
       severity === 'error' && (code === 'forbidden' || rule === 'rbac-autoscaler' || rule === 'helm-failed'),
   );
-  return mayBeDenied ? released(refused(await withRole(input, findings, await allPermissions(input)), subject)) : ended;
+  return mayBeDenied
+    ? released(refused(await withRole(input, findings, await allPermissions(input)), subject))
+    : result;
 };

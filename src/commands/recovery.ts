@@ -26,33 +26,46 @@ import { runOrderFinding } from '../rules/run-order.ts';
 import type { Ms } from '../util/units.ts';
 import { isRevert } from './revert.ts';
 
-// Releases that must not start, by the order of workflow runs: a push that was overtaken, and a rollback that is re-run.
+// These checks stop a release based on the order of workflow runs: a push that a newer one has superseded, or a re-run
+// of a rollback.
 
-interface Arriving {
+interface IncomingRun {
   readonly spec: Pick<Spec, 'command' | 'deployment'>;
   readonly run: RunAttempt;
 }
 
-const orderFinding = ({ spec, run }: Arriving, newer: RunAttempt): Finding | null =>
-  spec.command === 'run' ? runOrderFinding(run, newer, spec.deployment) : null;
+const checkRunOrder = ({ spec, run }: IncomingRun, otherRun: RunAttempt): Finding | null =>
+  spec.command === 'run' ? runOrderFinding(run, otherRun, spec.deployment) : null;
 
-/** It fails the step: the steps after it, such as a `helm upgrade` that records the image, must not run for the older version. */
-export const overtaken = (input: Arriving, newer: RunAttempt, subject: Subject): Outcome | null => {
-  const found = orderFinding(input, newer);
-  return found?.severity === 'error' ? rejection(found.code, `${found.message}. ${found.advice}`, subject) : null;
-};
-
-/** For an older run that is released on purpose. */
-export const olderRunWarning = (input: Arriving, newer: RunAttempt): Finding | null => {
-  const found = orderFinding(input, newer);
-  return found?.severity === 'warning'
-    ? { ...found, message: found.message.replace(/^./, (first) => first.toUpperCase()) }
+/**
+ * Rejects a run that is older than `otherRun`. The step must fail, so that later steps, such as a `helm upgrade` that
+ * records the image, do not run for the older version.
+ */
+export const overtaken = (input: IncomingRun, otherRun: RunAttempt, subject: Subject): Outcome | null => {
+  const finding = checkRunOrder(input, otherRun);
+  return finding?.severity === 'error'
+    ? rejection(finding.code, `${finding.message}. ${finding.advice}`, subject)
     : null;
 };
 
-/** A second rollback would return to the version that the first one left. */
-export const repeatedRollback = ({ spec, run }: Arriving, last: LastRelease, subject: Subject): Outcome | null => {
-  if (spec.command !== 'rollback' || last.isRollback !== true || !repeats(run, last)) return null;
+/** Returns a warning if an older workflow run is being released on purpose. */
+export const olderRunWarning = (input: IncomingRun, otherRun: RunAttempt): Finding | null => {
+  const finding = checkRunOrder(input, otherRun);
+  return finding?.severity === 'warning'
+    ? { ...finding, message: finding.message.replace(/^./, (firstLetter) => firstLetter.toUpperCase()) }
+    : null;
+};
+
+/**
+ * A re-run of a rollback job changes nothing, because a second rollback would restore the version that the first one
+ * removed.
+ */
+export const repeatedRollback = (
+  { spec, run }: IncomingRun,
+  lastRelease: LastRelease,
+  subject: Subject,
+): Outcome | null => {
+  if (spec.command !== 'rollback' || lastRelease.isRollback !== true || !repeats(run, lastRelease)) return null;
   const text = 'An earlier attempt of this job already rolled stable back. To roll back again, start a new run';
   return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, findings: [] };
 };
@@ -61,111 +74,126 @@ export interface Recovery extends Dependencies {
   readonly spec: Spec;
   readonly store: StateStore;
   readonly run: Run;
-  /** Tells this run's request to go on from every other. */
+  /** A unique id for this run's `resume` command, which distinguishes it from every other command. */
   readonly commandId: string;
 }
 
-type Settled =
-  /** What an open rollout means for this run: it is this one, it could not be ended, or another run controls it. */
+type RecoveryResult =
+  /**
+   * This run ends here, because the open rollout was the same release, could not be ended, or is controlled by another
+   * run.
+   */
   | { readonly kind: 'ended'; readonly released: Released }
-  /** `warning`: the rollout of a newer run was ended for this one. */
+  /** No rollout blocks this run. `warning` is set if a newer run's rollout was ended to make way for it. */
   | { readonly kind: 'free'; readonly warning?: Finding };
 
-const FREE: Settled = { kind: 'free' };
-const LOAD_MS = 30_000;
-const WAIT_PAUSE_MS = 2_000;
+const NO_OPEN_ROLLOUT: RecoveryResult = { kind: 'free' };
+const STATE_LOAD_TIMEOUT_MS = 30_000;
+const LOCK_POLL_INTERVAL_MS = 2_000;
 
 /**
- * Reads the state and the Lease first. A rollout that another run controls rejects this run, or is
- * waited for. An orphaned one is resumed if it is the same release, and ended first otherwise.
+ * Handles a rollout that is already open, based on its state and Lease. If another run controls it, this run waits or
+ * is rejected. An orphaned rollout is resumed if it is the same release, and is otherwise ended first.
  */
-export const recoverOpenRollout = async (input: Recovery, subject: Subject): Promise<Settled> => {
-  const until = input.clock.now() + input.spec.lockWaitMs;
-  let logged = { holder: '', at: 0 };
+export const recoverOpenRollout = async (input: Recovery, subject: Subject): Promise<RecoveryResult> => {
+  const giveUpAt = input.clock.now() + input.spec.lockWaitMs;
+  let lastLogged = { holder: '', at: 0 };
   for (;;) {
-    const settled = await settleOnce(input, subject);
-    if (settled.kind !== 'held') return settled;
-    if (input.clock.now() >= until || input.cancelled.aborted) return ended(lockHeld(settled.held, subject));
-    const next = { holder: `${settled.held.by} ${settled.held.step}`, at: input.clock.now() };
-    if (next.holder !== logged.holder || next.at - logged.at >= HEARTBEAT_MS) {
-      sayWaiting(input, settled.held, until);
-      logged = next;
+    const result = await tryRecoverOpenRollout(input, subject);
+    if (result.kind !== 'held') return result;
+    if (input.clock.now() >= giveUpAt || input.cancelled.aborted)
+      return toEndedRecovery(lockHeld(result.held, subject));
+    const logState = { holder: `${result.held.by} ${result.held.step}`, at: input.clock.now() };
+    if (logState.holder !== lastLogged.holder || logState.at - lastLogged.at >= HEARTBEAT_MS) {
+      logWaitingForLock(input, result.held, giveUpAt);
+      lastLogged = logState;
     }
-    await input.clock.sleepUntil(input.clock.now() + WAIT_PAUSE_MS, input.cancelled).catch(() => undefined);
+    await input.clock.sleepUntil(input.clock.now() + LOCK_POLL_INTERVAL_MS, input.cancelled).catch(() => undefined);
   }
 };
 
-/** Ending it and then going back too would go back by two versions. The advice is a command that the rollout accepts. */
-const openText = (rollout: Rollout): string =>
+/**
+ * `command: rollback` is rejected during a rollout, because ending the rollout and then rolling back would go back two
+ * versions. The advice names a command that the rollout accepts.
+ */
+const explainRollbackRejection = (rollout: Rollout): string =>
   rollout.committedAt === null || (rollout.phase === 'halted' && canBeUndone(rollout)) || isAtGate(rollout)
     ? 'A rollout is in progress. Run `command: abort` to return to the previous version'
     : 'A promotion is in progress. Wait for its job or finish it with `command: promote`, then roll back';
 
-const ended = (outcome: Outcome): Settled => ({ kind: 'ended', released: released(outcome) });
+const toEndedRecovery = (outcome: Outcome): RecoveryResult => ({ kind: 'ended', released: released(outcome) });
 
-const settleOnce = async (
+const tryRecoverOpenRollout = async (
   input: Recovery,
   subject: Subject,
-): Promise<Settled | { readonly kind: 'held'; readonly held: Held }> => {
-  const found = await input.store.load(AbortSignal.timeout(LOAD_MS));
-  // A missing right is reported by the checks, with all others.
-  if (found.kind === 'failed' && found.problem.kind === 'forbidden') return FREE;
-  const isAlone = found.kind === 'none' && found.lock !== null && input.spec.command !== 'plan';
-  if (found.kind === 'none' && !isAlone) return FREE;
-  if (found.kind === 'failed')
-    return ended(
-      refused([problemFinding(found.problem, 'the state of an earlier rollout', input.cluster.server)], subject),
+): Promise<RecoveryResult | { readonly kind: 'held'; readonly held: Held }> => {
+  const state = await input.store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
+  // The pre-flight checks report this missing RBAC permission together with all the others.
+  if (state.kind === 'failed' && state.problem.kind === 'forbidden') return NO_OPEN_ROLLOUT;
+  const isLockWithoutState = state.kind === 'none' && state.lock !== null && input.spec.command !== 'plan';
+  if (state.kind === 'none' && !isLockWithoutState) return NO_OPEN_ROLLOUT;
+  if (state.kind === 'failed')
+    return toEndedRecovery(
+      refused([problemFinding(state.problem, 'the state of an earlier rollout', input.cluster.server)], subject),
     );
-  if (found.kind === 'open' && input.spec.command === 'plan') {
+  if (state.kind === 'open' && input.spec.command === 'plan') {
     const text =
-      found.saved.kind === 'rollout' && heldUntil(found.saved.rollout) !== null
+      state.saved.kind === 'rollout' && heldUntil(state.saved.rollout) !== null
         ? 'A failed canary is kept for debugging. `command: abort` or the next release deletes it'
         : 'An earlier rollout is unfinished. `command: run` resumes or rolls it back first';
-    return ended(found.lock === null ? rejection('lock-held', text, subject) : lockHeld(found.lock, subject));
+    return toEndedRecovery(state.lock === null ? rejection('lock-held', text, subject) : lockHeld(state.lock, subject));
   }
-  const refusal = found.kind === 'open' ? refusalBy(input, found.saved, subject) : null;
-  if (refusal !== null) return ended(refusal);
-  if (found.lock !== null && input.spec.lockWaitMs === 0) sayWatching(input, found.lock);
-  const open = found.kind === 'open' && found.saved.kind === 'rollout' ? found.saved.rollout : null;
-  const reverts = open !== null && !isSame(input.spec, open) && (await isRevert(input, open));
-  const taken = await takeOver(input, (saved) => openingFor(input, saved, reverts), reconnect);
-  if (taken.kind === 'none') return FREE;
-  if (taken.kind === 'held') return { kind: 'held', held: taken };
-  if (taken.kind === 'declined') return ended(rejection('stable-not-healthy', taken.why, subject));
-  if (taken.kind !== 'taken') return ended(rejection('lock-held', taken.why, subject));
-  const { namespace, deployment } = taken.rollout.plan.target;
+  const refusal = state.kind === 'open' ? checkOpenRolloutBlocksRun(input, state.saved, subject) : null;
+  if (refusal !== null) return toEndedRecovery(refusal);
+  if (state.lock !== null && input.spec.lockWaitMs === 0) logWatchingLease(input, state.lock);
+  const openRollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
+  const isRevertToStable =
+    openRollout !== null && !isSame(input.spec, openRollout) && (await isRevert(input, openRollout));
+  const takeover = await takeOver(input, (saved) => chooseTakeoverAction(input, saved, isRevertToStable), reconnect);
+  if (takeover.kind === 'none') return NO_OPEN_ROLLOUT;
+  if (takeover.kind === 'held') return { kind: 'held', held: takeover };
+  if (takeover.kind === 'declined') return toEndedRecovery(rejection('stable-not-healthy', takeover.why, subject));
+  if (takeover.kind !== 'taken') return toEndedRecovery(rejection('lock-held', takeover.why, subject));
+  const { namespace, deployment } = takeover.rollout.plan.target;
   input.locked({ namespace, deployment });
-  const reconciled = await reconcileToEnd(input, taken.context, taken.rollout, taken.first);
-  if (isOver(input, taken.rollout, reconciled)) return { kind: 'ended', released: reconciled };
-  const warning = olderRunWarning(input, taken.rollout.plan.run);
-  return warning === null ? FREE : { kind: 'free', warning };
+  const reconcileResult = await reconcileToEnd(input, takeover.context, takeover.rollout, takeover.first);
+  if (shouldRunEndAfterTakeover(input, takeover.rollout, reconcileResult))
+    return { kind: 'ended', released: reconcileResult };
+  const warning = olderRunWarning(input, takeover.rollout.plan.run);
+  return warning === null ? NO_OPEN_ROLLOUT : { kind: 'free', warning };
 };
 
-const refusalBy = (input: Recovery, saved: SavedRollout, subject: Subject): Outcome | null => {
+const checkOpenRolloutBlocksRun = (input: Recovery, saved: SavedRollout, subject: Subject): Outcome | null => {
   if (saved.kind !== 'rollout' || isSame(input.spec, saved.rollout)) return null;
   return input.spec.command === 'rollback' && heldUntil(saved.rollout) === null
-    ? rejection('command-refused', openText(saved.rollout), subject)
+    ? rejection('command-refused', explainRollbackRejection(saved.rollout), subject)
     : overtaken(input, saved.rollout.plan.run, subject);
 };
 
-/** The same release goes on, unless `on-expired` says otherwise; any other is ended for the one that is to come. */
-const openingFor = (input: Recovery, saved: Rollout, reverts: boolean): Opening => {
+/**
+ * A rollout of the same release is resumed, unless `on-expired` is `rollback`. A rollout of any other release is ended
+ * to make way for the new one.
+ */
+const chooseTakeoverAction = (input: Recovery, saved: Rollout, isRevertToStable: boolean): Opening => {
   if (!isSame(input.spec, saved)) {
     const text = `Replaced by a release of ${requestedImages(input.spec).join(', ') || 'an earlier version'}`;
-    return { why: { code: 'superseded', text, metric: null, ...(reverts && { isRevert: true }) } };
+    return { why: { code: 'superseded', text, metric: null, ...(isRevertToStable && { isRevert: true }) } };
   }
   const { until } = input.spec.conduct;
-  const isAhead = until !== null && saved.untilReached && cannotEndThere(until, saved) === null;
-  if (until !== null && !isAhead && isAtGate(saved) && !isLaterJob(input.run, saved.plan.run))
+  const isUntilAhead = until !== null && saved.untilReached && cannotEndThere(until, saved) === null;
+  if (until !== null && !isUntilAhead && isAtGate(saved) && !isLaterJobOfSameRun(input.run, saved.plan.run))
     return { why: null, checks: true, pausedBy: untilText(until) };
   if (input.spec.onExpired === 'rollback') return { why: LOST };
-  const command = saved.phase === 'left' || isAtDeploy(saved) ? resumeBy(input) : null;
-  return { why: null, command, until: isAhead ? until : null };
+  const command = saved.phase === 'left' || isAtDeploy(saved) ? buildResumeCommand(input) : null;
+  return { why: null, command, until: isUntilAhead ? until : null };
 };
 
-/** Only a later job of the same run has been through whatever the workflow puts behind the gate. */
-const isLaterJob = (run: Run, first: Run): boolean =>
-  first.order === undefined ? !isRerun(run) : isSameRun(run, first) && !repeats(run, first);
+/**
+ * Only a later job of the same workflow run may continue past a gate, because only that job has passed the workflow's
+ * approvals or tests.
+ */
+const isLaterJobOfSameRun = (run: Run, originalRun: Run): boolean =>
+  originalRun.order === undefined ? !isRerun(run) : isSameRun(run, originalRun) && !repeats(run, originalRun);
 
 export const LOST: Reason = {
   code: 'cancelled',
@@ -173,8 +201,8 @@ export const LOST: Reason = {
   metric: null,
 };
 
-/** A run that releases the same again asks for what was left to go on. */
-const resumeBy = ({ run, commandId }: Recovery): Command => ({
+/** A run of the same release implicitly resumes a rollout that was left paused. */
+const buildResumeCommand = ({ run, commandId }: Recovery): Command => ({
   name: 'resume',
   rolloutId: null,
   by: run.actor,
@@ -182,7 +210,7 @@ const resumeBy = ({ run, commandId }: Recovery): Command => ({
   raw: 'resume',
 });
 
-/** Whether an open rollout is the very release that is asked for. */
+/** True if an open rollout is releasing exactly the version that this spec requests. */
 export const isSame = (
   {
     application,
@@ -201,42 +229,50 @@ export const isSame = (
   if (target.manifest !== undefined) return false;
   if ((command === 'rollback') !== (target.template !== null)) return false;
   if (command === 'rollback') return true;
-  // Of one image in several registries a single one is released.
+  // If the same image is listed for several registries, the rollout releases only one of them.
   if (images.length > 1 && images.every(({ container }) => container === null))
-    return target.images.every((one) => images.some(({ image }) => isSameImage(one.image, image)));
+    return target.images.every((targetImage) => images.some(({ image }) => isSameImage(targetImage.image, image)));
   if (images.length !== target.images.length) return false;
   return images.every(({ container, image }) =>
-    target.images.some((one) => isSameImage(one.image, image) && (container === null || container === one.container)),
+    target.images.some(
+      (targetImage) =>
+        isSameImage(targetImage.image, image) && (container === null || container === targetImage.container),
+    ),
   );
 };
 
-/** Whether this run has nothing more to do: the rollout was its own, or it stopped where a person is needed. */
-const isOver = (input: Recovery, taken: Rollout, { outcome }: Released): boolean => {
+/**
+ * True if this run has nothing left to do, because the recovered rollout was its own release or stopped in a state that
+ * needs manual action.
+ */
+const shouldRunEndAfterTakeover = (input: Recovery, takenRollout: Rollout, { outcome }: Released): boolean => {
   if (outcome.kind !== 'finished' || input.cancelled.aborted) return true;
   const { phase } = outcome.rollout;
   if ((phase === 'halted' && !isIncomplete(outcome.rollout)) || phase === 'left') return true;
-  return isSame(input.spec, taken) && (taken.phase !== 'rolling-back' || phase === 'promoted');
+  return isSame(input.spec, takenRollout) && (takenRollout.phase !== 'rolling-back' || phase === 'promoted');
 };
 
-const say = ({ clock, log }: Recovery, text: string): void =>
+const logLockMessage = ({ clock, log }: Recovery, text: string): void =>
   log({ at: clock.now(), group: 'Lock', level: 'info', text });
 
-const sayWatching = (input: Recovery, { runUrl, by }: Held): void =>
-  say(
+const logWatchingLease = (input: Recovery, { runUrl, by }: Held): void =>
+  logLockMessage(
     input,
     `Another rollout holds the lock (${runUrl ?? by}). This run takes over if the Lease is not renewed for 30s`,
   );
 
-const sayWaiting = (input: Recovery, { runUrl, by, step }: Held, until: Ms): void =>
-  say(
+const logWaitingForLock = (input: Recovery, { runUrl, by, step }: Held, giveUpAt: Ms): void =>
+  logLockMessage(
     input,
-    `Waiting up to ${Math.max(0, Math.round((until - input.clock.now()) / 1000))}s for another rollout (${runUrl ?? by}${step === null ? '' : `, ${step}`})`,
+    `Waiting up to ${Math.max(0, Math.round((giveUpAt - input.clock.now()) / 1000))}s for another rollout (${runUrl ?? by}${step === null ? '' : `, ${step}`})`,
   );
 
-/** Names the other run, where it is, and since when. */
-export const lockHeld = (held: Omit<Held, 'kind'>, subject: Subject): Outcome => {
-  const run = held.runUrl ?? held.by;
-  const since = held.since === null ? '' : ` since ${held.since}`;
-  const step = held.step === null ? '' : `, ${held.step}`;
+/**
+ * Builds the rejection for a held lock. It names the other run, its current step, and since when it has held the lock.
+ */
+export const lockHeld = (lockInfo: Omit<Held, 'kind'>, subject: Subject): Outcome => {
+  const run = lockInfo.runUrl ?? lockInfo.by;
+  const since = lockInfo.since === null ? '' : ` since ${lockInfo.since}`;
+  const step = lockInfo.step === null ? '' : `, ${lockInfo.step}`;
   return rejection('lock-held', `Another rollout has held the lock${since} (${run}${step})`, subject);
 };

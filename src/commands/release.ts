@@ -33,209 +33,242 @@ import { checkApplication, findOtherDeployments, runDirectly } from './applicati
 import { lockHeld, olderRunWarning, overtaken, recoverOpenRollout, repeatedRollback } from './recovery.ts';
 import { isStillTurn, stepBack, type Turn, type TurnInput, waitForTurn } from './turns.ts';
 
-/** Everything one release works with. */
+/** The spec and the dependencies that one release needs. */
 export interface Release extends Dependencies, Pick<TurnInput, 'storeOf'> {
   readonly spec: Spec;
   readonly run: Run;
   readonly rolloutId: string;
-  /** RBAC permissions in the cluster that the source needs. */
+  /** The RBAC permissions that the metrics providers need in the cluster. */
   readonly sourcePermissions: readonly Permission[];
-  /** What a plan tells of the sources. */
+  /** Notices about the metrics providers, which only `command: plan` shows. */
   readonly sourceNotices: readonly Finding[];
   readonly store: StateStore;
-  /** The chart or the manifests of a whole release. */
+  /** The Helm chart or the manifests of an application release. */
   readonly files: Application;
 }
 
-/** As long as a rollout under way bears with an API server: it is restarted, or sheds load. */
-const PATIENCE_MS: Ms = 30_000;
-const AGAIN_MS: Ms = 3_000;
+/**
+ * A release waits this long for an API server that is restarting or shedding load. A running rollout tolerates the same
+ * outage.
+ */
+const API_OUTAGE_TIMEOUT_MS: Ms = 30_000;
+const API_RETRY_INTERVAL_MS: Ms = 3_000;
 
-/** What kept a release from its start and may be over soon; null: something else did, or nothing. */
-const passingTrouble = ({ outcome }: Released): Finding | null =>
+/** Finds a transient API server error among the reasons why a release was rejected. Returns null if there is none. */
+const findTransientApiError = ({ outcome }: Released): Finding | null =>
   (outcome.kind === 'rejected' ? outcome.findings : []).find(
     ({ severity, code, passes }) => severity === 'error' && code === 'cluster-unreachable' && passes !== undefined,
   ) ?? null;
 
-/** Repeats `work` while the API server is away. A plan does not wait for it: somebody is trying an address out. */
-const patiently = async <Value extends Released | Settled>(
+/**
+ * Retries `operation` while the API server is unreachable. `command: plan` does not retry, because the user may just be
+ * testing the cluster's address.
+ */
+const retryDuringApiOutage = async <Value extends Released | ClearedToStart>(
   input: Release,
-  work: (isFirst: boolean) => Promise<Value>,
+  operation: (isFirstAttempt: boolean) => Promise<Value>,
 ): Promise<Value> => {
   const { clock, cancelled, spec } = input;
-  let until: Ms | null = null;
+  let giveUpAt: Ms | null = null;
   for (;;) {
-    const ended = await work(until === null);
-    const trouble = spec.command === 'plan' || !('outcome' in ended) ? null : passingTrouble(ended);
-    if (trouble === null || cancelled.aborted || clock.now() >= (until ?? Number.POSITIVE_INFINITY)) return ended;
-    const text = `${trouble.message}. Retrying for up to ${PATIENCE_MS / 1000}s`;
-    if (until === null) input.log({ at: clock.now(), group: 'Prepare', level: 'info', text });
-    until ??= clock.now() + PATIENCE_MS;
-    await clock.sleepUntil(clock.now() + AGAIN_MS, cancelled).catch(() => undefined);
+    const result = await operation(giveUpAt === null);
+    const transientError = spec.command === 'plan' || !('outcome' in result) ? null : findTransientApiError(result);
+    if (transientError === null || cancelled.aborted || clock.now() >= (giveUpAt ?? Number.POSITIVE_INFINITY))
+      return result;
+    const text = `${transientError.message}. Retrying for up to ${API_OUTAGE_TIMEOUT_MS / 1000}s`;
+    if (giveUpAt === null) input.log({ at: clock.now(), group: 'Prepare', level: 'info', text });
+    giveUpAt ??= clock.now() + API_OUTAGE_TIMEOUT_MS;
+    await clock.sleepUntil(clock.now() + API_RETRY_INTERVAL_MS, cancelled).catch(() => undefined);
   }
 };
 
-/** No earlier run is in the way. `warning`: this run is older than the one whose version it replaces. */
-interface Settled {
+/** No earlier run blocks this release. `warning` is set if this run is older than the run whose version it replaces. */
+interface ClearedToStart {
   readonly warning: Finding | null;
 }
 
-/** Resumes or ends what earlier runs left open, and checks the order of runs. An outcome means that this run is over. */
-export const settleEarlier = (input: Release): Promise<Released | Settled> => patiently(input, () => settle(input));
+/**
+ * Resumes or ends any rollout that an earlier run left open, and checks the order of workflow runs. If it returns an
+ * outcome, this run is over.
+ */
+export const settleEarlier = (input: Release): Promise<Released | ClearedToStart> =>
+  retryDuringApiOutage(input, () => recoverEarlierRunsOnce(input));
 
-/** Reads and checks, locks, reconciles to the end, and cleans up. Expected trouble is an outcome, not a throw. */
-export const release = (input: Release, settled?: Settled): Promise<Released> =>
-  patiently(input, (isFirst) => attempt(input, isFirst ? settled : undefined));
+/**
+ * Runs the pre-flight checks, takes the lock, reconciles the rollout to its end, and cleans up. Expected failures are
+ * returned as outcomes, not thrown.
+ */
+export const release = (input: Release, clearance?: ClearedToStart): Promise<Released> =>
+  retryDuringApiOutage(input, (isFirstAttempt) => attemptRelease(input, isFirstAttempt ? clearance : undefined));
 
-const settle = async (input: Release): Promise<Released | Settled> => {
+const recoverEarlierRunsOnce = async (input: Release): Promise<Released | ClearedToStart> => {
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
-  const subject = subjectOf(input, namespace);
-  const recovered = await recoverOpenRollout({ ...input, commandId: input.rolloutId }, subject);
-  if (recovered.kind === 'ended') return recovered.released;
-  const last = await lastRelease(input, namespace);
-  const needless = overtaken(input, last, subject) ?? repeatedRollback(input, last, subject);
-  if (needless !== null) return released(needless);
-  const first =
+  const subject = buildReleaseSubject(input, namespace);
+  const recovery = await recoverOpenRollout({ ...input, commandId: input.rolloutId }, subject);
+  if (recovery.kind === 'ended') return recovery.released;
+  const previousRelease = await readStableLastRelease(input, namespace);
+  const skipOutcome = overtaken(input, previousRelease, subject) ?? repeatedRollback(input, previousRelease, subject);
+  if (skipOutcome !== null) return released(skipOutcome);
+  const firstReleaseResult =
     input.spec.command === 'run' ? await settleFirst(input, requestOf({ ...input, namespace }), subject) : null;
-  return first ?? { warning: recovered.warning ?? olderRunWarning(input, last) };
+  return firstReleaseResult ?? { warning: recovery.warning ?? olderRunWarning(input, previousRelease) };
 };
 
-const attempt = async (input: Release, known?: Settled): Promise<Released> => {
-  const settled = known ?? (await settle(input));
-  if ('outcome' in settled) return settled;
+const attemptRelease = async (input: Release, earlierClearance?: ClearedToStart): Promise<Released> => {
+  const clearance = earlierClearance ?? (await recoverEarlierRunsOnce(input));
+  if ('outcome' in clearance) return clearance;
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
-  const subject = subjectOf(input, namespace);
+  const subject = buildReleaseSubject(input, namespace);
   const signal = input.cancelled;
   const turn = await waitForTurn(input, await findOtherDeployments(input, namespace));
   if (!turn.ok) return released(rejection(signal.aborted ? 'cancelled' : 'lock-held', turn.problem, subject));
-  // A newer push may have been released meanwhile.
-  const resettled = turn.value.hasWaited ? await settle(input) : settled;
-  if ('outcome' in resettled) return resettled;
-  const checked = await checkApplication(input, namespace, async (one) =>
-    withJobs(one, await withWorkflows(one, preflight({ ...one, namespace, now: input.clock.now(), signal }))),
+  // A newer push may have been released while this run was waiting.
+  const latestClearance = turn.value.hasWaited ? await recoverEarlierRunsOnce(input) : clearance;
+  if ('outcome' in latestClearance) return latestClearance;
+  const preflightResult = await checkApplication(input, namespace, async (checkInput) =>
+    withJobs(
+      checkInput,
+      await withWorkflows(checkInput, preflight({ ...checkInput, namespace, now: input.clock.now(), signal })),
+    ),
   );
-  // First: checks that were given up would look like a cluster that cannot be reached.
+  // Cancellation is checked first, because aborted pre-flight checks would look like an unreachable cluster.
   if (signal.aborted)
     return released(rejection('cancelled', 'The workflow run was cancelled before anything was changed', subject));
-  // What another run has made since is no reason to refuse this one: that run is.
-  if (checked.kind !== 'ready' && checked.kind !== 'first' && (await hasBegun(input))) return attempt(input);
-  if (checked.kind === 'rejected' && !(await isStillTurn(input, turn.value))) return attempt(input);
-  if (checked.kind === 'rejected') return released(refused(checked.findings, subject));
-  if (checked.kind === 'unchanged') return released(unchanged(input.spec, subject, checked.left));
-  if (checked.kind === 'direct')
-    return runDirectly(input, checked, namespace, () => lock(input, namespace, turn.value));
-  if (checked.kind === 'first') return createFirst(input, checked, namespace);
+  // If another run started a rollout meanwhile, its objects may have skewed the checks. Starting over reports that run
+  // as the real cause.
+  if (preflightResult.kind !== 'ready' && preflightResult.kind !== 'first' && (await hasAnotherRolloutStarted(input)))
+    return attemptRelease(input);
+  if (preflightResult.kind === 'rejected' && !(await isStillTurn(input, turn.value))) return attemptRelease(input);
+  if (preflightResult.kind === 'rejected') return released(refused(preflightResult.findings, subject));
+  if (preflightResult.kind === 'unchanged') return released(unchanged(input.spec, subject, preflightResult.left));
+  if (preflightResult.kind === 'direct')
+    return runDirectly(input, preflightResult, namespace, () => acquireReleaseLock(input, namespace, turn.value));
+  if (preflightResult.kind === 'first') return runFirstRelease(input, preflightResult, namespace);
   if (input.spec.command === 'plan') {
     const reason: Reason = { code: 'planned', text: 'The plan was created. Nothing was changed', metric: null };
-    const details = await planDetails(checked, { ...input, now: input.clock.now(), signal });
+    const details = await planDetails(preflightResult, { ...input, now: input.clock.now(), signal });
     return released({ kind: 'planned', reason, details });
   }
-  const locked = await lock(input, namespace, turn.value);
-  return 'ended' in locked ? locked.ended : roll(input, checked, locked.token, resettled.warning);
+  const lockResult = await acquireReleaseLock(input, namespace, turn.value);
+  return 'ended' in lockResult
+    ? lockResult.ended
+    : startAndReconcileRollout(input, preflightResult, lockResult.token, latestClearance.warning);
 };
 
-const lastRelease = async ({ cluster, workload, spec, run }: Release, namespace: string): Promise<LastRelease> =>
+const readStableLastRelease = async (
+  { cluster, workload, spec, run }: Release,
+  namespace: string,
+): Promise<LastRelease> =>
   spec.command === 'plan' || run.order === undefined
     ? {}
     : readLastRelease(cluster, workload.stable(namespace, spec.deployment));
 
-/** Whether a rollout is open that was not when this run began. Reading it takes as long as the checks at most. */
-const hasBegun = async ({ store }: Release): Promise<boolean> => {
-  const found = await store.load(AbortSignal.timeout(10_000));
-  return found.kind === 'open';
+/** True if another run has opened a rollout since this run checked for one. */
+const hasAnotherRolloutStarted = async ({ store }: Release): Promise<boolean> => {
+  const state = await store.load(AbortSignal.timeout(10_000));
+  return state.kind === 'open';
 };
 
-type Ready = Extract<Preflight, { kind: 'ready' }>;
+type ReadyPreflight = Extract<Preflight, { kind: 'ready' }>;
 
-/** The token of the lock, as it was taken; or how this run ends without it. */
-const lock = async (
+/** Returns the lock's fencing token, or the result with which this run ends if it does not get the lock. */
+const acquireReleaseLock = async (
   input: Release,
   namespace: string,
   turn: Turn | null = null,
 ): Promise<{ readonly token: string } | { readonly ended: Released }> => {
-  const acquired = await input.store.acquire(input.holder, AbortSignal.timeout(60_000));
-  if (acquired.kind === 'held' && input.spec.lockWaitMs > 0 && !input.cancelled.aborted)
-    return { ended: await attempt(input) };
-  if (acquired.kind === 'held') return { ended: released(lockHeld(acquired, subjectOf(input, namespace))) };
-  if (acquired.kind === 'failed') {
+  const lockResult = await input.store.acquire(input.holder, AbortSignal.timeout(60_000));
+  if (lockResult.kind === 'held' && input.spec.lockWaitMs > 0 && !input.cancelled.aborted)
+    return { ended: await attemptRelease(input) };
+  if (lockResult.kind === 'held')
+    return { ended: released(lockHeld(lockResult, buildReleaseSubject(input, namespace))) };
+  if (lockResult.kind === 'failed') {
     const finding = problemFinding(
-      acquired.problem,
+      lockResult.problem,
       `Lease ${namespace}/${stateName(input.spec.deployment)}`,
       input.cluster.server,
     );
-    return { ended: released(refused([finding], subjectOf(input, namespace))) };
+    return { ended: released(refused([finding], buildReleaseSubject(input, namespace))) };
   }
-  if (acquired.rollout !== null) {
-    // Another run began one and died or halted while this one was checking: its plan and marks are not this run's.
+  if (lockResult.rollout !== null) {
+    // Another run started a rollout and died or halted during this run's checks. This run must not use that rollout's
+    // plan or fencing tokens.
     await input.store.release(true, AbortSignal.timeout(20_000));
     const text = 'Another rollout started in the meantime and is unfinished. Re-run the job to finish it first';
-    return { ended: released(rejection('lock-held', text, subjectOf(input, namespace))) };
+    return { ended: released(rejection('lock-held', text, buildReleaseSubject(input, namespace))) };
   }
   if (turn !== null && !(await isStillTurn(input, turn))) {
     await input.store.release(false, AbortSignal.timeout(20_000));
     await stepBack(input, turn, namespace);
-    return { ended: await attempt(input) };
+    return { ended: await attemptRelease(input) };
   }
   input.locked({ namespace, deployment: input.spec.deployment });
-  return { token: acquired.token };
+  return { token: lockResult.token };
 };
 
-const roll = async (input: Release, ready: Ready, token: string, warning: Finding | null): Promise<Released> => {
+const startAndReconcileRollout = async (
+  input: Release,
+  preflightResult: ReadyPreflight,
+  token: string,
+  warning: Finding | null,
+): Promise<Released> => {
   const now = input.clock.now();
-  const start = startRollout(ready.plan, now);
-  const all = withoutAcknowledged([warning ?? [], ready.findings].flat(), input.spec.surroundings.allow);
-  const found = all.filter(({ severity }) => severity !== 'error');
-  const warnings = found.filter(({ severity }) => severity === 'warning').map(warningText);
-  for (const { severity, message } of found)
+  const initialRollout = startRollout(preflightResult.plan, now);
+  const findings = withoutAcknowledged([warning ?? [], preflightResult.findings].flat(), input.spec.surroundings.allow);
+  const nonErrorFindings = findings.filter(({ severity }) => severity !== 'error');
+  const warnings = nonErrorFindings.filter(({ severity }) => severity === 'warning').map(warningText);
+  for (const { severity, message } of nonErrorFindings)
     if (severity === 'note') input.log({ at: now, group: 'Prepare', level: 'info', text: message });
   for (const text of warnings) input.log({ at: now, group: 'Prepare', level: 'warning', text });
-  const context = contextOf(input, input.store, ready.plan, ready.router, token);
-  return reconcileToEnd(input, context, { ...start, warnings, findings: savedFindings(found) });
+  const context = contextOf(input, input.store, preflightResult.plan, preflightResult.router, token);
+  return reconcileToEnd(input, context, { ...initialRollout, warnings, findings: savedFindings(nonErrorFindings) });
 };
 
-/** There is no such Deployment yet: there is nothing to roll out beside. */
-const createFirst = async (input: Release, ready: FirstReady, namespace: string): Promise<Released> => {
-  const subject = subjectOf(input, namespace);
-  if (input.spec.command === 'plan') return released(plannedFirst(ready, subject, input.rolloutId));
-  const locked = await lock(input, namespace);
-  return 'ended' in locked ? locked.ended : firstRelease(input, ready, subject);
+/** The Deployment does not exist yet, so it is created directly, without a canary. */
+const runFirstRelease = async (input: Release, preflightResult: FirstReady, namespace: string): Promise<Released> => {
+  const subject = buildReleaseSubject(input, namespace);
+  if (input.spec.command === 'plan') return released(plannedFirst(preflightResult, subject, input.rolloutId));
+  const lockResult = await acquireReleaseLock(input, namespace);
+  return 'ended' in lockResult ? lockResult.ended : firstRelease(input, preflightResult, subject);
 };
 
-const FINISH_PAUSE_MS = 3_000;
+const TAKEOVER_RETRY_INTERVAL_MS = 3_000;
 
 /**
- * For the post step: finishes what main could not. The traffic may still be split, so a takeover that fails is tried again
- * until `giveUpAt`. `nothing`: there was nothing left to do, or another run is at it.
+ * Finishes, in the action's post step, a rollout that the main step could not finish. Traffic may still be split, so a
+ * failed takeover is retried until `giveUpAt`. Returns `nothing` if no work is left or another run is doing it.
  */
 export const finish = async (
   input: Dependencies & { readonly store: StateStore },
   giveUpAt: Ms,
 ): Promise<Released | { readonly kind: 'nothing' } | { readonly kind: 'failed'; readonly why: string }> => {
   for (;;) {
-    const taken = await takeOver(input, openingOfPost, reconnect);
-    if (taken.kind === 'taken') {
-      const { rollout, context, first } = taken;
+    const takeover = await takeOver(input, choosePostStepAction, reconnect);
+    if (takeover.kind === 'taken') {
+      const { rollout, context, first } = takeover;
       const now = input.clock.now();
-      const cancel = isKept(rollout) ? [{ kind: 'cancel-requested', now, wayBackSent: false } as const] : [];
-      return reconcileToEnd(input, context, rollout, [...first, ...cancel]);
+      const cancelEvents = shouldKeepCanaryOnCancel(rollout)
+        ? [{ kind: 'cancel-requested', now, wayBackSent: false } as const]
+        : [];
+      return reconcileToEnd(input, context, rollout, [...first, ...cancelEvents]);
     }
-    if (taken.kind !== 'failed') return { kind: 'nothing' };
-    if (!taken.canRetry || input.clock.now() >= giveUpAt) return { kind: 'failed', why: taken.why };
-    await input.clock.sleepUntil(input.clock.now() + FINISH_PAUSE_MS, new AbortController().signal);
+    if (takeover.kind !== 'failed') return { kind: 'nothing' };
+    if (!takeover.canRetry || input.clock.now() >= giveUpAt) return { kind: 'failed', why: takeover.why };
+    await input.clock.sleepUntil(input.clock.now() + TAKEOVER_RETRY_INTERVAL_MS, new AbortController().signal);
   }
 };
 
-/** `on-cancel: keep` holds for what main could not finish too. */
-const isKept = ({ plan, phase, committedAt }: Rollout): boolean =>
+/** `on-cancel: keep` also applies to a rollout that the post step takes over. */
+const shouldKeepCanaryOnCancel = ({ plan, phase, committedAt }: Rollout): boolean =>
   plan.conduct.onCancel === 'keep' && committedAt === null && phase !== 'rolling-back';
 
-const openingOfPost = (saved: Rollout): Opening | Declined => {
+const choosePostStepAction = (saved: Rollout): Opening | Declined => {
   if (isTerminal(saved.phase)) return { declined: 'The main step left the rollout paused or halted' };
   const why: Reason = { code: 'cancelled', text: 'The workflow run ended before the rollout finished', metric: null };
-  return { why: isKept(saved) ? null : why };
+  return { why: shouldKeepCanaryOnCancel(saved) ? null : why };
 };
 
-const subjectOf = ({ spec }: Pick<Release, 'spec'>, namespace: string): Subject => ({
+const buildReleaseSubject = ({ spec }: Pick<Release, 'spec'>, namespace: string): Subject => ({
   namespace,
   deployment: spec.deployment,
   images: requestedImages(spec),

@@ -20,59 +20,68 @@ import { type Declined, type Opening, reconnect, takeOver } from '../rollout/rec
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
 
-/** Everything a command on open rollouts works with. */
+/** The spec and the dependencies that a command on open rollouts needs. */
 export interface Control extends Dependencies, Sender {
   readonly spec: ControlSpec;
   readonly storeOf: (target: OpenRollout) => StateStore;
   readonly listOpen: ListOpen;
 }
 
-const LOAD_MS = 30_000;
+const STATE_LOAD_TIMEOUT_MS = 30_000;
 
-/** `status`: every open rollout as it is saved, and the run that controls it. Writes nothing. */
+/**
+ * Implements `command: status`, which lists each open rollout's saved state and the run that controls it. It writes
+ * nothing.
+ */
 export const status = async (input: Control): Promise<Released> => {
-  const listed = await targetsOf(input);
-  if ('outcome' in listed) return listed;
-  const entries = await Promise.all(listed.targets.map((target) => entryOf(input, target)));
+  const targetsResult = await targetsOf(input);
+  if ('outcome' in targetsResult) return targetsResult;
+  const entries = await Promise.all(targetsResult.targets.map((target) => entryOf(input, target)));
   const rollouts = entries.filter((entry) => entry !== null);
-  const some = rollouts.length === 1 ? '1 rollout is' : `${rollouts.length} rollouts are`;
-  const text = rollouts.length === 0 ? 'No rollout is in progress' : `${some} in progress`;
+  const countText = rollouts.length === 1 ? '1 rollout is' : `${rollouts.length} rollouts are`;
+  const text = rollouts.length === 0 ? 'No rollout is in progress' : `${countText} in progress`;
   return released({ kind: 'accepted', reason: { code: 'listed', text, metric: null }, rollouts, failed: false });
 };
 
-/** The rollouts that `status` and `sweep` are about: one, those of a namespace, or all. */
+/**
+ * Lists the rollouts that `status` and `sweep` apply to: one Deployment's, those in a namespace, or those in all
+ * namespaces.
+ */
 export const targetsOf = async (input: Control): Promise<{ readonly targets: readonly OpenRollout[] } | Released> => {
   const { deployment } = input.spec;
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   if (deployment !== null) return { targets: [{ namespace, deployment }] };
-  const found = await input.listOpen(namespace === '*' ? null : namespace, AbortSignal.timeout(LOAD_MS));
-  if (found.kind === 'ok') return { targets: found.value };
+  const listResult = await input.listOpen(
+    namespace === '*' ? null : namespace,
+    AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS),
+  );
+  if (listResult.kind === 'ok') return { targets: listResult.value };
   const where = namespace === '*' ? 'ConfigMaps in all namespaces' : `ConfigMaps in ${namespace}`;
-  return released(refusedBy([problemFinding(found, where, input.cluster.server)], subjectOf(input)));
+  return released(refusedBy([problemFinding(listResult, where, input.cluster.server)], buildControlSubject(input)));
 };
 
-/** null: none is open there. */
+/** Returns null if the Deployment has no open rollout. */
 export const entryOf = async (input: Control, target: OpenRollout): Promise<RolloutEntry | null> => {
-  const found = await input.storeOf(target).load(AbortSignal.timeout(LOAD_MS));
-  if (found.kind === 'none') return null;
+  const state = await input.storeOf(target).load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
+  if (state.kind === 'none') return null;
   const entry = { ...target, rollout: null, lock: 'free', runUrl: null, note: null, failed: false } as const;
-  if (found.kind === 'failed') return { ...entry, note: found.problem.message, failed: true };
-  const { saved, lock } = found;
-  const seen = { ...entry, lock: lock === null ? 'free' : 'held', runUrl: lock?.runUrl ?? null } as const;
+  if (state.kind === 'failed') return { ...entry, note: state.problem.message, failed: true };
+  const { saved, lock } = state;
+  const entryWithLock = { ...entry, lock: lock === null ? 'free' : 'held', runUrl: lock?.runUrl ?? null } as const;
   return saved.kind === 'rollout'
-    ? { ...seen, rollout: saved.rollout, runUrl: seen.runUrl ?? saved.rollout.plan.run.url }
-    : { ...seen, note: `Its state is unusable: ${saved.why}`, failed: true };
+    ? { ...entryWithLock, rollout: saved.rollout, runUrl: entryWithLock.runUrl ?? saved.rollout.plan.run.url }
+    : { ...entryWithLock, note: `Its state is unusable: ${saved.why}`, failed: true };
 };
 
-const subjectOf = ({ spec, cluster }: Control): Subject => ({
+const buildControlSubject = ({ spec, cluster }: Control): Subject => ({
   namespace: spec.namespace ?? cluster.defaultNamespace,
   deployment: spec.deployment ?? '',
   images: [],
 });
 
-// --- pause, resume, promote, abort ----------------------------------------------
+// The rest of this file implements the commands `pause`, `resume`, `promote` and `abort`.
 
-interface Steer {
+interface CommandContext {
   readonly input: Control;
   readonly name: CommandName;
   readonly run: RunAttempt;
@@ -81,121 +90,145 @@ interface Steer {
 }
 
 /**
- * One command on one rollout: handed to the run that holds the lock, which acts within 2 s; with no live holder this job
- * takes the lock and reconciles the rollout itself. Without a readable state, the command is for `external`, which
- * answers null unless a controller owns the workload.
+ * Sends one command to one rollout. If a live run holds the lock, it receives the command and acts within 2s. Otherwise
+ * this job takes the lock and reconciles the rollout itself.
+ *
+ * If there is no readable state, the command goes to `sendToExternalController`, which returns null unless Flagger or
+ * Argo Rollouts owns the workload.
  */
 export const steer = async (
-  asked: Control,
+  controlInput: Control,
   name: CommandName,
   run: RunAttempt,
-  external: () => Promise<Released | null>,
+  sendToExternalController: () => Promise<Released | null>,
 ): Promise<Released> => {
-  const input = { ...asked, commandId: stepCommandId(asked.commandId, run) };
+  const input = { ...controlInput, commandId: stepCommandId(controlInput.commandId, run) };
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const target = { namespace, deployment: input.spec.deployment ?? '' };
-  const steering: Steer = { input, name, run, target, store: input.storeOf(target) };
-  const found = await steering.store.load(AbortSignal.timeout(LOAD_MS));
-  if (found.kind === 'failed') {
-    const followed = found.problem.kind === 'forbidden' ? await external() : null;
+  const commandContext: CommandContext = { input, name, run, target, store: input.storeOf(target) };
+  const state = await commandContext.store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
+  if (state.kind === 'failed') {
+    const externalResult = state.problem.kind === 'forbidden' ? await sendToExternalController() : null;
     return (
-      followed ??
-      released(refusedBy([problemFinding(found.problem, 'the rollout', input.cluster.server)], subjectOf(input)))
+      externalResult ??
+      released(
+        refusedBy([problemFinding(state.problem, 'the rollout', input.cluster.server)], buildControlSubject(input)),
+      )
     );
   }
-  const rollout = found.kind === 'open' && found.saved.kind === 'rollout' ? found.saved.rollout : null;
-  const isForeign = rollout !== null && isForeignTo(steering, rollout);
-  if ((isForeign || (found.kind === 'none' && isRerun(run))) && (await wasPromoted(steering)))
-    return promotedBefore(steering);
-  if (found.kind === 'none') return (await external()) ?? rejectedWith(input, 'no-rollout', noRollout(target));
-  if (rollout !== null && found.lock !== null && wasGiven(rollout, name, run)) return reconcileHere(steering);
-  const wrong = whyNot(steering, found.saved, found.lock !== null);
-  if (wrong !== null) return rejectedWith(input, 'command-refused', refusalText(wrong));
-  const goesOn = rollout !== null && found.lock === null && (name === 'resume' || name === 'promote');
-  const lacking = goesOn ? await input.application?.lacks(rollout) : null;
-  if (lacking != null) return rejectedWith(input, 'command-refused', lacking);
-  return found.lock === null ? reconcileHere(steering) : hand(steering);
+  const rollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
+  const isOfOtherRun = rollout !== null && isRolloutOfAnotherRun(commandContext, rollout);
+  if ((isOfOtherRun || (state.kind === 'none' && isRerun(run))) && (await wasReleaseAlreadyPromoted(commandContext)))
+    return buildAlreadyPromotedResult(commandContext);
+  if (state.kind === 'none')
+    return (await sendToExternalController()) ?? rejectCommand(input, 'no-rollout', formatNoRolloutMessage(target));
+  if (rollout !== null && state.lock !== null && wasGiven(rollout, name, run))
+    return takeOverAndApplyCommand(commandContext);
+  const rejectionReason = findCommandRejectionReason(commandContext, state.saved, state.lock !== null);
+  if (rejectionReason !== null) return rejectCommand(input, 'command-refused', refusalText(rejectionReason));
+  const continuesRollout = rollout !== null && state.lock === null && (name === 'resume' || name === 'promote');
+  const missingInputs = continuesRollout ? await input.application?.lacks(rollout) : null;
+  if (missingInputs != null) return rejectCommand(input, 'command-refused', missingInputs);
+  return state.lock === null ? takeOverAndApplyCommand(commandContext) : passCommandToLockHolder(commandContext);
 };
 
-/** What `resume` and `promote` ask for was done: by an earlier attempt, a sweep or the next release. */
-const wasPromoted = async ({ input, name, run, target }: Steer): Promise<boolean> => {
+/**
+ * True if a `resume` or `promote` is unnecessary, because an earlier attempt, a sweep or the next release already
+ * promoted this run's version.
+ */
+const wasReleaseAlreadyPromoted = async ({ input, name, run, target }: CommandContext): Promise<boolean> => {
   if (name !== 'resume' && name !== 'promote') return false;
   const refs = input.workloads.map((workload) => workload.stable(target.namespace, target.deployment));
   const records = await Promise.all(refs.map((ref) => readLastRelease(input.cluster, ref)));
-  return records.some((last) => isSameRun(run, last) && last.isRollback !== true);
+  return records.some((lastRelease) => isSameRun(run, lastRelease) && lastRelease.isRollback !== true);
 };
 
-const promotedBefore = ({ input }: Steer): Released => {
+const buildAlreadyPromotedResult = ({ input }: CommandContext): Released => {
   const reason = {
     code: 'already-running',
     text: "This run's release is already promoted",
     metric: null,
   } as const;
-  return released({ kind: 'unchanged', reason, subject: subjectOf(input), findings: [] });
+  return released({ kind: 'unchanged', reason, subject: buildControlSubject(input), findings: [] });
 };
 
-/** A newer run may abort a halted rollout, as its release would. */
-const isForeignTo = ({ run, name }: Steer, { plan, phase }: Rollout): boolean =>
+/** A newer workflow run is allowed to abort a halted rollout, because its release would end that rollout anyway. */
+const isRolloutOfAnotherRun = ({ run, name }: CommandContext, { plan, phase }: Rollout): boolean =>
   isOfAnotherRun(run, plan.run) && !(name === 'abort' && phase === 'halted' && arrivalOf(run, plan.run) === 'in-order');
 
-const foreignText = (steering: Steer, rollout: Rollout): string | null =>
-  isForeignTo(steering, rollout)
-    ? `this job belongs to ${runText(steering.run)}, and the open rollout to ${runText(rollout.plan.run)}. To ${steering.name} that rollout, use its own run, a manual dispatch or a comment`
+const explainRolloutOfAnotherRun = (commandContext: CommandContext, rollout: Rollout): string | null =>
+  isRolloutOfAnotherRun(commandContext, rollout)
+    ? `this job belongs to ${runText(commandContext.run)}, and the open rollout to ${runText(rollout.plan.run)}. To ${commandContext.name} that rollout, use its own run, a manual dispatch or a comment`
     : null;
 
-const rejectedWith = (input: Control, code: 'no-rollout' | 'command-refused' | 'lock-held', text: string): Released =>
-  released(rejection(code, text, subjectOf(input)));
+const rejectCommand = (input: Control, code: 'no-rollout' | 'command-refused' | 'lock-held', text: string): Released =>
+  released(rejection(code, text, buildControlSubject(input)));
 
-const noRollout = ({ namespace, deployment }: OpenRollout): string =>
+const formatNoRolloutMessage = ({ namespace, deployment }: OpenRollout): string =>
   `No rollout of ${namespace}/${deployment} is in progress. To undo a promoted release, run \`command: rollback\``;
 
-/** Checks that need no write. A live lock holder has a newer state than the saved one. */
-const whyNot = (steering: Steer, saved: SavedRollout, isHeld: boolean): string | null => {
+/**
+ * Validates a command without writing anything. If the lock is held, checks on the rollout's progress are skipped,
+ * because the holder's state is newer than the saved one.
+ */
+const findCommandRejectionReason = (
+  commandContext: CommandContext,
+  saved: SavedRollout,
+  isHeld: boolean,
+): string | null => {
   if (saved.kind === 'unreadable') return `the rollout state is unusable: ${saved.why}`;
-  if (!isHeld) return whyNotReconcile(steering, saved.rollout);
-  const { mayNotSteer, spec } = steering.input;
-  const isForDriver = 'another run controls the rollout, and `until` applies only to the job that controls it';
+  if (!isHeld) return findTakeoverRejectionReason(commandContext, saved.rollout);
+  const { mayNotSteer, spec } = commandContext.input;
+  const untilMessage = 'another run controls the rollout, and `until` applies only to the job that controls it';
   return (
-    foreignText(steering, saved.rollout) ?? mayNotSteer(saved.rollout) ?? (spec.until === null ? null : isForDriver)
+    explainRolloutOfAnotherRun(commandContext, saved.rollout) ??
+    mayNotSteer(saved.rollout) ??
+    (spec.until === null ? null : untilMessage)
   );
 };
 
-/** Why this job cannot reconcile the rollout as far as its command requires; null when it can. */
-const whyNotReconcile = (steering: Steer, rollout: Rollout): string | null => {
-  const { input, name } = steering;
-  const isRepeat = isRepeated(steering, rollout);
-  const mayNot =
-    foreignText(steering, rollout) ??
+/** Returns the reason why this job cannot take over the rollout and carry out its command, or null if it can. */
+const findTakeoverRejectionReason = (commandContext: CommandContext, rollout: Rollout): string | null => {
+  const { input, name } = commandContext;
+  const isRepeat = isCommandAlreadySent(commandContext, rollout);
+  const rejectionReason =
+    explainRolloutOfAnotherRun(commandContext, rollout) ??
     input.mayNotSteer(rollout) ??
     (isRepeat ? null : cannotEndThere(input.spec.until, rollout));
-  if (mayNot !== null) return mayNot;
+  if (rejectionReason !== null) return rejectionReason;
   if (heldUntil(rollout) !== null && name !== 'abort')
     return 'the canary failed and is kept for debugging. Re-run the release job to retry, or run `command: abort` to delete it';
-  const goesOn = name === 'resume' || name === 'promote';
-  const store = goesOn ? missingProvider(rollout.plan, input.spec.sources.store) : null;
-  if (store !== null) return `no run controls this rollout, so this job must take over, and its metrics need ${store}`;
-  const lacking = goesOn ? lackingInputs(input.source, rollout.plan.metrics) : null;
-  if (lacking !== null)
-    return `no run controls this rollout, so this job must take over, and its metrics need ${lacking}`;
+  const continuesRollout = name === 'resume' || name === 'promote';
+  const providerName = continuesRollout ? missingProvider(rollout.plan, input.spec.sources.store) : null;
+  if (providerName !== null)
+    return `no run controls this rollout, so this job must take over, and its metrics need ${providerName}`;
+  const missingInputs = continuesRollout ? lackingInputs(input.source, rollout.plan.metrics) : null;
+  if (missingInputs !== null)
+    return `no run controls this rollout, so this job must take over, and its metrics need ${missingInputs}`;
   const { load } = rollout.plan;
-  const forLoad = goesOn && load !== undefined && rollout.committedAt === null ? input.load?.lacks(load) : null;
-  if (forLoad != null) return `no run controls this rollout, so this job must take over, and it needs ${forLoad}`;
-  // A rollback that halted is retried by requesting it again.
-  if (isRepeat || endsHalt(rollout, name)) return null;
+  const missingLoadInput =
+    continuesRollout && load !== undefined && rollout.committedAt === null ? input.load?.lacks(load) : null;
+  if (missingLoadInput != null)
+    return `no run controls this rollout, so this job must take over, and it needs ${missingLoadInput}`;
+  // A rollback that halted is retried by sending `abort` again.
+  if (isRepeat || isAbortOfHaltedRollback(rollout, name)) return null;
   return (
-    refusal(reopen(rollout, null, input.clock.now()), commandOf(input, name)) ??
+    refusal(reopen(rollout, null, input.clock.now()), buildRolloutCommand(input, name)) ??
     (name === 'resume' ? lacksJobs(input, rollout) : null)
   );
 };
 
-const endsHalt = ({ phase, reopensAs, undoes }: Rollout, name: CommandName): boolean =>
+const isAbortOfHaltedRollback = ({ phase, reopensAs, undoes }: Rollout, name: CommandName): boolean =>
   name === 'abort' && ['halted', 'rolled-back'].includes(phase) && (reopensAs === 'rolling-back' || undoes);
 
-/** An earlier attempt of this step gave the command. It is given anew only where the rollout halted or was cancelled since. */
-const isRepeated = ({ name, run }: Steer, rollout: Rollout): boolean =>
+/**
+ * True if an earlier attempt of this step already sent the command. The command is sent again only if the rollout has
+ * since halted or been cancelled.
+ */
+const isCommandAlreadySent = ({ name, run }: CommandContext, rollout: Rollout): boolean =>
   wasGiven(rollout, name, run) && rollout.phase !== 'halted' && rollout.reason?.code !== 'cancelled';
 
-const commandOf = ({ by, commandId, rolloutId }: Control, name: CommandName): Command => ({
+const buildRolloutCommand = ({ by, commandId, rolloutId }: Control, name: CommandName): Command => ({
   name,
   rolloutId,
   by,
@@ -203,54 +236,72 @@ const commandOf = ({ by, commandId, rolloutId }: Control, name: CommandName): Co
   raw: name,
 });
 
-const HAND_MS: Ms = 15_000;
-const ANSWER_PAUSE_MS: Ms = 500;
-/** A living holder acts within 2 s. After this its silence is worth a check of the lock. */
-const ANSWER_MS: Ms = 6_000;
-/** A dead holder's lease is watched for 30 s. */
-const GIVE_UP_MS: Ms = 90_000;
+const HAND_OVER_TIMEOUT_MS: Ms = 15_000;
+const RESPONSE_POLL_INTERVAL_MS: Ms = 500;
+/**
+ * A live lock holder acts on a command within 2s. If there is no response after this long, the holder may be dead, and
+ * a takeover is attempted.
+ */
+const HOLDER_RESPONSE_TIMEOUT_MS: Ms = 6_000;
+/** This timeout must cover a takeover, which watches a dead holder's Lease for 30s. */
+const COMMAND_TIMEOUT_MS: Ms = 90_000;
 
-const hand = async (steering: Steer): Promise<Released> => {
-  const { input, store, name } = steering;
-  const { raw: _raw, ...command } = commandOf(input, name);
-  const handed = await store.hand(command, AbortSignal.timeout(HAND_MS));
-  if (handed.kind === 'missing') return rejectedWith(input, 'no-rollout', noRollout(steering.target));
-  if (handed.kind !== 'ok')
-    return released(refusedBy([problemFinding(handed, 'the command', input.cluster.server)], subjectOf(input)));
-  const giveUpAt = input.clock.now() + GIVE_UP_MS;
+const passCommandToLockHolder = async (commandContext: CommandContext): Promise<Released> => {
+  const { input, store, name } = commandContext;
+  const { raw: _raw, ...command } = buildRolloutCommand(input, name);
+  const handOverResult = await store.hand(command, AbortSignal.timeout(HAND_OVER_TIMEOUT_MS));
+  if (handOverResult.kind === 'missing')
+    return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext.target));
+  if (handOverResult.kind !== 'ok')
+    return released(
+      refusedBy([problemFinding(handOverResult, 'the command', input.cluster.server)], buildControlSubject(input)),
+    );
+  const giveUpAt = input.clock.now() + COMMAND_TIMEOUT_MS;
   while (input.clock.now() < giveUpAt && !input.cancelled.aborted) {
-    const answer = await answered(steering, input.clock.now() + ANSWER_MS);
-    if (answer !== null) return answer;
-    const taken = await reconcileHere(steering, true);
-    if (taken.outcome.kind !== 'rejected' || taken.outcome.reason.code !== 'lock-held') return taken;
+    const response = await waitForHolderResponse(commandContext, input.clock.now() + HOLDER_RESPONSE_TIMEOUT_MS);
+    if (response !== null) return response;
+    const takeoverResult = await takeOverAndApplyCommand(commandContext, true);
+    if (takeoverResult.outcome.kind !== 'rejected' || takeoverResult.outcome.reason.code !== 'lock-held')
+      return takeoverResult;
   }
-  return accepted(
-    steering,
+  return buildCommandAcceptedResult(
+    commandContext,
     null,
     'The command was passed to the run that holds the lock, which has not applied it yet',
   );
 };
 
-/** What the holder made of it: its state says so. null: nothing yet. */
-const answered = async (steering: Steer, until: Ms): Promise<Released | null> => {
-  const { input, store, target } = steering;
+/**
+ * Polls the saved state until it shows that the lock holder applied or rejected the command. Returns null if that has
+ * not happened by `until`.
+ */
+const waitForHolderResponse = async (commandContext: CommandContext, until: Ms): Promise<Released | null> => {
+  const { input, store, target } = commandContext;
   while (input.clock.now() < until && !input.cancelled.aborted) {
-    const found = await store.load(AbortSignal.timeout(LOAD_MS));
-    // It ended, and its state went with it: a rollback is quick.
-    if (found.kind === 'none')
-      return accepted(steering, null, `The rollout of ${target.namespace}/${target.deployment} has already ended`);
-    const rollout = found.kind === 'open' && found.saved.kind === 'rollout' ? found.saved.rollout : null;
-    const asked = rollout?.asked.find(({ id }) => id === input.commandId);
-    if (asked !== undefined && rollout !== null)
-      return asked.refused === null
-        ? accepted(steering, rollout, 'The run that controls the rollout has applied the command')
-        : rejectedWith(input, 'command-refused', refusalText(asked.refused));
-    await input.clock.sleepUntil(input.clock.now() + ANSWER_PAUSE_MS, input.cancelled).catch(() => undefined);
+    const state = await store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
+    // A rollback is fast, so the rollout may already have ended and deleted its state.
+    if (state.kind === 'none')
+      return buildCommandAcceptedResult(
+        commandContext,
+        null,
+        `The rollout of ${target.namespace}/${target.deployment} has already ended`,
+      );
+    const rollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
+    const commandRecord = rollout?.asked.find(({ id }) => id === input.commandId);
+    if (commandRecord !== undefined && rollout !== null)
+      return commandRecord.refused === null
+        ? buildCommandAcceptedResult(
+            commandContext,
+            rollout,
+            'The run that controls the rollout has applied the command',
+          )
+        : rejectCommand(input, 'command-refused', refusalText(commandRecord.refused));
+    await input.clock.sleepUntil(input.clock.now() + RESPONSE_POLL_INTERVAL_MS, input.cancelled).catch(() => undefined);
   }
   return null;
 };
 
-const accepted = ({ target }: Steer, rollout: Rollout | null, text: string): Released =>
+const buildCommandAcceptedResult = ({ target }: CommandContext, rollout: Rollout | null, text: string): Released =>
   released({
     kind: 'accepted',
     reason: { code: 'handed-over', text, metric: null },
@@ -261,25 +312,33 @@ const accepted = ({ target }: Steer, rollout: Rollout | null, text: string): Rel
     failed: false,
   });
 
-/** `isPending`: the command waits in the cluster, and is found there by whoever takes over. */
-const reconcileHere = async (steering: Steer, isPending = false): Promise<Released> => {
-  const { input, target, store } = steering;
+/** `isPending` means that the command is already stored in the cluster, where the takeover will find it. */
+const takeOverAndApplyCommand = async (commandContext: CommandContext, isPending = false): Promise<Released> => {
+  const { input, target, store } = commandContext;
   const deps = { ...input, store };
-  const taken = await takeOver(deps, (saved) => openingOf(steering, saved, isPending), reconnect);
-  if (taken.kind === 'none') return rejectedWith(input, 'no-rollout', noRollout(target));
-  if (taken.kind === 'held')
-    return rejectedWith(input, 'lock-held', `Another run controls the rollout (${taken.runUrl ?? taken.by})`);
-  if (taken.kind !== 'taken') return rejectedWith(input, 'command-refused', taken.why);
+  const takeover = await takeOver(
+    deps,
+    (saved) => chooseCommandTakeoverAction(commandContext, saved, isPending),
+    reconnect,
+  );
+  if (takeover.kind === 'none') return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(target));
+  if (takeover.kind === 'held')
+    return rejectCommand(input, 'lock-held', `Another run controls the rollout (${takeover.runUrl ?? takeover.by})`);
+  if (takeover.kind !== 'taken') return rejectCommand(input, 'command-refused', takeover.why);
   input.locked(target);
-  return reconcileToEnd(deps, taken.context, taken.rollout, taken.first);
+  return reconcileToEnd(deps, takeover.context, takeover.rollout, takeover.first);
 };
 
-/** A pause with nobody there to hold it: one poll, and it is left paused. */
-const openingOf = (steering: Steer, saved: Rollout, isPending: boolean): Opening | Declined => {
-  const { input, name } = steering;
-  const declined = whyNotReconcile(steering, saved);
-  if (declined !== null) return { declined: refusalText(declined) };
-  if (isRepeated(steering, saved)) return { why: null, checks: saved.phase === 'left' };
-  const command = isPending || endsHalt(saved, name) ? null : commandOf(input, name);
+/** If no run controls the rollout, `pause` samples the metrics once and then leaves the rollout paused. */
+const chooseCommandTakeoverAction = (
+  commandContext: CommandContext,
+  saved: Rollout,
+  isPending: boolean,
+): Opening | Declined => {
+  const { input, name } = commandContext;
+  const rejectionReason = findTakeoverRejectionReason(commandContext, saved);
+  if (rejectionReason !== null) return { declined: refusalText(rejectionReason) };
+  if (isCommandAlreadySent(commandContext, saved)) return { why: null, checks: saved.phase === 'left' };
+  const command = isPending || isAbortOfHaltedRollback(saved, name) ? null : buildRolloutCommand(input, name);
   return { why: null, command, checks: name === 'pause', until: input.spec.until };
 };

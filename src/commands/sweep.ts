@@ -14,129 +14,161 @@ import { formatTime } from '../util/format.ts';
 import { LOST } from './recovery.ts';
 import { type Control, entryOf, targetsOf } from './steer.ts';
 
-/** Each watches a Lease for 30s and then reconciles: concurrently, but not a whole large cluster at once. */
-const AT_ONCE = 8;
+/**
+ * Rollouts are swept concurrently because each may watch a Lease for 30s. The limit avoids reconciling a whole large
+ * cluster at once.
+ */
+const MAX_CONCURRENT_SWEEPS = 8;
 
 /**
- * `sweep`: recovers orphaned rollouts. One whose runner died is rolled back, past the point of no return
- * finished; one that is paused is analysed over the time since somebody last looked, and ends when its hold is over. One
- * that a run controls is left alone, and so is a halted one while its users are served. Stored requests are never carried out: everything is
- * planned anew from names and kinds.
+ * Implements `command: sweep`, which recovers orphaned rollouts.
+ *
+ * If the runner died, the rollout is rolled back, or finished if it is past the point of no return. A paused rollout is
+ * analysed over the time since its last poll, and ends when its hold expires. A rollout that a run controls is left
+ * alone, as is a halted rollout that still serves its users.
+ *
+ * Stored requests are never replayed. Every write is planned again from names and kinds.
  */
 export const sweep = async (input: Control): Promise<Released> => {
-  const listed = await targetsOf(input);
-  if ('outcome' in listed) return listed;
+  const targetsResult = await targetsOf(input);
+  if ('outcome' in targetsResult) return targetsResult;
   const entries: RolloutEntry[] = [];
-  const queue = [...listed.targets];
-  const work = async (): Promise<void> => {
+  const queue = [...targetsResult.targets];
+  const drainSweepQueue = async (): Promise<void> => {
     for (let target = queue.shift(); target !== undefined; target = queue.shift()) {
-      const entry = await sweepOne(input, target);
+      const entry = await sweepRollout(input, target);
       if (entry !== null) entries.push(entry);
     }
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
-  const unsafe = entries.filter(({ failed }) => failed).length;
+  await Promise.all(Array.from({ length: MAX_CONCURRENT_SWEEPS }, drainSweepQueue));
+  const failedCount = entries.filter(({ failed }) => failed).length;
   const reason =
-    unsafe === 0
-      ? ({ code: 'swept', text: sweptText(entries.length), metric: null } as const)
+    failedCount === 0
+      ? ({ code: 'swept', text: formatSweepSummary(entries.length), metric: null } as const)
       : ({
           code: 'sweep-failed',
-          text: `${unsafe} of ${entries.length} rollouts could not be recovered`,
+          text: `${failedCount} of ${entries.length} rollouts could not be recovered`,
           metric: null,
         } as const);
-  return released({ kind: 'accepted', reason, rollouts: entries, failed: unsafe > 0 });
+  return released({ kind: 'accepted', reason, rollouts: entries, failed: failedCount > 0 });
 };
 
-const sweptText = (count: number): string =>
+const formatSweepSummary = (count: number): string =>
   count === 0 ? 'No rollout is in progress' : count === 1 ? 'Checked 1 rollout' : `Checked ${count} rollouts`;
 
-const sweepOne = async (input: Control, target: OpenRollout): Promise<RolloutEntry | null> => {
-  if (target.lockOnly === true) return sweepLock(input, target);
-  const before = await entryOf(input, target);
-  if (before?.rollout == null) return before;
-  const deps = { ...input, store: input.storeOf(target), log: naming(input, target) };
-  const until = heldUntil(before.rollout);
-  if (until !== null && input.clock.now() < until && !(await isAborted(deps.store)))
-    return { ...before, note: `The failed canary is kept for debugging until ${formatTime(until)}` };
-  const halted = waitsForPerson(before.rollout) ? before.rollout : null;
-  const rescue = halted === null ? null : await rescueOf(deps, halted);
-  if (halted !== null && rescue === null) return { ...before, ...CALLS };
-  const taken = await takeOver(
+const sweepRollout = async (input: Control, target: OpenRollout): Promise<RolloutEntry | null> => {
+  if (target.lockOnly === true) return sweepStaleLock(input, target);
+  const initialEntry = await entryOf(input, target);
+  if (initialEntry?.rollout == null) return initialEntry;
+  const deps = { ...input, store: input.storeOf(target), log: createRolloutPrefixedLog(input, target) };
+  const holdEndsAt = heldUntil(initialEntry.rollout);
+  if (holdEndsAt !== null && input.clock.now() < holdEndsAt && !(await hasPendingAbort(deps.store)))
+    return { ...initialEntry, note: `The failed canary is kept for debugging until ${formatTime(holdEndsAt)}` };
+  const haltedRollout = needsManualAction(initialEntry.rollout) ? initialEntry.rollout : null;
+  const haltedAction = haltedRollout === null ? null : await findHaltedRolloutAction(deps, haltedRollout);
+  if (haltedRollout !== null && haltedAction === null) return { ...initialEntry, ...HALTED_ENTRY_FIELDS };
+  const takeover = await takeOver(
     deps,
-    (saved) => (saved.finishedAt === halted?.finishedAt && rescue) || openingOf(saved),
+    (saved) => (saved.finishedAt === haltedRollout?.finishedAt && haltedAction) || chooseSweepAction(saved),
     reconnect,
   );
-  if (taken.kind === 'none') return null;
-  if (taken.kind === 'held') return { ...before, lock: 'held', runUrl: taken.runUrl, note: 'A run controls it' };
-  if (taken.kind !== 'taken') return { ...before, lock: 'free', note: taken.why, failed: true };
-  const { outcome } = await reconcileToEnd(deps, taken.context, taken.rollout, taken.first);
-  const after = outcome.kind === 'finished' ? outcome.rollout : taken.rollout;
-  return { ...before, rollout: after, lock: 'free', note: noteOf(after), failed: after.phase === 'halted' };
+  if (takeover.kind === 'none') return null;
+  if (takeover.kind === 'held')
+    return { ...initialEntry, lock: 'held', runUrl: takeover.runUrl, note: 'A run controls it' };
+  if (takeover.kind !== 'taken') return { ...initialEntry, lock: 'free', note: takeover.why, failed: true };
+  const { outcome } = await reconcileToEnd(deps, takeover.context, takeover.rollout, takeover.first);
+  const finalRollout = outcome.kind === 'finished' ? outcome.rollout : takeover.rollout;
+  return {
+    ...initialEntry,
+    rollout: finalRollout,
+    lock: 'free',
+    note: describeSweptRollout(finalRollout),
+    failed: finalRollout.phase === 'halted',
+  };
 };
 
-/** A lock without a state is taken over once it is no longer renewed, and removed. */
-const sweepLock = async (input: Control, { namespace, deployment }: OpenRollout): Promise<RolloutEntry> => {
+/** A lock that has no rollout state is taken over and deleted once it stops being renewed. */
+const sweepStaleLock = async (input: Control, { namespace, deployment }: OpenRollout): Promise<RolloutEntry> => {
   const deps = { ...input, store: input.storeOf({ namespace, deployment }) };
-  const taken = await takeOver(deps, () => ({ declined: 'A run has just started' }), reconnect);
+  const takeover = await takeOver(deps, () => ({ declined: 'A run has just started' }), reconnect);
   const entry = { namespace, deployment, rollout: null, runUrl: null, failed: false } as const;
-  if (taken.kind === 'held') return { ...entry, lock: 'held', runUrl: taken.runUrl, note: 'A run has just started' };
-  if (taken.kind === 'failed') return { ...entry, lock: 'free', note: taken.why, failed: true };
-  if (taken.kind !== 'none') return { ...entry, lock: 'free', note: 'A rollout has just started. Run the sweep again' };
+  if (takeover.kind === 'held')
+    return { ...entry, lock: 'held', runUrl: takeover.runUrl, note: 'A run has just started' };
+  if (takeover.kind === 'failed') return { ...entry, lock: 'free', note: takeover.why, failed: true };
+  if (takeover.kind !== 'none')
+    return { ...entry, lock: 'free', note: 'A rollout has just started. Run the sweep again' };
   return { ...entry, lock: 'free', note: 'Removed the stale lock of a run that ended before its rollout started' };
 };
 
-/** Several are driven side by side: each line says which one it is about. */
-const naming =
+/** A sweep reconciles several rollouts concurrently, so each log line is prefixed with its Deployment. */
+const createRolloutPrefixedLog =
   ({ log }: Control, { namespace, deployment }: OpenRollout): Control['log'] =>
   (entry) =>
     log({ ...entry, group: 'Sweep', text: `${namespace}/${deployment}: ${entry.text}` });
 
-/** Past the point of no return the healthy copy serves; each new attempt would put users on the other one again. */
-const waitsForPerson = ({ phase, committedAt }: Rollout): boolean => phase === 'halted' && committedAt !== null;
+/**
+ * After the point of no return, a halted rollout is served by the healthy version. Retrying automatically would send
+ * users to the unhealthy version again.
+ */
+const needsManualAction = ({ phase, committedAt }: Rollout): boolean => phase === 'halted' && committedAt !== null;
 
-/** Told again and again until somebody has come. */
-const CALLS = { note: 'Halted. Manual action is required', failed: true } as const;
+/** Every sweep reports a halted rollout as failed until a person resolves it. */
+const HALTED_ENTRY_FIELDS = { note: 'Halted. Manual action is required', failed: true } as const;
 
-const READ_MS = 10_000;
+const COMMAND_READ_TIMEOUT_MS = 10_000;
 
-const isAborted = async (store: StateStore): Promise<boolean> => {
-  const pending = await store.pending(AbortSignal.timeout(READ_MS));
-  return pending.kind === 'ok' && pending.value?.name === 'abort';
+const hasPendingAbort = async (store: StateStore): Promise<boolean> => {
+  const pendingCommand = await store.pending(AbortSignal.timeout(COMMAND_READ_TIMEOUT_MS));
+  return pendingCommand.kind === 'ok' && pendingCommand.value?.name === 'abort';
 };
 
-const HOTFIX: Reason = {
+const HOTFIX_REASON: Reason = {
   code: 'stable-changed',
   text: 'Another version was deployed to stable after the halt',
   metric: null,
 };
 
-/** Ready with a version that is neither the old one, nor the released one, nor one that it had at the halt. */
-const isHotfix = ({ plan, observation }: Rollout, stable: ArmStatus | null): boolean => {
+/**
+ * True if stable is ready with a version other than the old one, the released one, or the one it had when the rollout
+ * halted.
+ */
+const isStableRunningHotfix = ({ plan, observation }: Rollout, stable: ArmStatus | null): boolean => {
   if (stable === null || !stable.rolledOut || stable.ready === 0 || stable.isReleased === true) return false;
-  const before = observation?.stable;
-  return !isOldVersion(plan, stable) && (before?.version ?? before?.template) !== (stable.version ?? stable.template);
+  const stableAtHalt = observation?.stable;
+  return (
+    !isOldVersion(plan, stable) &&
+    (stableAtHalt?.version ?? stableAtHalt?.template) !== (stable.version ?? stable.template)
+  );
 };
 
-/** What a sweep does for a halted promotion: a command that waits, a hotfix, or users without pods. null: nothing. */
-const rescueOf = async (input: Control & { readonly store: StateStore }, halted: Rollout): Promise<Opening | null> => {
-  const pending = await input.store.pending(AbortSignal.timeout(READ_MS));
-  const command = pending.kind === 'ok' ? pending.value : null;
-  if (command !== null && refusal(reopen(halted, null, input.clock.now()), command) === null) return { why: null };
-  const workload = workloadFor(input, halted.plan);
-  const arms = workload === null || !canBeUndone(halted) ? null : await peekArms({ ...input, workload }, halted);
+/**
+ * A sweep acts on a halted promotion only if a command is pending, stable has a hotfix, or the serving version has no
+ * ready pods. Returns null otherwise.
+ */
+const findHaltedRolloutAction = async (
+  input: Control & { readonly store: StateStore },
+  haltedRollout: Rollout,
+): Promise<Opening | null> => {
+  const pendingCommand = await input.store.pending(AbortSignal.timeout(COMMAND_READ_TIMEOUT_MS));
+  const command = pendingCommand.kind === 'ok' ? pendingCommand.value : null;
+  if (command !== null && refusal(reopen(haltedRollout, null, input.clock.now()), command) === null)
+    return { why: null };
+  const workload = workloadFor(input, haltedRollout.plan);
+  const arms =
+    workload === null || !canBeUndone(haltedRollout) ? null : await peekArms({ ...input, workload }, haltedRollout);
   if (arms === null) return null;
-  if (isHotfix(halted, arms.stable)) return { why: HOTFIX };
-  const stage = failoverFor(halted, arms);
+  if (isStableRunningHotfix(haltedRollout, arms.stable)) return { why: HOTFIX_REASON };
+  const stage = failoverFor(haltedRollout, arms);
   return stage === null ? null : { why: null, checks: true, failover: { stage, arms } };
 };
 
-const openingOf = (saved: Rollout): Opening | Declined => {
-  if (waitsForPerson(saved)) return { declined: CALLS.note };
+const chooseSweepAction = (saved: Rollout): Opening | Declined => {
+  if (needsManualAction(saved)) return { declined: HALTED_ENTRY_FIELDS.note };
   const isPaused = saved.phase === 'left' || saved.paused !== null;
   return isPaused ? { why: null, checks: true } : { why: LOST };
 };
 
-const noteOf = ({ phase, reason, metrics, committedAt, traffic }: Rollout): string => {
+const describeSweptRollout = ({ phase, reason, metrics, committedAt, traffic }: Rollout): string => {
   switch (phase) {
     case 'promoted':
       return 'Promotion finished';

@@ -1,5 +1,6 @@
-// Two runs for one Helm release or folder take turns, also if they name different Deployments. Each writes the other's
-// Deployment, so it waits while that one has a lock. Both check again once they have their own, and step back on a tie.
+// Serialises runs for the same Helm release or manifest folder, even if they name different Deployments. Each run also
+// writes the other's Deployment, so it waits while that Deployment is locked. Both check again after taking their own
+// lock, and back off if they collide.
 import { annotationOf } from '../application/objects/apply.ts';
 import { RECORD } from '../application/objects/record.ts';
 import { deadline } from '../application/tasks/task.ts';
@@ -19,32 +20,35 @@ export interface TurnInput extends Pick<Dependencies, 'cluster' | 'clock' | 'can
   readonly storeOf: (target: OpenRollout) => StateStore;
 }
 
-/** The state of the other Deployments when it was this run's turn. */
+/** A snapshot of the application's other Deployments, taken when this run was allowed to proceed. */
 export interface Turn {
   readonly others: readonly ObjectRef[];
-  /** The versions of Leases whose runs died before they saved anything. They are not waited for again. */
+  /** The versions of Leases whose runs died before saving any state. This run does not wait for them again. */
   readonly deadLeases: ReadonlySet<string>;
-  /** Changes when a release of one of them is promoted. */
+  /** This value changes whenever a release of one of the other Deployments is promoted. */
   readonly fingerprint: string;
   readonly hasWaited: boolean;
 }
 
-interface Blocker {
+interface BlockingRollout {
   readonly deployment: ObjectRef;
-  /** Changes with every renewal. */
+  /** The Lease's UID and resourceVersion, which changes with every renewal. */
   readonly leaseVersion: string;
   readonly isHeld: boolean;
   readonly hasState: boolean;
 }
 
-const POLL_MS: Ms = 2_000;
-/** A Lease lasts 30s. A re-run of the other job needs that long to take it over. */
-const UNRENEWED_MS: Ms = 60_000;
+const POLL_INTERVAL_MS: Ms = 2_000;
+/**
+ * A Lease that is not renewed for this long counts as dead. It lasts 30s, and a re-run of the other job needs as long
+ * again to take it over.
+ */
+const LEASE_STALE_AFTER_MS: Ms = 60_000;
 
 export const listOtherDeployments = (
   objects: readonly KubeObject[],
   namespace: string,
-  own: string,
+  ownName: string,
 ): readonly ObjectRef[] =>
   objects
     .filter(
@@ -52,10 +56,15 @@ export const listOtherDeployments = (
         apiVersion === DEPLOYMENT.apiVersion && kind === DEPLOYMENT.kind && metadata.name,
     )
     .map(({ metadata }) => objectRef(DEPLOYMENT, metadata.namespace || namespace, metadata.name))
-    .filter((ref) => ref.namespace !== namespace || ref.name !== own);
+    .filter((ref) => ref.namespace !== namespace || ref.name !== ownName);
 
-/** A rollout of an `image` is no blocker. It may even be waiting for this run as its deploy step. */
-const readBlocker = async ({ cluster, storeOf }: TurnInput, deployment: ObjectRef): Promise<Blocker | null> => {
+/**
+ * A rollout that changes only `image` does not block this run. It may even be waiting for this run as its deploy step.
+ */
+const readBlockingRollout = async (
+  { cluster, storeOf }: TurnInput,
+  deployment: ObjectRef,
+): Promise<BlockingRollout | null> => {
   const { namespace, name } = deployment;
   const lease = await cluster.read(objectRef(LEASE, namespace, stateName(name)), deadline());
   if (lease.kind !== 'ok') return null;
@@ -70,23 +79,24 @@ const readBlocker = async ({ cluster, storeOf }: TurnInput, deployment: ObjectRe
   return { deployment, leaseVersion, isHeld, hasState: true };
 };
 
-const findBlocker = async (
+const findBlockingRollout = async (
   input: TurnInput,
   others: readonly ObjectRef[],
   deadLeases: ReadonlySet<string>,
-): Promise<Blocker | undefined> => {
-  const blockers = await inBatches(others, (deployment) => readBlocker(input, deployment));
+): Promise<BlockingRollout | undefined> => {
+  const blockers = await inBatches(others, (deployment) => readBlockingRollout(input, deployment));
   return blockers.filter((blocker) => blocker !== null).find(({ leaseVersion }) => !deadLeases.has(leaseVersion));
 };
 
-const readFingerprint = async ({ cluster }: TurnInput, others: readonly ObjectRef[]): Promise<string> => {
-  const answers = await inBatches(others, (ref) => cluster.read(ref, deadline()));
-  return JSON.stringify(answers.map((answer) => (answer.kind === 'ok' ? annotationOf(answer.value, RECORD) : null)));
+const readReleaseRecordFingerprint = async ({ cluster }: TurnInput, others: readonly ObjectRef[]): Promise<string> => {
+  const results = await inBatches(others, (ref) => cluster.read(ref, deadline()));
+  return JSON.stringify(results.map((result) => (result.kind === 'ok' ? annotationOf(result.value, RECORD) : null)));
 };
 
 /**
- * Waits for a live run up to `timeout`. A rollout that is paused, halted or orphaned needs a person, and is waited for
- * only up to `lock-wait`. The problem says why this run gave up.
+ * Waits until no other Deployment of the application has an open rollout. A live run is waited for up to `timeout`. A
+ * paused, halted or orphaned rollout needs manual action, so it is waited for only up to `lock-wait`. On failure, the
+ * result explains why this run gave up.
  */
 export const waitForTurn = async (input: TurnInput, others: readonly ObjectRef[]): Promise<Result<Turn, string>> => {
   const { clock, cancelled, spec } = input;
@@ -95,17 +105,17 @@ export const waitForTurn = async (input: TurnInput, others: readonly ObjectRef[]
   let renewal = { leaseVersion: '', at: startedAt };
   let loggedAt: Ms | null = null;
   for (;;) {
-    const blocker = await findBlocker(input, others, deadLeases);
+    const blocker = await findBlockingRollout(input, others, deadLeases);
     if (blocker === undefined)
       return ok({
         others,
         deadLeases,
-        fingerprint: await readFingerprint(input, others),
+        fingerprint: await readReleaseRecordFingerprint(input, others),
         hasWaited: loggedAt !== null,
       });
     const now = clock.now();
     if (blocker.leaseVersion !== renewal.leaseVersion) renewal = { leaseVersion: blocker.leaseVersion, at: now };
-    const isLive = blocker.isHeld && now - renewal.at < UNRENEWED_MS;
+    const isLive = blocker.isHeld && now - renewal.at < LEASE_STALE_AFTER_MS;
     if (!isLive && !blocker.hasState) {
       deadLeases.add(blocker.leaseVersion);
       continue;
@@ -123,22 +133,25 @@ export const waitForTurn = async (input: TurnInput, others: readonly ObjectRef[]
       input.log({ at: now, group: 'Lock', level: 'info', text: `${subject} is open. Waiting for it to end` });
       loggedAt = now;
     }
-    await clock.sleepUntil(now + POLL_MS, cancelled).catch(() => undefined);
+    await clock.sleepUntil(now + POLL_INTERVAL_MS, cancelled).catch(() => undefined);
   }
 };
 
-/** Whether no other run has begun or ended since. If one has, this run's plan may be out of date. */
+/**
+ * True if no run for another Deployment of the application has started or finished since the snapshot. Otherwise this
+ * run's plan may be out of date.
+ */
 export const isStillTurn = async (input: TurnInput, { others, deadLeases, fingerprint }: Turn): Promise<boolean> =>
-  (await findBlocker(input, others, deadLeases)) === undefined &&
-  (await readFingerprint(input, others)) === fingerprint;
+  (await findBlockingRollout(input, others, deadLeases)) === undefined &&
+  (await readReleaseRecordFingerprint(input, others)) === fingerprint;
 
-/** Runs that met wait for different times, in the order of their Deployments' names. */
+/** Colliding runs back off for different times, ranked by the names of their Deployments. */
 export const stepBack = async (
   { clock, cancelled, spec }: TurnInput,
   { others }: Turn,
   namespace: string,
 ): Promise<void> => {
-  const own = refKey(objectRef(DEPLOYMENT, namespace, spec.deployment));
-  const rank = others.filter((ref) => refKey(ref) < own).length;
-  await clock.sleepUntil(clock.now() + rank * POLL_MS, cancelled).catch(() => undefined);
+  const ownKey = refKey(objectRef(DEPLOYMENT, namespace, spec.deployment));
+  const rank = others.filter((ref) => refKey(ref) < ownKey).length;
+  await clock.sleepUntil(clock.now() + rank * POLL_INTERVAL_MS, cancelled).catch(() => undefined);
 };

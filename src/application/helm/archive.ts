@@ -1,28 +1,34 @@
-// Identifies a chart by the files in its archive. Two archives of one chart differ in their timestamps.
+// Identifies a Helm chart by the files in its archive, because two archives of the same chart differ in their
+// timestamps.
 import { createHash } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 
-/** https://www.gnu.org/software/tar/manual/html_node/Standard.html */
+/**
+ * The block size and header fields of the tar format: https://www.gnu.org/software/tar/manual/html_node/Standard.html
+ */
 const BLOCK_BYTES = 512;
-const FIELDS = { name: [0, 100], size: [124, 136], type: [156, 157], prefix: [345, 500] } as const;
-/** Helm refuses a larger chart (`MaxDecompressedChartSize`). */
+const TAR_HEADER_FIELDS = { name: [0, 100], size: [124, 136], type: [156, 157], prefix: [345, 500] } as const;
+/** Helm rejects a chart that is larger than this when decompressed (`MaxDecompressedChartSize`). */
 const MAX_CHART_BYTES = 100 * 1024 * 1024;
-/** `helm dependency update` writes the time into these files. The subcharts themselves are in the archive. */
+/**
+ * Lock files are left out of the digest because `helm dependency update` writes a timestamp into them. The subcharts
+ * themselves are in the archive.
+ */
 const LOCK_FILE = /\/(?:Chart|requirements)\.lock$/;
 
-const hash = (content: string | Uint8Array): string => createHash('sha256').update(content).digest('hex');
+const computeSha256 = (content: string | Uint8Array): string => createHash('sha256').update(content).digest('hex');
 
-const listFiles = (tar: Buffer): readonly string[] => {
+const listTarFileHashes = (tar: Buffer): readonly string[] => {
   const files: string[] = [];
   for (let offset = 0; offset + BLOCK_BYTES <= tar.length; ) {
     const header = tar.subarray(offset, offset + BLOCK_BYTES);
-    const readField = ([start, end]: readonly [number, number]): string =>
+    const readTarHeaderField = ([start, end]: readonly [number, number]): string =>
       header.toString('utf8', start, end).split('\0')[0] ?? '';
-    const size = Math.max(0, Number.parseInt(readField(FIELDS.size), 8) || 0);
-    const path = `${readField(FIELDS.prefix)}/${readField(FIELDS.name)}`;
+    const size = Math.max(0, Number.parseInt(readTarHeaderField(TAR_HEADER_FIELDS.size), 8) || 0);
+    const path = `${readTarHeaderField(TAR_HEADER_FIELDS.prefix)}/${readTarHeaderField(TAR_HEADER_FIELDS.name)}`;
     offset += BLOCK_BYTES;
-    if (readField(FIELDS.type) === '0' && !LOCK_FILE.test(path))
-      files.push(`${path} ${hash(tar.subarray(offset, offset + size))}`);
+    if (readTarHeaderField(TAR_HEADER_FIELDS.type) === '0' && !LOCK_FILE.test(path))
+      files.push(`${path} ${computeSha256(tar.subarray(offset, offset + size))}`);
     offset += Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES;
   }
   return files;
@@ -30,10 +36,10 @@ const listFiles = (tar: Buffer): readonly string[] => {
 
 export const digestChart = (archive: Uint8Array): string => {
   try {
-    const files = listFiles(gunzipSync(archive, { maxOutputLength: MAX_CHART_BYTES }));
-    return hash(files.length === 0 ? archive : files.toSorted().join('\n'));
+    const files = listTarFileHashes(gunzipSync(archive, { maxOutputLength: MAX_CHART_BYTES }));
+    return computeSha256(files.length === 0 ? archive : files.toSorted().join('\n'));
   } catch {
-    // Helm says what is wrong with the archive when it renders it.
-    return hash(archive);
+    // A corrupt archive is hashed as it is. Helm reports the error when it renders the chart.
+    return computeSha256(archive);
   }
 };

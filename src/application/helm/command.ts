@@ -1,4 +1,4 @@
-// Reads the input `helm`, and refuses what the action could not honour.
+// Parses the `helm` input, and rejects arguments that the action cannot honour.
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { Environment } from '../../ports/host.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
@@ -6,42 +6,42 @@ import { type Flag, omitFlags, parseArguments } from './flags.ts';
 import { splitWords } from './words.ts';
 
 export interface HelmCommand {
-  /** The words as the user wrote them. They identify the release, and are never passed to Helm in this form. */
+  /** The arguments as the user wrote them. They identify the release, and are never passed to Helm in this form. */
   readonly args: readonly string[];
   readonly release: string;
-  /** Is null if the command names no chart, which is enough for `command: rollback`. */
+  /** The chart reference. Null if the command names no chart, which is allowed for `command: rollback`. */
   readonly chart: string | null;
-  /** Without `--namespace` and `--output`, which the action sets. */
+  /** The user's flags, except `--namespace` and `--output`, which the action sets itself. */
   readonly flags: readonly Flag[];
   readonly namespace: string | null;
   readonly timeoutMs: Ms;
-  /** The kind in which Helm keeps its revisions, by `HELM_DRIVER`. */
+  /** The kind of object in which Helm stores its revisions, as selected by `HELM_DRIVER`. */
   readonly storage: 'Secret' | 'ConfigMap';
-  /** The variables that the command uses and the job does not set. */
+  /** The environment variables that the command references but the job does not set. */
   readonly unset: readonly string[];
-  /** The values of the variables that were expanded, by name. */
+  /** The values of the environment variables that were expanded in the command, keyed by name. */
   readonly variables: Readonly<Record<string, string>>;
-  /** Whether one of these flags is on. */
+  /** Returns true if any of these flags is present and not set to false. */
   readonly has: (...names: readonly string[]) => boolean;
 }
 
 export const DEFAULT_TIMEOUT_MS: Ms = 300_000;
 export const ROLLS_BACK_ON_FAILURE: readonly string[] = ['--atomic', '--rollback-on-failure'];
 
-const USE_INPUTS = 'Helm uses the cluster of the inputs `kubeconfig` and `context`. Set it there';
-const REFUSED_FLAGS: readonly (readonly [RegExp, advice: string])[] = [
-  [/^--kube/, USE_INPUTS],
+const USE_INPUTS_ADVICE = 'Helm uses the cluster of the inputs `kubeconfig` and `context`. Set it there';
+const UNSUPPORTED_FLAGS: readonly (readonly [RegExp, advice: string])[] = [
+  [/^--kube/, USE_INPUTS_ADVICE],
   [/^--(?:dry-run|hide-secret)$/, 'For a dry run, use `command: plan`'],
   [/^--help$/, 'Remove it'],
 ];
 
-/** The spellings of Go's `strconv.ParseBool`. */
-const FALSE = /^(?:0|f|F|false|FALSE|False)$/;
+/** Matches the spellings of false that Go's `strconv.ParseBool` accepts. */
+const FALSE_VALUE = /^(?:0|f|F|false|FALSE|False)$/;
 const RELEASE_NAME = /^[a-z0-9](?:[-a-z0-9.]{0,51}[a-z0-9])?$/;
-const STANDARD_INPUT = /(?:^|[,={])\s*"?(?:-|\/dev\/stdin|\/dev\/fd\/\d+|\/proc\/self\/fd\/\d+)"?\s*(?:$|[,}])/;
+const STDIN_PATH = /(?:^|[,={])\s*"?(?:-|\/dev\/stdin|\/dev\/fd\/\d+|\/proc\/self\/fd\/\d+)"?\s*(?:$|[,}])/;
 const UNIT_MS: Readonly<Record<string, Ms>> = { h: 3_600_000, m: 60_000, s: 1_000, ms: 1 };
 
-const parseDuration = (text: string): Ms =>
+const parseGoDuration = (text: string): Ms =>
   [...text.matchAll(/([\d.]+)(ms|[hms])/g)].reduce(
     (sum, [, amount, unit]) => sum + Number(amount) * (UNIT_MS[unit ?? ''] ?? 0),
     0,
@@ -50,12 +50,12 @@ const parseDuration = (text: string): Ms =>
 export const invalidArguments = (message: string, advice: string): Finding =>
   finding('helm-arguments', 'helm', message, advice);
 
-const checkFlags = (flags: readonly Flag[]): readonly Finding[] => {
+const checkHelmFlags = (flags: readonly Flag[]): readonly Finding[] => {
   const findings: Finding[] = [];
   for (const { name, value } of flags) {
-    const advice = REFUSED_FLAGS.find(([pattern]) => pattern.test(name))?.[1];
+    const advice = UNSUPPORTED_FLAGS.find(([pattern]) => pattern.test(name))?.[1];
     if (advice !== undefined) findings.push(invalidArguments(`\`${name}\` is not supported`, advice));
-    if ((name === '--values' || name === '--set-file') && STANDARD_INPUT.test(value ?? '')) {
+    if ((name === '--values' || name === '--set-file') && STDIN_PATH.test(value ?? '')) {
       const message = `\`${name}\` reads standard input or a pipe, and Helm gets neither here`;
       findings.push(invalidArguments(message, 'Write the values to a file first, and name that file'));
     }
@@ -63,20 +63,23 @@ const checkFlags = (flags: readonly Flag[]): readonly Finding[] => {
   return findings;
 };
 
-/** Helm reads `HELM_KUBECONTEXT` and its kin like the `--kube-*` flags (pkg/cli/environment.go). */
-const checkEnvironment = (environment: Environment, context: string | null): readonly Finding[] =>
+/**
+ * Helm treats `HELM_KUBECONTEXT` and the other `HELM_KUBE*` variables like the `--kube-*` flags
+ * (pkg/cli/environment.go).
+ */
+const checkHelmEnvironment = (environment: Environment, context: string | null): readonly Finding[] =>
   Object.entries(environment)
     .filter(([name, value = '']) => name.startsWith('HELM_KUBE') && value !== '')
     .filter(([name, value]) => name !== 'HELM_KUBECONTEXT' || value !== context)
-    .filter(([name, value = '']) => name !== 'HELM_KUBEINSECURE_SKIP_TLS_VERIFY' || !FALSE.test(value))
+    .filter(([name, value = '']) => name !== 'HELM_KUBEINSECURE_SKIP_TLS_VERIFY' || !FALSE_VALUE.test(value))
     .map(([name]) =>
       invalidArguments(
         `The variable ${name} would give Helm another cluster or user`,
-        `${USE_INPUTS}, and unset ${name}`,
+        `${USE_INPUTS_ADVICE}, and unset ${name}`,
       ),
     );
 
-const checkOperands = (operands: readonly string[], unset: readonly string[]): readonly Finding[] => {
+const checkHelmOperands = (operands: readonly string[], unset: readonly string[]): readonly Finding[] => {
   const [verb, release = '', chart = ''] = operands;
   const usage = 'Write `upgrade --install RELEASE CHART`';
   if (verb !== 'upgrade' || !RELEASE_NAME.test(release)) {
@@ -95,12 +98,12 @@ export const readHelmCommand = (
   environment: Environment,
   context: string | null = null,
 ): Result<HelmCommand, readonly Finding[]> => {
-  const split = splitWords(line.trim(), environment);
-  if (!split.ok)
+  const splitResult = splitWords(line.trim(), environment);
+  if (!splitResult.ok)
     return problem([
-      invalidArguments(split.problem, 'Write one Helm command, and compute its values in an earlier step'),
+      invalidArguments(splitResult.problem, 'Write one Helm command, and compute its values in an earlier step'),
     ]);
-  const { words, unset, variables } = split.value;
+  const { words, unset, variables } = splitResult.value;
   const args = words[0] === 'helm' ? words.slice(1) : words;
   const parsed = parseArguments(args);
   if (!parsed.ok)
@@ -108,21 +111,25 @@ export const readHelmCommand = (
       invalidArguments(parsed.problem, 'Check the command. An expression such as `vars.NAME` may be empty'),
     ]);
   const { flags, operands } = parsed.value;
-  const findings = [...checkFlags(flags), ...checkOperands(operands, unset), ...checkEnvironment(environment, context)];
+  const findings = [
+    ...checkHelmFlags(flags),
+    ...checkHelmOperands(operands, unset),
+    ...checkHelmEnvironment(environment, context),
+  ];
   if (findings.length > 0) return problem(findings);
 
-  const findLast = (wanted: string): Flag | undefined => flags.findLast(({ name }) => name === wanted);
-  const isOn = (flag: Flag | undefined): boolean => flag !== undefined && !FALSE.test(flag.value ?? '');
+  const findLastFlag = (flagName: string): Flag | undefined => flags.findLast(({ name }) => name === flagName);
+  const isFlagEnabled = (flag: Flag | undefined): boolean => flag !== undefined && !FALSE_VALUE.test(flag.value ?? '');
   return ok({
     args,
     release: operands[1] ?? '',
     chart: operands[2]?.trim() ?? null,
     flags: omitFlags(flags, ['--namespace', '--output']),
-    namespace: findLast('--namespace')?.value || environment['HELM_NAMESPACE'] || null,
-    timeoutMs: parseDuration(findLast('--timeout')?.value ?? '') || DEFAULT_TIMEOUT_MS,
+    namespace: findLastFlag('--namespace')?.value || environment['HELM_NAMESPACE'] || null,
+    timeoutMs: parseGoDuration(findLastFlag('--timeout')?.value ?? '') || DEFAULT_TIMEOUT_MS,
     storage: environment['HELM_DRIVER']?.startsWith('configmap') ? 'ConfigMap' : 'Secret',
     unset,
     variables,
-    has: (...names) => names.map(findLast).some(isOn),
+    has: (...names) => names.map(findLastFlag).some(isFlagEnabled),
   });
 };

@@ -1,4 +1,5 @@
-// Finds the conflicts that Helm 4's server-side apply will meet. Helm's own dry run returns before it applies anything.
+// Finds the field conflicts that Helm 4's server-side apply would hit. Helm's own dry run misses them because it
+// returns before applying anything.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { toolNamed } from '../../kube/objects/field-managers.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
@@ -15,9 +16,9 @@ export interface Candidate {
   readonly desired: KubeObject;
 }
 
-const MAX_FIELDS = 5;
+const MAX_LISTED_FIELDS = 5;
 
-/** Sends Helm's request for each object as a dry run. Returns the objects with conflicts. */
+/** Sends Helm's server-side apply for each object as a dry run, and returns the objects that have conflicts. */
 export const findConflicts = async (
   cluster: Cluster,
   { release, has }: HelmCommand,
@@ -31,22 +32,24 @@ export const findConflicts = async (
       withReleaseMetadata(candidate.desired, release, namespace),
       false,
     );
-    const answer = await cluster.send(request, { dryRun: true, signal: deadline() });
-    return { ...candidate, conflicts: answer.kind === 'conflict' ? (answer.fields ?? []) : [] };
+    const result = await cluster.send(request, { dryRun: true, signal: deadline() });
+    return { ...candidate, conflicts: result.kind === 'conflict' ? (result.fields ?? []) : [] };
   });
   return results.filter(({ conflicts }) => conflicts.length > 0);
 };
 
 export const describeConflict = (ref: ObjectRef, conflicts: readonly FieldConflict[]): Finding => {
-  const fields = conflicts.slice(0, MAX_FIELDS).map(({ field, manager }) => `${field} (set by ${toolNamed(manager)})`);
-  const isScaled = conflicts.some(({ field }) => field === '.spec.replicas');
-  const keep = isScaled
+  const fields = conflicts
+    .slice(0, MAX_LISTED_FIELDS)
+    .map(({ field, manager }) => `${field} (set by ${toolNamed(manager)})`);
+  const isReplicasConflict = conflicts.some(({ field }) => field === '.spec.replicas');
+  const keepAdvice = isReplicasConflict
     ? 'If an autoscaler sets `replicas`, remove it from the chart'
     : 'To keep the live value, put it into the chart';
   return finding(
     'helm-field-conflict',
     objectText(ref),
     `Helm would fail on ${objectText(ref)}, because the chart changes a field of another manager: ${fields.join(', ')}`,
-    `To overwrite it, add \`--force-conflicts\` to \`helm\`. ${keep}`,
+    `To overwrite it, add \`--force-conflicts\` to \`helm\`. ${keepAdvice}`,
   );
 };

@@ -2,9 +2,9 @@
 import { ok, problem, type Result } from '../../util/units.ts';
 
 export interface Flag {
-  /** The long name, with its dashes. */
+  /** The flag's long name, including its dashes. */
   readonly name: string;
-  /** Is null for a switch without `=`. */
+  /** The flag's value, or null for a boolean flag without `=`. */
   readonly value: string | null;
 }
 
@@ -13,8 +13,8 @@ export interface ParsedArguments {
   readonly operands: readonly string[];
 }
 
-/** The flags whose value may be the next word, from `helm upgrade --help` of 3.19.0 and 4.2.0. */
-const TAKES_VALUE =
+/** Matches the flags whose value may be the next argument, according to `helm upgrade --help` in 3.19.0 and 4.2.0. */
+const FLAG_WITH_VALUE =
   /^--(?:values|set(?:-\w+)?|namespace|timeout|version|repo|username|password|(?:ca|cert|key)-file|keyring|description|history-max|labels|output|post-renderer(?:-args)?|burst-limit|qps|registry-config|repository-(?:cache|config)|content-cache|server-side|colou?r|kubeconfig|kube-(?!insecure)[\w-]+)$/;
 
 const LONG_NAMES: Readonly<Record<string, string>> = {
@@ -26,14 +26,14 @@ const LONG_NAMES: Readonly<Record<string, string>> = {
   o: '--output',
 };
 
-export const takesValue = (name: string): boolean => TAKES_VALUE.test(name);
+export const takesValue = (name: string): boolean => FLAG_WITH_VALUE.test(name);
 
 const parseLongFlag = (word: string): Result<readonly Flag[], string> => {
   const [, name, value = null] = /^(--[a-z][a-z-]*)(?:=(.*))?$/s.exec(word) ?? [];
   return name === undefined ? problem('A word that starts with `--` is not a flag') : ok([{ name, value }]);
 };
 
-/** One word can hold several short flags, and the value of the last: `-inshop`. */
+/** One argument can contain several short flags and the value of the last one, as in `-inshop`. */
 const parseShortFlags = (word: string): Result<readonly Flag[], string> => {
   const flags: Flag[] = [];
   for (let index = 1; index < word.length; index += 1) {
@@ -47,7 +47,7 @@ const parseShortFlags = (word: string): Result<readonly Flag[], string> => {
   return ok(flags);
 };
 
-/** The problem quotes no value. */
+/** Error messages never quote a flag's value, which may be a secret. */
 export const parseArguments = (words: readonly string[]): Result<ParsedArguments, string> => {
   const flags: Flag[] = [];
   const operands: string[] = [];
@@ -69,11 +69,14 @@ export const parseArguments = (words: readonly string[]): Result<ParsedArguments
       flags.push({ name: flag.name, value });
     }
   }
-  // An empty variable leaves an empty word, which a shell would drop.
+  // An empty variable leaves an empty argument, which a shell would drop.
   return ok({ flags, operands: operands.filter((operand) => operand !== '') });
 };
 
-/** Each flag becomes one word, so that Helm cannot take it for the value of another, or a value for a flag. */
+/**
+ * Formats each flag as a single `--name=value` argument, so that Helm cannot mistake a flag for a value or a value for
+ * a flag.
+ */
 export const formatFlags = (flags: readonly Flag[]): readonly string[] =>
   flags.map(({ name, value }) => (value === null ? name : `${name}=${value}`));
 
@@ -83,7 +86,7 @@ export const selectFlags = (flags: readonly Flag[], names: readonly string[]): r
 export const omitFlags = (flags: readonly Flag[], names: readonly string[]): readonly Flag[] =>
   flags.filter(({ name }) => !names.includes(name));
 
-/** These configure Helm itself, so every subcommand takes them. */
+/** These flags configure Helm itself, so every subcommand accepts them. */
 export const GLOBAL_FLAGS: readonly string[] = [
   '--burst-limit',
   '--qps',

@@ -1,20 +1,21 @@
-// Reads `helm history`: which revisions were live, and which one a rollback restores.
+// Parses `helm history` to find which revisions were live, and which one a rollback should restore.
 import { countOf, type Fields, textOf } from '../../util/shape.ts';
 
 export interface Revision {
   readonly number: number;
   readonly status: string;
-  /** The revision that this one restored. Is null for an install or an upgrade. */
+  /** The revision that this rollback restored. Null for an install or an upgrade. */
   readonly restores: number | null;
-  /** Whether Helm completed it. */
+  /** True if Helm completed this revision. */
   readonly wasLive: boolean;
 }
 
 /**
- * A rollback marks the latest revision as superseded, even if that one failed or was pending (`performRollback` in Helm's
- * pkg/action/rollback.go). Only the description then shows that it never completed.
+ * A Helm rollback marks the latest revision as superseded, even if it failed or was pending (`performRollback` in
+ * Helm's pkg/action/rollback.go). Only its description then shows that it never completed.
  */
-const NEVER_COMPLETED = /^(?:(?:Upgrade|Release|Rollback) ".*" failed|Preparing upgrade$|Initial install underway$)/;
+const NEVER_COMPLETED_DESCRIPTION =
+  /^(?:(?:Upgrade|Release|Rollback) ".*" failed|Preparing upgrade$|Initial install underway$)/;
 
 export const parseRevision = (entry: Fields): Revision => {
   const status = textOf(entry['status']) ?? '';
@@ -23,25 +24,25 @@ export const parseRevision = (entry: Fields): Revision => {
     number: countOf(entry['revision']) ?? 0,
     status,
     restores: Number(/^Rollback to (\d+)$/.exec(description)?.[1]) || null,
-    wasLive: status === 'deployed' || (status === 'superseded' && !NEVER_COMPLETED.test(description)),
+    wasLive: status === 'deployed' || (status === 'superseded' && !NEVER_COMPLETED_DESCRIPTION.test(description)),
   };
 };
 
 export const isPending = (revision: Pick<Revision, 'status'> | undefined): boolean =>
   revision?.status.startsWith('pending') === true;
 
-/** Follows rollbacks to the install or upgrade whose content the revision has. */
-const findOrigin = (history: readonly Revision[], revision: Revision): number => {
+/** Follows a chain of rollbacks to the install or upgrade that produced a revision's content. */
+const findOriginalRevision = (history: readonly Revision[], revision: Revision): number => {
   const { restores, number } = revision;
   if (restores === null || restores >= number) return number;
-  const restored = history.find((candidate) => candidate.number === restores);
-  return restored === undefined ? restores : findOrigin(history, restored);
+  const restoredRevision = history.find((candidate) => candidate.number === restores);
+  return restoredRevision === undefined ? restores : findOriginalRevision(history, restoredRevision);
 };
 
-/** The last revision that was live and has other content than the latest. */
+/** Finds the most recent Helm revision that was live and whose content differs from the latest revision. */
 export const findRollbackTarget = (history: readonly Revision[]): Revision | undefined => {
   const latest = history.at(-1);
   if (latest === undefined) return undefined;
-  const current = findOrigin(history, latest);
-  return history.findLast((revision) => revision.wasLive && findOrigin(history, revision) !== current);
+  const currentOrigin = findOriginalRevision(history, latest);
+  return history.findLast((revision) => revision.wasLive && findOriginalRevision(history, revision) !== currentOrigin);
 };

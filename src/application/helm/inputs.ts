@@ -1,4 +1,4 @@
-// Fetches the chart and the values once. Every later Helm call gets these copies, so a chart or a file that changes
+// Fetches the Helm chart and its values once. Every later Helm call uses these copies, so a chart or file that changes
 // during the canary is not promoted untested.
 import { createHash } from 'node:crypto';
 import { finding } from '../../findings/finding.ts';
@@ -11,9 +11,9 @@ import { type Flag, formatFlags, GLOBAL_FLAGS, omitFlags, selectFlags } from './
 import { type HelmAnswer, type HelmContext, parseOutput, reportFailure, runHelm } from './program.ts';
 
 export interface HelmInputs {
-  /** The chart's archive. */
+  /** The chart as a `.tgz` archive. */
   readonly chart: Uint8Array;
-  /** The merged values of all `--values` flags. Is null if there are none. */
+  /** The merged values of all `--values` flags, or null if there are none. */
   readonly values: string | null;
   /** The content of each file that `--set-file` names, in order. */
   readonly files: readonly Uint8Array[];
@@ -33,40 +33,48 @@ const CREDENTIAL_FLAGS = [
 ];
 const DOWNLOAD_FLAGS = [...CREDENTIAL_FLAGS, '--repo', '--version', '--devel', '--verify', '--pass-credentials'];
 
-/** Follows `LocateChart` in Helm's pkg/action/install.go: without `--repo`, a path that exists is the chart. */
-const fetchChart = (context: HelmContext, chart: string): HelmAnswer<Uint8Array> =>
+/**
+ * Without `--repo`, an existing local path is taken as the chart, as in `LocateChart` in Helm's pkg/action/install.go.
+ */
+const fetchChartArchive = (context: HelmContext, chart: string): HelmAnswer<Uint8Array> =>
   context.tools.withFolder(async (folder) => {
     const { flags, has } = context.command;
-    const pass = (names: readonly string[]): readonly string[] => formatFlags(selectFlags(flags, names));
+    const forwardFlags = (names: readonly string[]): readonly string[] => formatFlags(selectFlags(flags, names));
     const hasRepository = Boolean(flags.findLast(({ name }) => name === '--repo')?.value);
-    const local = hasRepository ? null : context.tools.readPath(chart);
-    if (local === null && !hasRepository && /^[./]/.test(chart)) {
+    const localEntry = hasRepository ? null : context.tools.readPath(chart);
+    if (localEntry === null && !hasRepository && /^[./]/.test(chart)) {
       const advice = 'Check the path, and add a checkout step before this one';
       return problem(finding('helm-failed', 'helm', 'The path of the chart does not exist', advice));
     }
-    if (local !== null && has('--verify')) {
-      const verified = await runHelm(context, folder, ['verify', chart, ...pass(['--keyring'])]);
-      if (verified.kind !== 'succeeded') return reportFailure(context, verified, 'verify the chart');
+    if (localEntry !== null && has('--verify')) {
+      const verifyResult = await runHelm(context, folder, ['verify', chart, ...forwardFlags(['--keyring'])]);
+      if (verifyResult.kind !== 'succeeded') return reportFailure(context, verifyResult, 'verify the chart');
     }
-    if (local?.kind === 'file') return ok(local.content);
+    if (localEntry?.kind === 'file') return ok(localEntry.content);
 
     const destination = `--destination=${folder.path}`;
     const words =
-      local === null ? ['pull', chart, destination, ...pass(DOWNLOAD_FLAGS)] : ['package', chart, destination];
+      localEntry === null
+        ? ['pull', chart, destination, ...forwardFlags(DOWNLOAD_FLAGS)]
+        : ['package', chart, destination];
     let result = await runHelm(context, folder, words);
-    // `helm upgrade --dependency-update` updates only if a dependency is missing, and `helm package` would always.
-    if (result.kind === 'failed' && local !== null && has('--dependency-update'))
-      result = await runHelm(context, folder, [...words, '--dependency-update', ...pass(CREDENTIAL_FLAGS)]);
-    const action = local === null ? 'download the chart' : 'load the chart';
+    // Dependencies are updated only after packaging fails. `helm upgrade --dependency-update` updates them only if one
+    // is missing, but `helm package` would always update them.
+    if (result.kind === 'failed' && localEntry !== null && has('--dependency-update'))
+      result = await runHelm(context, folder, [...words, '--dependency-update', ...forwardFlags(CREDENTIAL_FLAGS)]);
+    const action = localEntry === null ? 'download the chart' : 'load the chart';
     if (result.kind !== 'succeeded') return reportFailure(context, result, action);
-    // With `--verify`, Helm saves the provenance file beside the archive.
+    // With `--verify`, Helm also saves the provenance file in this folder, so it is skipped.
     const archive = folder.readFile((name) => !name.endsWith('.prov') && !name.startsWith('secret-'));
     return archive === null
       ? reportFailure(context, { kind: 'failed', error: 'it wrote no archive' }, action)
       : ok(archive);
   });
 
-/** Helm reads the values for a chart without objects, because only Helm knows its downloader plugins and its merge. */
+/**
+ * Has Helm read the values by rendering a chart without objects, because only Helm knows its downloader plugins and
+ * merge rules.
+ */
 const renderEmptyChart = (context: HelmContext, flags: readonly Flag[]): HelmAnswer<unknown> =>
   context.tools.withFolder(async (folder) => {
     folder.writeFile('values/Chart.yaml', 'apiVersion: v2\nname: values\nversion: 1.0.0\n');
@@ -78,7 +86,7 @@ const renderEmptyChart = (context: HelmContext, flags: readonly Flag[]): HelmAns
       : reportFailure(context, result, 'read the values');
   });
 
-/** JSON allows these characters in a string, and YAML refuses them or reads them as line breaks. */
+/** JSON allows these characters in a string, but YAML rejects them or reads them as line breaks. */
 const NOT_PRINTABLE_IN_YAML = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
 
 export const toYaml = (content: unknown): string =>
@@ -87,13 +95,14 @@ export const toYaml = (content: unknown): string =>
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
 
-const fetchValues = async (context: HelmContext): HelmAnswer<string | null> => {
+const fetchMergedValues = async (context: HelmContext): HelmAnswer<string | null> => {
   const flags = selectFlags(context.command.flags, ['--values']);
   if (flags.length === 0) return ok(null);
-  // The error for a file that is not valid YAML may quote it, and then there are no parsed values to hide.
+  // Values files are registered for masking as raw text first, because Helm's error may quote a file that is not valid
+  // YAML.
   for (const path of flags.flatMap(({ value }) => value?.split(',') ?? [])) {
-    const local = context.tools.readPath(path);
-    if (local?.kind === 'file') context.secrets.addValuesFile(Buffer.from(local.content).toString());
+    const localEntry = context.tools.readPath(path);
+    if (localEntry?.kind === 'file') context.secrets.addValuesFile(Buffer.from(localEntry.content).toString());
   }
   const release = await renderEmptyChart(context, flags);
   if (!release.ok) return release;
@@ -102,23 +111,31 @@ const fetchValues = async (context: HelmContext): HelmAnswer<string | null> => {
   return ok(toYaml(values));
 };
 
-/** `key=path,key={path,path}`, in which a backslash escapes the next character (pkg/strvals/parser.go). */
-const ASSIGNMENT = /((?:\\.|[^=\\])+)=(?:\{([^}]*)\}|((?:\\.|[^,\\])*))/gs;
+/**
+ * Matches the assignments of `--set-file`, such as `key=path,key={path,path}`. A backslash escapes the next character
+ * (Helm's pkg/strvals/parser.go).
+ */
+const SET_FILE_ASSIGNMENT = /((?:\\.|[^=\\])+)=(?:\{([^}]*)\}|((?:\\.|[^,\\])*))/gs;
 
-const mapFilePaths = (flags: readonly Flag[], map: (path: string) => string): readonly Flag[] => {
-  const mapAssignment = (whole: string, key: string, list: string | undefined, path: string | undefined): string => {
+const mapSetFilePaths = (flags: readonly Flag[], map: (path: string) => string): readonly Flag[] => {
+  const mapAssignmentPaths = (
+    assignment: string,
+    key: string,
+    list: string | undefined,
+    path: string | undefined,
+  ): string => {
     if (list !== undefined) return `${key}={${list.split(',').map(map).join(',')}}`;
-    return path ? `${key}=${map(path)}` : whole;
+    return path ? `${key}=${map(path)}` : assignment;
   };
   return flags.map(({ name, value }) => ({
     name,
-    value: name === '--set-file' && value !== null ? value.replace(ASSIGNMENT, mapAssignment) : value,
+    value: name === '--set-file' && value !== null ? value.replace(SET_FILE_ASSIGNMENT, mapAssignmentPaths) : value,
   }));
 };
 
-const fetchFiles = async (context: HelmContext): HelmAnswer<readonly Uint8Array[]> => {
+const fetchSetFileContents = async (context: HelmContext): HelmAnswer<readonly Uint8Array[]> => {
   const requests: Flag[] = [];
-  mapFilePaths(context.command.flags, (path) => {
+  mapSetFilePaths(context.command.flags, (path) => {
     requests.push({ name: '--set-file', value: `${FILES_KEY}[${requests.length}]=${path}` });
     return path;
   });
@@ -135,11 +152,11 @@ export const fetchInputs = async (context: HelmContext): HelmAnswer<HelmInputs> 
   const { chart: reference } = context.command;
   if (reference === null)
     return problem(invalidArguments('The command names no chart', 'Write `upgrade --install RELEASE CHART`'));
-  const values = await fetchValues(context);
+  const values = await fetchMergedValues(context);
   if (!values.ok) return values;
-  const files = await fetchFiles(context);
+  const files = await fetchSetFileContents(context);
   if (!files.ok) return files;
-  const chart = await fetchChart(context, reference);
+  const chart = await fetchChartArchive(context, reference);
   if (!chart.ok) return chart;
   const contents = [
     digestChart(chart.value),
@@ -150,15 +167,20 @@ export const fetchInputs = async (context: HelmContext): HelmAnswer<HelmInputs> 
   return ok({ chart: chart.value, values: values.value, files: files.value, digest });
 };
 
-/** Writes the copies into `folder`. Returns the chart's path, and the user's flags with the copies in place of their sources. */
+/**
+ * Writes the fetched chart and values into `folder`. Returns the chart's path, and the user's flags rewritten to point
+ * at the copies.
+ */
 export const writeInputs = (
   folder: PrivateFolder,
   flags: readonly Flag[],
   inputs: HelmInputs,
 ): { readonly chart: string; readonly flags: readonly Flag[] } => {
   const files = [...inputs.files];
-  const kept = omitFlags(flags, [...GLOBAL_FLAGS, ...DOWNLOAD_FLAGS, '--dependency-update', '--values']);
-  const copied = mapFilePaths(kept, () => folder.writeSecret(files.shift() ?? '').replace(/[\\,]/g, '\\$&'));
+  const keptFlags = omitFlags(flags, [...GLOBAL_FLAGS, ...DOWNLOAD_FLAGS, '--dependency-update', '--values']);
+  const flagsWithCopies = mapSetFilePaths(keptFlags, () =>
+    folder.writeSecret(files.shift() ?? '').replace(/[\\,]/g, '\\$&'),
+  );
   const values = inputs.values === null ? [] : [{ name: '--values', value: folder.writeSecret(inputs.values) }];
-  return { chart: folder.writeFile('chart.tgz', inputs.chart), flags: [...values, ...copied] };
+  return { chart: folder.writeFile('chart.tgz', inputs.chart), flags: [...values, ...flagsWithCopies] };
 };

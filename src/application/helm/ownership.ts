@@ -1,5 +1,6 @@
-// Makes the objects that the action writes for a chart look as if Helm had written them. Helm 4 applies on the server,
-// and fails on any field that another manager set: https://kubernetes.io/docs/reference/using-api/server-side-apply/#conflicts
+// Makes the objects that the action writes for a chart look as if Helm had written them. Helm 4 uses server-side apply,
+// which fails on any field that another manager owns:
+// https://kubernetes.io/docs/reference/using-api/server-side-apply/#conflicts
 
 import { MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import { OUR_MANAGER } from '../../kube/objects/field-managers.ts';
@@ -13,20 +14,28 @@ import { annotated, annotationOf, CREATED_BY, createRequest, patchRequest } from
 import { threeWayMerge, withoutValues, writable } from '../objects/merge.ts';
 import { withEncodedData } from '../objects/secret-data.ts';
 
-/** Helm uses the name of its binary. */
+/** Helm uses the name of its binary as its field manager. */
 const HELM_MANAGER = 'helm';
-/** At the first apply of an object without `managedFields`, the API server gives all its fields to this manager. */
+/**
+ * On the first server-side apply of an object without `managedFields`, the API server assigns all its fields to this
+ * manager.
+ */
 const UNKNOWN_MANAGER = 'before-first-apply';
 
 export const RELEASE_NAME = 'meta.helm.sh/release-name';
 
-/** Helm adopts an object that names its release: https://github.com/helm/helm/pull/7649 */
+/**
+ * Helm adopts an existing object that has its release's annotations and label: https://github.com/helm/helm/pull/7649
+ */
 export const withReleaseMetadata = (object: KubeObject, release: string, namespace: string): KubeObject => {
-  const owned = annotated(object, { [RELEASE_NAME]: release, 'meta.helm.sh/release-namespace': namespace });
-  return { ...owned, metadata: { ...owned.metadata, labels: { ...owned.metadata.labels, [MANAGED_BY]: 'Helm' } } };
+  const annotatedObject = annotated(object, { [RELEASE_NAME]: release, 'meta.helm.sh/release-namespace': namespace });
+  return {
+    ...annotatedObject,
+    metadata: { ...annotatedObject.metadata, labels: { ...annotatedObject.metadata.labels, [MANAGED_BY]: 'Helm' } },
+  };
 };
 
-/** The request that Helm 4 sends for an object. */
+/** Builds the same server-side apply request that Helm 4 sends for an object. */
 export const buildServerSideApply = (ref: ObjectRef, object: KubeObject, isForced: boolean): Request => ({
   verb: 'patch',
   ref,
@@ -36,52 +45,66 @@ export const buildServerSideApply = (ref: ObjectRef, object: KubeObject, isForce
   body: writable(object) as Json,
 });
 
-/** The fields that the action wrote, without their values. A later attempt removes those that its chart no longer has. */
+/**
+ * This annotation lists the fields that the action wrote, without their values. A later attempt removes the fields that
+ * its chart no longer has.
+ */
 export const WRITTEN_FIELDS = `${MARK_PREFIX}written-fields`;
 
 export const describeFields = (object: KubeObject): string => JSON.stringify(withoutValues(withEncodedData(object)));
 
-const mergeIntoLive = (desired: KubeObject, live: KubeObject): KubeObject => {
-  const written = jsonFields(annotationOf(live, WRITTEN_FIELDS) ?? '');
-  // A map that the chart no longer has may have entries of others.
-  return threeWayMerge(written, { ...('data' in written && { data: {} }), ...desired }, live);
+const mergeIntoLiveObject = (desired: KubeObject, live: KubeObject): KubeObject => {
+  const writtenFields = jsonFields(annotationOf(live, WRITTEN_FIELDS) ?? '');
+  // If the chart no longer has `data`, only the keys that the action wrote are removed, because other clients may have
+  // added keys.
+  return threeWayMerge(writtenFields, { ...('data' in writtenFields && { data: {} }), ...desired }, live);
 };
 
-/** Creates or updates an object under Helm's field manager. Returns null if nothing differs. */
+/**
+ * Builds the request that creates or updates an object under Helm's field manager. Returns null if no update is needed.
+ */
 export const buildWriteAsHelm = (
   ref: ObjectRef,
   desired: KubeObject,
   live: KubeObject | null,
   isServerSide: boolean,
 ): Request | null => {
-  // A server-side apply never removes a key that an earlier one set through `stringData`.
+  // `stringData` is converted to `data`, because a server-side apply never removes a key that was set through
+  // `stringData`.
   if (isServerSide) return buildServerSideApply(ref, withEncodedData(desired), live !== null);
-  const request = live === null ? createRequest(ref, desired) : patchRequest(ref, live, mergeIntoLive(desired, live));
+  const request =
+    live === null ? createRequest(ref, desired) : patchRequest(ref, live, mergeIntoLiveObject(desired, live));
   return request && { ...request, manager: HELM_MANAGER };
 };
 
-/** Release bbafa646 cleared the `managedFields` of the objects that it created before the canary. */
-const wasCreatedEarly = (live: KubeObject): boolean => annotationOf(live, CREATED_BY) !== undefined;
+/** Version bbafa646 of the action cleared the `managedFields` of the objects that it created before the canary. */
+const wasCreatedBeforeCanary = (live: KubeObject): boolean => annotationOf(live, CREATED_BY) !== undefined;
 
-/** The managers that stand for the action, and that `buildHandOver` removes. */
-const listOwnManagers = (live: KubeObject): readonly string[] =>
-  wasCreatedEarly(live) ? [OUR_MANAGER, UNKNOWN_MANAGER] : [OUR_MANAGER];
+/** Lists the field managers that represent the action, which `buildFieldHandOverPatch` removes. */
+const listOwnFieldManagers = (live: KubeObject): readonly string[] =>
+  wasCreatedBeforeCanary(live) ? [OUR_MANAGER, UNKNOWN_MANAGER] : [OUR_MANAGER];
 
-/** Whether an earlier version left the object so that Helm 4 cannot change it. */
+/**
+ * True if an earlier version of the action left the object's `managedFields` in a state in which Helm 4 cannot change
+ * it.
+ */
 export const needsRepair = (live: KubeObject): boolean => {
   const { managedFields = [] } = live.metadata;
   return (
-    wasCreatedEarly(live) &&
+    wasCreatedBeforeCanary(live) &&
     (managedFields.length === 0 || managedFields.some(({ manager }) => manager === UNKNOWN_MANAGER))
   );
 };
 
-/** Removes the action from the object's field managers. Returns null if it is not among them. */
+/**
+ * Builds a patch that removes the action from the object's field managers. Returns null if there is nothing to remove
+ * or repair.
+ */
 export const buildHandOver = (ref: ObjectRef, live: KubeObject): Request | null => {
   const { managedFields = [], resourceVersion = '' } = live.metadata;
-  const others = managedFields.filter(({ manager = '' }) => !listOwnManagers(live).includes(manager));
-  if (others.length === managedFields.length && !needsRepair(live)) return null;
-  // The list must not become empty, so Helm gets a label that it always sets.
+  const otherManagers = managedFields.filter(({ manager = '' }) => !listOwnFieldManagers(live).includes(manager));
+  if (otherManagers.length === managedFields.length && !needsRepair(live)) return null;
+  // `managedFields` must not become empty, so Helm is listed as the owner of a label that it always sets.
   const placeholder = {
     manager: HELM_MANAGER,
     operation: 'Apply',
@@ -91,19 +114,24 @@ export const buildHandOver = (ref: ObjectRef, live: KubeObject): Request | null 
   };
   return jsonPatch(ref, [
     testOf('/metadata/resourceVersion', resourceVersion),
-    { op: 'add', path: '/metadata/managedFields', value: (others.length === 0 ? [placeholder] : others) as Json },
+    {
+      op: 'add',
+      path: '/metadata/managedFields',
+      value: (otherManagers.length === 0 ? [placeholder] : otherManagers) as Json,
+    },
   ]);
 };
 
 /**
- * The conflicts that Helm will meet. Those with the action are gone by then. `isMigrating`: the release moves from
- * client-side to server-side apply, at which Helm takes over the fields of its earlier self.
+ * Selects the field conflicts that Helm will actually hit. Conflicts with the action are resolved by then.
+ * `isMigrating` means that the release is moving from client-side to server-side apply, in which case Helm takes over
+ * its own earlier fields.
  */
 export const selectLastingConflicts = (
   live: KubeObject,
   conflicts: readonly FieldConflict[],
   isMigrating: boolean,
 ): readonly FieldConflict[] => {
-  const resolved = [...listOwnManagers(live), ...(isMigrating ? [HELM_MANAGER] : [])];
-  return conflicts.filter(({ manager }) => !resolved.includes(manager));
+  const resolvedManagers = [...listOwnFieldManagers(live), ...(isMigrating ? [HELM_MANAGER] : [])];
+  return conflicts.filter(({ manager }) => !resolvedManagers.includes(manager));
 };

@@ -1,4 +1,4 @@
-// Makes Helm apply manifests that were rendered earlier. A post-renderer is Helm's only way to do that.
+// Makes Helm apply manifests that were rendered earlier. A post-renderer is the only way to do that in Helm.
 import type { PrivateFolder, RunOptions } from '../../ports/application.ts';
 import { ok } from '../../util/units.ts';
 import type { Flag } from './flags.ts';
@@ -11,10 +11,13 @@ export interface Rendering {
 
 export const POST_RENDERER_FLAGS: readonly string[] = ['--post-renderer', '--post-renderer-args'];
 
-const PLUGIN = 'canary-rollout-rendered';
-const SCRIPT = `process.stdin.resume().on('end', () => process.stdout.write(require('node:fs').readFileSync(process.argv[2])));\n`;
+const PLUGIN_NAME = 'canary-rollout-rendered';
+const PRINT_FILE_SCRIPT = `process.stdin.resume().on('end', () => process.stdout.write(require('node:fs').readFileSync(process.argv[2])));\n`;
 
-/** In Helm 3 a post-renderer is a program, and gets no hooks. In Helm 4 it is a plugin, and gets the hooks too. */
+/**
+ * In Helm 3, a post-renderer is an executable and does not receive hooks. In Helm 4, it is a plugin and receives the
+ * hooks too.
+ */
 export const writePostRenderer = async (
   context: HelmContext,
   folder: PrivateFolder,
@@ -22,7 +25,7 @@ export const writePostRenderer = async (
 ): HelmAnswer<{ readonly flags: readonly Flag[]; readonly options: RunOptions }> => {
   const version = await runHelm(context, context.tools, ['version', '--short']);
   if (version.kind !== 'succeeded') return reportFailure(context, version, 'report its version');
-  const script = folder.writeFile('print.cjs', SCRIPT);
+  const script = folder.writeFile('print.cjs', PRINT_FILE_SCRIPT);
   const { node } = context.tools;
   if (version.stdout.startsWith('v3.')) {
     const args = [script, folder.writeSecret(manifest)].map((value) => ({ name: '--post-renderer-args', value }));
@@ -31,10 +34,10 @@ export const writePostRenderer = async (
   const plugin = {
     apiVersion: 'v1',
     type: 'postrenderer/v1',
-    name: PLUGIN,
+    name: PLUGIN_NAME,
     version: '1.0.0',
     runtime: 'subprocess',
-    // Helm splits `command` at spaces before it expands variables.
+    // The path to Node is passed in a variable, because Helm splits `command` at spaces before it expands variables.
     runtimeConfig: {
       platformCommand: [
         {
@@ -44,7 +47,7 @@ export const writePostRenderer = async (
       ],
     },
   };
-  folder.writeFile(`plugins/${PLUGIN}/plugin.yaml`, JSON.stringify(plugin));
+  folder.writeFile(`plugins/${PLUGIN_NAME}/plugin.yaml`, JSON.stringify(plugin));
   const environment = { HELM_PLUGINS: `${folder.path}/plugins`, CANARY_ROLLOUT_NODE: node };
-  return ok({ flags: [{ name: '--post-renderer', value: PLUGIN }], options: { environment } });
+  return ok({ flags: [{ name: '--post-renderer', value: PLUGIN_NAME }], options: { environment } });
 };

@@ -1,4 +1,5 @@
-// Starts the runner's own Helm, 3 or 4. Its output holds secrets, so its error goes to the log only, with those hidden.
+// Runs the Helm 3 or 4 that is installed on the runner. Helm's output may contain secrets, so its errors are masked and
+// written only to the log.
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { PrivateFolder, RunOptions } from '../../ports/application.ts';
 import { parseJson } from '../../util/shape.ts';
@@ -16,21 +17,22 @@ export type HelmAnswer<Value> = Promise<Result<Value, Finding>>;
 
 export type HelmResult =
   | { readonly kind: 'succeeded'; readonly stdout: string }
-  /** `error` may quote secrets. */
+  /** Helm exited with an error. The `error` text may contain secrets. */
   | { readonly kind: 'failed'; readonly error: string }
   | { readonly kind: 'not-installed' };
 
-const extractError = (stderr: string): string => {
+const extractHelmError = (stderr: string): string => {
   const start = stderr.search(/^Error: /m);
   const text = start < 0 ? (stderr.trim().split('\n').at(-1) ?? '') : stderr.slice(start + 'Error: '.length);
-  // The action reads the values with a dry run of `helm install`, which installs nothing.
+  // The prefix `INSTALLATION FAILED` would mislead, because the action runs `helm install` only as a dry run to read
+  // the values.
   return text
     .replace(/^INSTALLATION FAILED: /, '')
     .replace(/\n(?:helm\.go:|Use --debug|level=).*/s, '')
     .trim();
 };
 
-/** `words` has the subcommand and its operands first, then one word for each flag. */
+/** `words` has the subcommand and its operands first, followed by one argument for each flag. */
 export const runHelm = async (
   { command, namespace }: HelmContext,
   runner: Pick<PrivateFolder, 'run'>,
@@ -38,16 +40,17 @@ export const runHelm = async (
   options?: RunOptions,
 ): Promise<HelmResult> => {
   const globalFlags = [`--namespace=${namespace}`, ...formatFlags(selectFlags(command.flags, GLOBAL_FLAGS))];
-  // The user's flags come last: one that this version does not know to take a value can only consume another of theirs.
+  // Global flags go before the user's flags. If an unknown user flag takes a value, it can then consume only another
+  // user flag.
   const firstFlag = words.findIndex((word) => word.startsWith('-'));
   const args = words.toSpliced(firstFlag < 0 ? words.length : firstFlag, 0, ...globalFlags);
   const result = await runner.run('helm', args, options);
   if (result.kind === 'not-installed') return result;
   if (result.code === 0) return { kind: 'succeeded', stdout: result.stdout };
-  return { kind: 'failed', error: extractError(result.stderr) };
+  return { kind: 'failed', error: extractHelmError(result.stderr) };
 };
 
-/** `action` completes the sentence "Helm could not". */
+/** Logs Helm's error and returns a finding for it. `action` completes the sentence "Helm could not …". */
 export const reportFailure = (
   { logToolError }: HelmContext,
   result: Exclude<HelmResult, { kind: 'succeeded' }>,
@@ -61,5 +64,5 @@ export const reportFailure = (
   return problem(finding('helm-failed', 'helm', `Helm could not ${action}. The log has its error`));
 };
 
-/** Lines such as `Release "x" does not exist` may come before the JSON. */
+/** Helm may print lines such as `Release "x" does not exist` before the JSON. */
 export const parseOutput = (stdout: string): unknown => parseJson(stdout.slice(Math.max(0, stdout.search(/^[[{]/m))));

@@ -1,5 +1,6 @@
-// Helm refuses every upgrade of a release that a killed process left pending. The usual remedy, `helm rollback`, deletes
-// the objects that only the pending revision has. So the revision is marked as failed instead, which touches no object.
+// Helm rejects every upgrade of a release that a killed process left pending. The usual fix, `helm rollback`, deletes
+// the objects that exist only in the pending revision. The revision is marked as failed instead, which changes no other
+// object.
 import { hasJobEnded } from '../../kube/objects/job-outcome.ts';
 import { JOB, type KubeObject, objectRef } from '../../kube/objects/objects.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
@@ -23,31 +24,31 @@ export type Settlement =
   | { readonly kind: 'settled'; readonly revision: Revision | null }
   | { readonly kind: 'waiting'; readonly why: string }
   | { readonly kind: 'unreachable'; readonly why: string }
-  /** The credentials cannot change Helm's storage. `advice` says how a person can unblock the release. */
+  /** The credentials cannot modify Helm's release storage. `advice` explains how to unblock the release manually. */
   | { readonly kind: 'blocked'; readonly advice: string };
 
-/** Helm may outlive the process that started it. With nothing to wait for, it ends within this time. */
-const GRACE_MS: Ms = 30_000;
+/** Helm may outlive the process that started it. Once it has no workload to wait for, it exits within this time. */
+const HELM_EXIT_GRACE_MS: Ms = 30_000;
 
-/** Whether a run of this action started the revision, or Helm did to undo that run's failed upgrade. */
+/** True if a run of this action started the revision, or if Helm started it to roll back that run's failed upgrade. */
 export const isOwnRevision = (stable: KubeObject | null, { number, status }: Revision): boolean => {
-  const started = Number(annotationOf(stable, HELM_REVISION));
-  return started === number || (status === 'pending-rollback' && started === number - 1);
+  const startedRevision = Number(annotationOf(stable, HELM_REVISION));
+  return startedRevision === number || (status === 'pending-rollback' && startedRevision === number - 1);
 };
 
 export const describeUnblocking = ({ namespace, release, revision }: RevisionPlace, kind: string): string =>
   `If no Helm process is running, unblock the release with \`kubectl delete ${kind.toLowerCase()} ${storageName(release, revision)} --namespace ${namespace}\`. That removes only the pending revision, and \`helm rollback\` would delete its new objects`;
 
-/** Helm waits for hook Jobs, and with `--wait` for workloads. */
-const hasWorkInProgress = async ({ cluster }: Application, stored: StoredRevision): Promise<boolean> => {
-  const objects = stored.manifests
+/** Helm may still be running if a hook Job has not ended or, with `--wait`, if a workload is not ready. */
+const hasUnfinishedWorkloads = async ({ cluster }: Application, storedRevision: StoredRevision): Promise<boolean> => {
+  const objects = storedRevision.manifests
     .map((text) => parseObjects('', text))
     .flatMap((parsed) => (parsed.ok ? parsed.value : []));
   for (const { kind, metadata } of objects) {
     const type = [JOB, ...FOLLOWER_KINDS].find((candidate) => candidate.kind === kind && kind !== 'CronJob');
     if (type === undefined || !metadata.name) continue;
     const live = await cluster.read(
-      objectRef(type, metadata.namespace || stored.ref.namespace, metadata.name),
+      objectRef(type, metadata.namespace || storedRevision.ref.namespace, metadata.name),
       deadline(),
     );
     if (live.kind !== 'ok') continue;
@@ -56,66 +57,83 @@ const hasWorkInProgress = async ({ cluster }: Application, stored: StoredRevisio
   return false;
 };
 
-const mayHelmBeRunning = async (application: Application, stored: StoredRevision, timeoutMs: Ms): Promise<boolean> => {
+const mayHelmBeRunning = async (
+  application: Application,
+  storedRevision: StoredRevision,
+  timeoutMs: Ms,
+): Promise<boolean> => {
   const { clock, pendingRevisions } = application;
   const now = clock.now();
-  const watch = pendingRevisions.get(stored.ref.name) ?? { firstSeenAt: now, lastBusyAt: now };
-  const lastBusyAt = (await hasWorkInProgress(application, stored)) ? now : watch.lastBusyAt;
-  pendingRevisions.set(stored.ref.name, { ...watch, lastBusyAt });
-  if (now - watch.firstSeenAt < GRACE_MS) return true;
-  const startedAt = Math.min(watch.firstSeenAt, stored.startedAt || watch.firstSeenAt);
-  return now - lastBusyAt < GRACE_MS && now - startedAt < timeoutMs + GRACE_MS;
+  const watch = pendingRevisions.get(storedRevision.ref.name) ?? { firstSeenAt: now, lastBusyAt: now };
+  const lastBusyAt = (await hasUnfinishedWorkloads(application, storedRevision)) ? now : watch.lastBusyAt;
+  pendingRevisions.set(storedRevision.ref.name, { ...watch, lastBusyAt });
+  if (now - watch.firstSeenAt < HELM_EXIT_GRACE_MS) return true;
+  const startedAt = Math.min(watch.firstSeenAt, storedRevision.startedAt || watch.firstSeenAt);
+  return now - lastBusyAt < HELM_EXIT_GRACE_MS && now - startedAt < timeoutMs + HELM_EXIT_GRACE_MS;
 };
 
-const describeProblem = (place: RevisionPlace, storage: string, { kind, message }: CallProblem): Settlement => {
+const toRecoveryFailure = (revisionRef: RevisionPlace, storage: string, { kind, message }: CallProblem): Settlement => {
   if (kind !== 'forbidden' && kind !== 'invalid') return { kind: 'unreachable', why: message };
-  const state = `Revision ${place.revision} of the Helm release ${place.release} may be pending, and these credentials cannot change it`;
-  return { kind: 'blocked', advice: `${state}. ${describeUnblocking(place, storage)}` };
+  const state = `Revision ${revisionRef.revision} of the Helm release ${revisionRef.release} may be pending, and these credentials cannot change it`;
+  return { kind: 'blocked', advice: `${state}. ${describeUnblocking(revisionRef, storage)}` };
 };
 
-interface SettleOptions {
-  /** Helm's `--timeout`. */
+interface RecoveryOptions {
+  /** The value of Helm's `--timeout` flag. */
   readonly timeoutMs: Ms;
   readonly log: (text: string) => void;
 }
 
-/** Call it with the lock held, until it no longer waits. A pending revision that `isOwn` rejects is left alone. */
+/**
+ * Marks a pending Helm revision as failed once Helm can no longer be running. Call it with the lock held, and repeat
+ * while it returns `waiting`. A revision that the action did not start is left alone.
+ */
 export const settleRevision = async (
   application: Application,
-  place: RevisionPlace,
-  isOwn: (revision: Revision) => boolean,
-  { timeoutMs, log }: SettleOptions,
+  revisionRef: RevisionPlace,
+  isStartedByAction: (revision: Revision) => boolean,
+  { timeoutMs, log }: RecoveryOptions,
 ): Promise<Settlement> => {
   const { cluster } = application;
-  const stored = await readStoredRevision(cluster, place, deadline());
-  if (stored.kind === 'missing') return { kind: 'settled', revision: null };
-  if (stored.kind !== 'ok') return describeProblem(place, 'Secret', stored);
-  if (!isPending(stored.value) || !isOwn(stored.value)) return { kind: 'settled', revision: stored.value };
-  const name = `revision ${place.revision} of the Helm release ${place.release}`;
-  const waiting: Settlement = { kind: 'waiting', why: `${name}, which is in ${stored.value.status}` };
-  if (await mayHelmBeRunning(application, stored.value, timeoutMs)) return waiting;
+  const storedRevision = await readStoredRevision(cluster, revisionRef, deadline());
+  if (storedRevision.kind === 'missing') return { kind: 'settled', revision: null };
+  if (storedRevision.kind !== 'ok') return toRecoveryFailure(revisionRef, 'Secret', storedRevision);
+  if (!isPending(storedRevision.value) || !isStartedByAction(storedRevision.value))
+    return { kind: 'settled', revision: storedRevision.value };
+  const name = `revision ${revisionRef.revision} of the Helm release ${revisionRef.release}`;
+  const waitingResult: Settlement = { kind: 'waiting', why: `${name}, which is in ${storedRevision.value.status}` };
+  if (await mayHelmBeRunning(application, storedRevision.value, timeoutMs)) return waitingResult;
 
-  const request = buildMarkFailedRequest(stored.value, place.release);
-  const marked = await cluster.send(request, { dryRun: false, signal: deadline() });
-  if (marked.kind === 'conflict') return waiting;
-  if (marked.kind !== 'ok') return describeProblem(place, stored.value.ref.kind, marked);
+  const request = buildMarkFailedRequest(storedRevision.value, revisionRef.release);
+  const markResult = await cluster.send(request, { dryRun: false, signal: deadline() });
+  if (markResult.kind === 'conflict') return waitingResult;
+  if (markResult.kind !== 'ok') return toRecoveryFailure(revisionRef, storedRevision.value.ref.kind, markResult);
   log(
-    `An interrupted run left ${name} in ${stored.value.status}. Marked it as failed, so that Helm accepts the next upgrade`,
+    `An interrupted run left ${name} in ${storedRevision.value.status}. Marked it as failed, so that Helm accepts the next upgrade`,
   );
-  return { kind: 'settled', revision: { ...stored.value, status: 'failed' } };
+  return { kind: 'settled', revision: { ...storedRevision.value, status: 'failed' } };
 };
 
-/** Settles the revision that stable's annotation names, and the rollback with which `--atomic` may have followed it. */
+/**
+ * Recovers the Helm revision that stable's annotation names, and the rollback revision that `--atomic` may have started
+ * after it.
+ */
 export const settleOwnRevision = async (
   application: Application,
-  place: Omit<RevisionPlace, 'revision'>,
+  revisionRef: Omit<RevisionPlace, 'revision'>,
   stable: KubeObject | null,
-  options: SettleOptions,
+  options: RecoveryOptions,
 ): Promise<Settlement> => {
   const revision = Number(annotationOf(stable, HELM_REVISION));
-  const isOwn = (candidate: Revision): boolean => isOwnRevision(stable, candidate);
-  const started = await settleRevision(application, { ...place, revision }, isOwn, options);
-  if (started.kind !== 'settled' || started.revision === null || started.revision.wasLive) return started;
-  const rollback = await settleRevision(application, { ...place, revision: revision + 1 }, isOwn, options);
-  return rollback.kind === 'settled' ? started : rollback;
+  const isStartedByAction = (candidate: Revision): boolean => isOwnRevision(stable, candidate);
+  const upgradeRecovery = await settleRevision(application, { ...revisionRef, revision }, isStartedByAction, options);
+  if (upgradeRecovery.kind !== 'settled' || upgradeRecovery.revision === null || upgradeRecovery.revision.wasLive)
+    return upgradeRecovery;
+  const rollbackRecovery = await settleRevision(
+    application,
+    { ...revisionRef, revision: revision + 1 },
+    isStartedByAction,
+    options,
+  );
+  return rollbackRecovery.kind === 'settled' ? upgradeRecovery : rollbackRecovery;
 };

@@ -1,13 +1,13 @@
-// A revision or a dry run, as Helm prints it.
+// Parses the JSON that Helm prints for a revision or a dry run.
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { parseOutput } from './program.ts';
 
 export interface HelmRelease {
   readonly manifest: string;
   readonly hooks: readonly Fields[];
-  /** The values that Helm stores with the revision. */
+  /** The user-supplied values that Helm stores with the revision. */
   readonly config: Fields;
-  /** The parts of the chart that Helm prints. Rollouts of release bbafa646 are identified by them. */
+  /** The parts of the chart that Helm prints. They identify rollouts that version bbafa646 of the action started. */
   readonly sources: Fields;
   readonly isServerSide: boolean;
 }
@@ -15,7 +15,8 @@ export interface HelmRelease {
 export const parseRelease = (stdout: string): HelmRelease => {
   const { manifest, hooks, chart, config, apply_method } = fieldsOf(parseOutput(stdout));
   const { metadata, values, templates, files } = fieldsOf(chart);
-  // Helm 4 adds the modification time of each file, which differs between checkouts.
+  // Only names and contents are kept, because Helm 4 adds each file's modification time, which differs between
+  // checkouts.
   const contents = [...listOf(templates), ...listOf(files)].map(fieldsOf).map(({ name, data }) => [name, data]);
   return {
     manifest: textOf(manifest) ?? '',

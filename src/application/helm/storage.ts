@@ -1,5 +1,5 @@
-// Reads a revision from Helm's storage without Helm, and marks an interrupted one as failed, for which Helm has no command.
-// The format is that of pkg/storage/driver/{secrets,cfgmaps,util}.go, and the same in Helm 3 and 4.
+// Reads a revision directly from Helm's storage, and marks an interrupted revision as failed, for which Helm has no
+// command. The format is the same in Helm 3 and 4 (pkg/storage/driver/{secrets,cfgmaps,util}.go).
 import { gunzipSync, gzipSync } from 'node:zlib';
 import {
   CONFIG_MAP,
@@ -17,11 +17,11 @@ import { parseRevision, type Revision } from './history.ts';
 export interface StoredRevision extends Revision {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
-  /** The release as Helm wrote it, in JSON. */
+  /** The release's JSON exactly as Helm wrote it. */
   readonly json: string;
-  /** The manifest, and that of each hook. */
+  /** The release's manifest, followed by the manifest of each hook. */
   readonly manifests: readonly string[];
-  /** By the clock of the machine that ran Helm. Is NaN if unknown. */
+  /** The start time of the revision, by the clock of the machine that ran Helm. NaN if unknown. */
   readonly startedAt: Ms;
 }
 
@@ -29,18 +29,18 @@ const MAX_RELEASE_BYTES = 256 * 1024 * 1024;
 
 export const storageName = (release: string, revision: number): string => `sh.helm.release.v1.${release}.v${revision}`;
 
-const decode = (object: KubeObject): string => {
-  const stored = textOf(fieldsOf(object['data'])['release']) ?? '';
-  const encoded = object.kind === SECRET.kind ? Buffer.from(stored, 'base64').toString() : stored;
+const decodeStoredRelease = (object: KubeObject): string => {
+  const storedData = textOf(fieldsOf(object['data'])['release']) ?? '';
+  const base64Gzip = object.kind === SECRET.kind ? Buffer.from(storedData, 'base64').toString() : storedData;
   try {
-    return gunzipSync(Buffer.from(encoded, 'base64'), { maxOutputLength: MAX_RELEASE_BYTES }).toString();
+    return gunzipSync(Buffer.from(base64Gzip, 'base64'), { maxOutputLength: MAX_RELEASE_BYTES }).toString();
   } catch {
     return '';
   }
 };
 
-const parseStored = (ref: ObjectRef, object: KubeObject, revision: number): StoredRevision => {
-  const json = decode(object);
+const parseStoredRevision = (ref: ObjectRef, object: KubeObject, revision: number): StoredRevision => {
+  const json = decodeStoredRelease(object);
   const { info, manifest, hooks } = jsonFields(json);
   return {
     ...parseRevision({ ...fieldsOf(info), revision }),
@@ -52,35 +52,44 @@ const parseStored = (ref: ObjectRef, object: KubeObject, revision: number): Stor
   };
 };
 
-/** Helm keeps a revision in a Secret, or with `HELM_DRIVER=configmap` in a ConfigMap. Its SQL driver is not read. */
+/**
+ * Helm stores a revision in a Secret, or in a ConfigMap with `HELM_DRIVER=configmap`. Helm's SQL driver is not
+ * supported.
+ */
 export const readStoredRevision = async (
   cluster: Cluster,
-  place: { readonly namespace: string; readonly release: string; readonly revision: number },
+  revisionRef: { readonly namespace: string; readonly release: string; readonly revision: number },
   signal: AbortSignal,
 ): Promise<CallResult<StoredRevision>> => {
-  const read = async (kind: typeof SECRET): Promise<CallResult<StoredRevision>> => {
-    const ref = objectRef(kind, place.namespace, storageName(place.release, place.revision));
-    const answer = await cluster.read(ref, signal);
-    return answer.kind === 'ok' ? { kind: 'ok', value: parseStored(ref, answer.value, place.revision) } : answer;
+  const readRevisionFromKind = async (kind: typeof SECRET): Promise<CallResult<StoredRevision>> => {
+    const ref = objectRef(kind, revisionRef.namespace, storageName(revisionRef.release, revisionRef.revision));
+    const result = await cluster.read(ref, signal);
+    return result.kind === 'ok'
+      ? { kind: 'ok', value: parseStoredRevision(ref, result.value, revisionRef.revision) }
+      : result;
   };
-  const secret = await read(SECRET);
+  const secret = await readRevisionFromKind(SECRET);
   if (secret.kind !== 'missing' && secret.kind !== 'forbidden') return secret;
-  const configMap = await read(CONFIG_MAP);
+  const configMap = await readRevisionFromKind(CONFIG_MAP);
   return configMap.kind === 'ok' ? configMap : secret;
 };
 
-/** Only the text of two fields changes, so the values keep numbers that JavaScript would round. `info` comes first. */
+/**
+ * Edits the release's JSON as text, because parsing it would round large numbers in the values. The first `status` and
+ * `description` belong to `info`, which comes first.
+ */
 export const buildMarkFailedRequest = ({ ref, object, json }: StoredRevision, release: string): Request => {
   const description = JSON.stringify(`Upgrade "${release}" failed: the process that ran Helm was killed`);
-  const failed = json
+  const failedJson = json
     .replace(/"status":"pending-[a-z]+"/, '"status":"failed"')
     .replace(/"description":"(?:[^"\\]|\\.)*"/, `"description":${description}`);
-  const encoded = gzipSync(failed).toString('base64');
+  const base64Gzip = gzipSync(failedJson).toString('base64');
   const body = {
     ...object,
     metadata: { ...object.metadata, labels: { ...object.metadata.labels, status: 'failed' } },
-    data: { release: ref.kind === SECRET.kind ? Buffer.from(encoded).toString('base64') : encoded },
+    data: { release: ref.kind === SECRET.kind ? Buffer.from(base64Gzip).toString('base64') : base64Gzip },
   };
-  // Helm's own permissions include `update`, and need not include `patch`. The resourceVersion guards the write.
+  // `update` is used because Helm's own RBAC permissions include it, but may not include `patch`. The resourceVersion
+  // prevents overwriting a concurrent change.
   return { verb: 'update', ref, manager: 'Helm', contentType: 'application/json', body: body as unknown as Json };
 };

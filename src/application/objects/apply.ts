@@ -1,4 +1,4 @@
-// The requests that apply one object, and the annotations that they keep.
+// Builds the requests that apply a single object, and maintains the annotations that go with them.
 import { MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import { asGoWrites } from '../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef, Request } from '../../kube/objects/objects.ts';
@@ -7,7 +7,7 @@ import type { Json } from '../../util/units.ts';
 import { mergePatch, threeWayMerge, writable } from './merge.ts';
 
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
-/** Has the id of the rollout that created the object before its canary. The promotion removes it. */
+/** This annotation holds the id of the rollout that created the object before its canary. The promotion removes it. */
 export const CREATED_BY = `${MARK_PREFIX}created-by`;
 
 export const annotationOf = (object: KubeObject | null, key: string): string | undefined =>
@@ -19,8 +19,8 @@ export const annotated = (object: KubeObject, annotations: Readonly<Record<strin
 });
 
 export const withoutAnnotations = (object: KubeObject, keys: readonly string[]): KubeObject => {
-  const kept = Object.entries(object.metadata.annotations ?? {}).filter(([key]) => !keys.includes(key));
-  return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } };
+  const keptEntries = Object.entries(object.metadata.annotations ?? {}).filter(([key]) => !keys.includes(key));
+  return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(keptEntries) } };
 };
 
 export const lastAppliedOf = (live: KubeObject | null): KubeObject | null => {
@@ -28,14 +28,17 @@ export const lastAppliedOf = (live: KubeObject | null): KubeObject | null => {
   return isFields(content) && isFields(content['metadata']) ? (content as KubeObject) : null;
 };
 
-/** Byte for byte as kubectl writes it: sorted keys, `annotations` always present, and a final newline. */
+/**
+ * Adds the last-applied-configuration annotation byte for byte as kubectl writes it: keys sorted, `annotations` always
+ * present, and a final newline.
+ */
 export const withLastApplied = (desired: KubeObject): KubeObject => {
   const { [LAST_APPLIED]: _own, ...annotations } = desired.metadata.annotations ?? {};
-  const recorded = { ...desired, metadata: { ...desired.metadata, annotations } };
-  return annotated(desired, { [LAST_APPLIED]: `${asGoWrites(JSON.parse(canonical(recorded)))}\n` });
+  const recordedObject = { ...desired, metadata: { ...desired.metadata, annotations } };
+  return annotated(desired, { [LAST_APPLIED]: `${asGoWrites(JSON.parse(canonical(recordedObject)))}\n` });
 };
 
-/** The object after `kubectl apply`, before the API server fills in defaults. */
+/** Returns the object as it would be after `kubectl apply`, before the API server fills in defaults. */
 export const applied = (desired: KubeObject, live: KubeObject): KubeObject =>
   threeWayMerge(lastAppliedOf(live) ?? {}, withLastApplied(desired), live);
 
@@ -46,11 +49,19 @@ export const createRequest = (ref: ObjectRef, object: KubeObject): Request => ({
   body: writable(object) as Json,
 });
 
-/** null: nothing differs. `isGuarded`: a write by somebody else since the read is a conflict. */
-export const patchRequest = (ref: ObjectRef, live: KubeObject, next: KubeObject, isGuarded = true): Request | null => {
-  const patch = mergePatch(live, next);
+/**
+ * Returns null if the objects are equal. With `isGuarded`, the patch includes the resourceVersion, so that a concurrent
+ * write causes a conflict.
+ */
+export const patchRequest = (
+  ref: ObjectRef,
+  live: KubeObject,
+  desired: KubeObject,
+  isGuarded = true,
+): Request | null => {
+  const patch = mergePatch(live, desired);
   if (Object.keys(patch).length === 0) return null;
-  const guard = isGuarded ? { resourceVersion: live.metadata.resourceVersion } : {};
-  const body = { ...patch, metadata: { ...fieldsOf(patch['metadata']), ...guard } } as Json;
+  const precondition = isGuarded ? { resourceVersion: live.metadata.resourceVersion } : {};
+  const body = { ...patch, metadata: { ...fieldsOf(patch['metadata']), ...precondition } } as Json;
   return { verb: 'patch', ref, contentType: 'application/merge-patch+json', body };
 };

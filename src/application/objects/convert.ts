@@ -1,5 +1,5 @@
-// Lets kubectl or Helm convert the documents that the reader refuses. Neither contacts a cluster. The text may hold secrets, so
-// it goes through standard input, and their errors are dropped.
+// Has kubectl or Helm convert the documents that the built-in manifest parser rejects. Neither tool contacts a cluster.
+// The text may contain secrets, so it is passed on stdin and the tools' errors are discarded.
 import { boundAliasGrowth } from '../../kube/manifests/alias-bound.ts';
 import {
   type Conversions,
@@ -14,14 +14,15 @@ import { fieldsOf, isFields, parseJson } from '../../util/shape.ts';
 import type { Result } from '../../util/units.ts';
 import { parseObjects } from './documents.ts';
 
-/** Each costs a process. */
+/** Conversions are limited because each one starts a process. */
 const MAX_CONVERSIONS = 100;
 
 /**
- * No client can be built from this, because its CA is no certificate. An empty kubeconfig would mean localhost, or the pod's own
- * cluster, and some kubectl wrappers ask the server for its version before any command.
+ * This kubeconfig cannot reach any cluster, because its CA is not a valid certificate. An empty kubeconfig would fall
+ * back to localhost or the pod's own cluster, and some kubectl wrappers query the server's version before every
+ * command.
  */
-const NO_CLUSTER = JSON.stringify({
+const UNUSABLE_KUBECONFIG = JSON.stringify({
   apiVersion: 'v1',
   kind: 'Config',
   'current-context': 'none',
@@ -30,19 +31,19 @@ const NO_CLUSTER = JSON.stringify({
 });
 
 /**
- * Both tools stop where the top-level value ends, and silently ignore the rest. A map that starts in the first column ends only
- * at a document marker or a directive. An indented one, or one in braces, can end anywhere.
+ * kubectl and Helm stop at the end of the top-level YAML value and silently ignore the rest. A map that starts in the
+ * first column ends only at a document marker or a directive. An indented map, or a map in braces, can end anywhere.
  */
-const isReadToTheEnd = (document: string): boolean => {
+const wouldToolsReadWholeDocument = (document: string): boolean => {
   const body = document.replace(/^---(?=\s)/, '');
   const firstLine = /^(?![ \t]*(?:#|$)).*/m.exec(body)?.[0] ?? '';
   return /^[\w"']/.test(firstLine) && !/^(?:---|%|\.\.\.)/m.test(body.trimEnd().replace(/\n\.\.\.$/, ''));
 };
 
-/** Returns JSON, or null if the tool is not installed or refuses the document. */
-type Converter = (folder: PrivateFolder, document: string) => Promise<string | null>;
+/** Converts a YAML document to JSON. Returns null if the tool is not installed or rejects the document. */
+type YamlConverter = (folder: PrivateFolder, document: string) => Promise<string | null>;
 
-const convertWithKubectl: Converter = async (folder, document) => {
+const convertWithKubectl: YamlConverter = async (folder, document) => {
   const args = [
     'patch',
     '--local',
@@ -52,11 +53,11 @@ const convertWithKubectl: Converter = async (folder, document) => {
     '--show-managed-fields',
     '--filename=-',
   ];
-  const environment = { KUBECONFIG: folder.writeFile('kubeconfig', NO_CLUSTER), KUBERC: 'off' };
-  // The comment keeps kubectl from reading a document that starts with `{` as JSON.
+  const environment = { KUBECONFIG: folder.writeFile('kubeconfig', UNUSABLE_KUBECONFIG), KUBERC: 'off' };
+  // The leading YAML comment stops kubectl from reading a document that starts with `{` as JSON.
   const result = await folder.run('kubectl', args, { stdin: `#\n${document}`, environment });
   if (result.kind !== 'exited' || result.code !== 0) return null;
-  // The items of a list are printed one after another.
+  // kubectl prints the items of a list as consecutive JSON objects, so they are joined into one List.
   const json = `{"kind":"List","items":[${result.stdout.replace(/\n\}\r?\n\{/g, '},{')}]}`;
   return parseJson(json) === undefined ? null : json;
 };
@@ -66,8 +67,11 @@ const hasUnsafeInteger = (value: unknown): boolean => {
   return typeof value === 'object' && value !== null && Object.values(value).some(hasUnsafeInteger);
 };
 
-/** `fromYaml` uses kubectl's parser: https://github.com/helm/helm/blob/v3.19.0/pkg/engine/funcs.go */
-const convertWithHelm: Converter = async (folder, document) => {
+/**
+ * Helm's `fromYaml` function uses the same parser as kubectl:
+ * https://github.com/helm/helm/blob/v3.19.0/pkg/engine/funcs.go
+ */
+const convertWithHelm: YamlConverter = async (folder, document) => {
   folder.writeFile('chart/Chart.yaml', 'apiVersion: v2\nname: convert\nversion: 1.0.0\n');
   folder.writeFile(
     'chart/templates/json.yaml',
@@ -75,24 +79,27 @@ const convertWithHelm: Converter = async (folder, document) => {
   );
   const result = await folder.run('helm', ['template', 'convert', `${folder.path}/chart`, '--values', '-'], {
     stdin: JSON.stringify({ document: Buffer.from(document).toString('base64') }),
-    environment: { KUBECONFIG: folder.writeFile('kubeconfig', NO_CLUSTER) },
+    environment: { KUBECONFIG: folder.writeFile('kubeconfig', UNUSABLE_KUBECONFIG) },
   });
   if (result.kind !== 'exited' || result.code !== 0) return null;
   const json = Buffer.from(/^json: "(.*)"/m.exec(result.stdout)?.[1] ?? '', 'base64').toString();
   const value = parseJson(json);
-  // `fromYaml` returns its error as a map with this one key, and rounds large integers.
+  // `fromYaml` returns an error as a map whose only key is `Error`, and it rounds large integers.
   const isError = !isFields(value) || Object.keys(fieldsOf(value)).join() === 'Error';
   return isError || hasUnsafeInteger(value) ? null : json;
 };
 
-/** Neither tool limits the bytes that aliases add, so a document with many of them is not handed over. */
-const isConvertible = ({ kind, source }: Refusal): boolean =>
+/**
+ * Neither kubectl nor Helm limits how many bytes YAML aliases add, so a document with many aliases is not passed to
+ * them.
+ */
+const canToolsConvertDocument = ({ kind, source }: Refusal): boolean =>
   kind === 'invalid' &&
   source.format === 'yaml' &&
-  isReadToTheEnd(source.text) &&
+  wouldToolsReadWholeDocument(source.text) &&
   source.text.length * boundAliasGrowth(source.text) <= MAX_MANIFEST_BYTES / MAX_CONVERSIONS + source.text.length;
 
-/** Stops at the first document that stays unreadable, because that one fails the file. */
+/** Stops at the first document that the tools cannot convert either, because the whole file then fails anyway. */
 export const convertRefusedDocuments = async (
   tools: Tools,
   text: string,
@@ -101,7 +108,7 @@ export const convertRefusedDocuments = async (
   const conversions = new Map<string, string>();
   for (const document of readManifest(text, options)) {
     if (document.ok || conversions.has(document.problem.source.text)) continue;
-    if (!isConvertible(document.problem) || conversions.size >= MAX_CONVERSIONS) break;
+    if (!canToolsConvertDocument(document.problem) || conversions.size >= MAX_CONVERSIONS) break;
     const yaml = document.problem.source.text;
     const json = await tools.withFolder(
       async (folder) => (await convertWithKubectl(folder, yaml)) ?? convertWithHelm(folder, yaml),
@@ -112,7 +119,9 @@ export const convertRefusedDocuments = async (
   return conversions;
 };
 
-/** Reads the objects of a manifest file, a kustomization or a chart. The problem begins with `file:line`. */
+/**
+ * Parses the objects of a manifest file, a kustomization or a rendered chart. Error messages start with `file:line`.
+ */
 export const readObjects = async (
   tools: Tools,
   file: string,

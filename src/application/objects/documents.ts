@@ -9,7 +9,7 @@ import { ok, problem, type Result } from '../../util/units.ts';
 /** Helm writes this comment above each document: `renderResources` in https://github.com/helm/helm/blob/v3.19.0/pkg/action/action.go */
 const TEMPLATE_COMMENT = /^(?:---\n)?# Source: ([\w./@+-]{1,300})\n/;
 
-const findMissingField = (content: unknown): string | null => {
+const findMissingRequiredField = (content: unknown): string | null => {
   const { apiVersion, kind, metadata } = fieldsOf(content);
   const { name, generateName } = fieldsOf(metadata);
   if (!textOf(apiVersion)) return 'apiVersion';
@@ -17,15 +17,21 @@ const findMissingField = (content: unknown): string | null => {
   return textOf(name) || textOf(generateName) ? null : 'metadata.name';
 };
 
-/** Nobody sees the rendered chart as a file, so its line alone does not lead to the mistake. */
-const formatPlace = (file: string, line: number, source: DocumentText): string => {
+/**
+ * The user never sees the rendered chart as a file, so the location also names the Helm template that produced the
+ * object.
+ */
+const formatManifestLocation = (file: string, line: number, source: DocumentText): string => {
   const [comment, template] = TEMPLATE_COMMENT.exec(source.text) ?? [];
   if (comment === undefined) return `${file}:${line}`;
   const lineInDocument = line - source.line - comment.trimEnd().split('\n').length + 1;
   return `${file}:${line} (line ${Math.max(1, lineInDocument)} of an object rendered from ${template})`;
 };
 
-/** The problem begins with `file:line`. `readObjects` also lets kubectl or Helm convert the documents that this refuses. */
+/**
+ * Error messages start with `file:line`. `readManifestObjects` adds a fallback to kubectl or Helm for documents that
+ * this function rejects.
+ */
 export const parseObjects = (
   file: string,
   text: string,
@@ -36,14 +42,14 @@ export const parseObjects = (
     if (!document.ok) {
       const { kind, line, source, message } = document.problem;
       const state = kind === 'unsupported' ? 'cannot be read' : 'is not valid YAML';
-      return problem(`${formatPlace(file, line, source)} ${state}: ${message}`);
+      return problem(`${formatManifestLocation(file, line, source)} ${state}: ${message}`);
     }
     const { value, locate, source } = document.value;
     for (const { content, path } of listObjects(value)) {
-      const missing = findMissingField(content);
-      if (missing !== null)
+      const missingField = findMissingRequiredField(content);
+      if (missingField !== null)
         return problem(
-          `${formatPlace(file, locate(path).line, source)} is not a Kubernetes object: it has no ${missing}`,
+          `${formatManifestLocation(file, locate(path).line, source)} is not a Kubernetes object: it has no ${missingField}`,
         );
       objects.push(content as KubeObject);
     }

@@ -1,10 +1,10 @@
-// The three-way merge of client-side `kubectl apply`:
+// Implements the three-way merge of client-side `kubectl apply`. End-to-end tests on a real node compare its results
+// with `kubectl diff`.
 // https://kubernetes.io/docs/tasks/manage-kubernetes-objects/declarative-config/#merge-patch-calculation
-// The real-node cases compare its results with `kubectl diff`.
 import { groupOf, type KubeObject } from '../../kube/objects/objects.ts';
 import { canonical, type Fields, fieldsOf, isFields, listOf } from '../../util/shape.ts';
 
-/** `patchMergeKey` of the built-in lists that are merged, by field name. All other lists are replaced. */
+/** The `patchMergeKey` of each built-in list that is merged, keyed by field name. All other lists are replaced. */
 const MERGE_KEYS: ReadonlyMap<string, string> = new Map([
   ...['containers', 'initContainers', 'env', 'volumes', 'imagePullSecrets'].map((list) => [list, 'name'] as const),
   ...['resourceClaims', 'schedulingGates', 'secrets', 'webhooks'].map((list) => [list, 'name'] as const),
@@ -15,26 +15,26 @@ const MERGE_KEYS: ReadonlyMap<string, string> = new Map([
   ['ownerReferences', 'uid'],
 ]);
 
-/** Custom resources get a JSON merge patch, which replaces every list. */
-const isBuiltIn = (object: KubeObject): boolean =>
+/** Only built-in kinds merge lists by key. Custom resources get a JSON merge patch, which replaces every list. */
+const isBuiltInKind = (object: KubeObject): boolean =>
   /^(?:|apps|batch|autoscaling|policy|(?:networking|rbac\.authorization|admissionregistration)\.k8s\.io)$/.test(
     groupOf(object),
   );
 
-interface Position {
-  /** The object's kind if its lists are merged by key, else null. */
+interface MergePosition {
+  /** The object's kind if its lists are merged by key, and otherwise null. */
   readonly kind: string | null;
   readonly path: readonly string[];
 }
 
-const mergeKeyOf = ({ kind, path }: Position): string | undefined => {
+const findPatchMergeKey = ({ kind, path }: MergePosition): string | undefined => {
   if (kind === null) return undefined;
   if (path.at(-1) !== 'ports') return MERGE_KEYS.get(path.at(-1) ?? '');
   return kind === 'Service' ? 'port' : /ontainers$/.test(path.at(-2) ?? '') ? 'containerPort' : undefined;
 };
 
-/** A key may repeat: one port for TCP and for UDP. */
-const byKey = (list: unknown, key: string | null): ReadonlyMap<string, unknown> => {
+/** A merge key can repeat, for example if one port is listed for both TCP and UDP, so duplicates get a suffix. */
+const indexListByMergeKey = (list: unknown, key: string | null): ReadonlyMap<string, unknown> => {
   const items = new Map<string, unknown>();
   for (const item of listOf(list)) {
     let id = canonical(key === null ? item : fieldsOf(item)[key]);
@@ -44,60 +44,98 @@ const byKey = (list: unknown, key: string | null): ReadonlyMap<string, unknown> 
   return items;
 };
 
-/** Items that somebody else added keep their position. */
-const mergeList = (last: unknown, desired: unknown, live: unknown, key: string | null, at: Position): unknown => {
-  const [before, wanted, found] = [byKey(last, key), byKey(desired, key), byKey(live, key)];
-  const merged = [...wanted].map(([id, item]) => mergeValue(before.get(id), item, found.get(id), at));
-  for (const [index, [id, item]] of [...found].entries())
-    if (!wanted.has(id) && !before.has(id)) merged.splice(index, 0, item);
-  return merged;
+/** List items that another client added to the live object keep their position. */
+const mergeListByKey = (
+  lastApplied: unknown,
+  desired: unknown,
+  live: unknown,
+  key: string | null,
+  position: MergePosition,
+): unknown => {
+  const [lastAppliedItems, desiredItems, liveItems] = [
+    indexListByMergeKey(lastApplied, key),
+    indexListByMergeKey(desired, key),
+    indexListByMergeKey(live, key),
+  ];
+  const mergedItems = [...desiredItems].map(([id, item]) =>
+    threeWayMergeValue(lastAppliedItems.get(id), item, liveItems.get(id), position),
+  );
+  for (const [index, [id, item]] of [...liveItems].entries())
+    if (!desiredItems.has(id) && !lastAppliedItems.has(id)) mergedItems.splice(index, 0, item);
+  return mergedItems;
 };
 
-/** `patchStrategy: retainKeys`: these choose between alternatives, so only the keys in the file stay. */
-const retainsKeys = ({ kind, path }: Position): boolean =>
+/**
+ * Fields with `patchStrategy: retainKeys` hold mutually exclusive alternatives, so only the keys in the manifest are
+ * kept.
+ */
+const hasRetainKeysStrategy = ({ kind, path }: MergePosition): boolean =>
   kind !== null && (path.at(-1) === 'volumes' || (kind === 'Deployment' && path.join('.') === 'spec.strategy'));
 
-const mergeFields = (last: Fields, desired: Fields, live: Fields, at: Position): Fields => {
-  const isKept = (key: string): boolean =>
-    Object.hasOwn(desired, key) ? desired[key] !== null : !Object.hasOwn(last, key) && !retainsKeys(at);
-  const keys = [...new Set([...Object.keys(live), ...Object.keys(desired)])].filter(isKept);
-  const merged = (key: string): unknown =>
+const threeWayMergeFields = (lastApplied: Fields, desired: Fields, live: Fields, position: MergePosition): Fields => {
+  const shouldKeepKey = (key: string): boolean =>
     Object.hasOwn(desired, key)
-      ? mergeValue(last[key], desired[key], live[key], { ...at, path: [...at.path, key] })
+      ? desired[key] !== null
+      : !Object.hasOwn(lastApplied, key) && !hasRetainKeysStrategy(position);
+  const keys = [...new Set([...Object.keys(live), ...Object.keys(desired)])].filter(shouldKeepKey);
+  const mergeFieldValue = (key: string): unknown =>
+    Object.hasOwn(desired, key)
+      ? threeWayMergeValue(lastApplied[key], desired[key], live[key], { ...position, path: [...position.path, key] })
       : live[key];
-  return Object.fromEntries(keys.map((key) => [key, merged(key)]));
+  return Object.fromEntries(keys.map((key) => [key, mergeFieldValue(key)]));
 };
 
-const mergeValue = (last: unknown, desired: unknown, live: unknown, at: Position): unknown => {
+const threeWayMergeValue = (
+  lastApplied: unknown,
+  desired: unknown,
+  live: unknown,
+  position: MergePosition,
+): unknown => {
   if (isFields(desired)) {
-    // An empty `strategy: {}` sends no patch at all.
-    if (Object.keys(desired).length === 0 && retainsKeys(at)) return live ?? desired;
-    return mergeFields(fieldsOf(last), desired, fieldsOf(live), at);
+    // For an empty `strategy: {}`, kubectl sends no patch, so the live value stays.
+    if (Object.keys(desired).length === 0 && hasRetainKeysStrategy(position)) return live ?? desired;
+    return threeWayMergeFields(fieldsOf(lastApplied), desired, fieldsOf(live), position);
   }
   if (!Array.isArray(desired)) return desired;
-  if (at.kind !== null && at.path.join('.') === 'metadata.finalizers') return mergeList(last, desired, live, null, at);
-  const key = mergeKeyOf(at);
-  return key === undefined ? desired : mergeList(last, desired, live, key, at);
+  if (position.kind !== null && position.path.join('.') === 'metadata.finalizers')
+    return mergeListByKey(lastApplied, desired, live, null, position);
+  const key = findPatchMergeKey(position);
+  return key === undefined ? desired : mergeListByKey(lastApplied, desired, live, key, position);
 };
 
-const SET_BY_SERVER = ['creationTimestamp', 'generation', 'managedFields', 'resourceVersion', 'selfLink', 'uid'];
+const SERVER_SET_METADATA_FIELDS = [
+  'creationTimestamp',
+  'generation',
+  'managedFields',
+  'resourceVersion',
+  'selfLink',
+  'uid',
+];
 
-/** Without the fields that only the API server writes. */
+/** Removes `status` and the metadata fields that only the API server writes. */
 export const writable = ({ status: _status, metadata, ...rest }: Fields): Fields => ({
   ...rest,
-  metadata: Object.fromEntries(Object.entries(fieldsOf(metadata)).filter(([key]) => !SET_BY_SERVER.includes(key))),
+  metadata: Object.fromEntries(
+    Object.entries(fieldsOf(metadata)).filter(([key]) => !SERVER_SET_METADATA_FIELDS.includes(key)),
+  ),
 });
 
-/** `live` with the fields of `desired`, and without those that only `last` has. */
-export const threeWayMerge = (last: Fields, desired: KubeObject, live: KubeObject): KubeObject =>
-  mergeFields(writable(last), writable(desired), live, {
-    kind: isBuiltIn(desired) ? desired.kind : null,
+/**
+ * Returns `live` with the fields of `desired` applied, and without the fields that are in `lastApplied` but not in
+ * `desired`.
+ */
+export const threeWayMerge = (lastApplied: Fields, desired: KubeObject, live: KubeObject): KubeObject =>
+  threeWayMergeFields(writable(lastApplied), writable(desired), live, {
+    kind: isBuiltInKind(desired) ? desired.kind : null,
     path: [],
   }) as KubeObject;
 
 const MERGE_KEY_NAMES: ReadonlySet<string> = new Set([...MERGE_KEYS.values(), 'port', 'containerPort']);
 
-/** The keys of a value without their values. As `last`, this removes the same fields in a merge as the value itself. */
+/**
+ * Keeps an object's keys and list merge keys, but drops its other values. Used as `lastApplied` in a three-way merge,
+ * the result removes the same fields as the full object.
+ */
 export const withoutValues = (value: unknown, isListItem = false): unknown => {
   if (Array.isArray(value)) return value.map((item) => withoutValues(item, true));
   if (!isFields(value)) return 0;
@@ -107,7 +145,7 @@ export const withoutValues = (value: unknown, isListItem = false): unknown => {
   );
 };
 
-/** The JSON merge patch (RFC 7386) from one object to another; empty if they are equal. */
+/** Computes the JSON merge patch (RFC 7386) from one object to another. The patch is empty if they are equal. */
 export const mergePatch = (from: Fields, to: Fields): Fields =>
   Object.fromEntries(
     [...new Set([...Object.keys(from), ...Object.keys(to)])].flatMap((key) => {

@@ -1,5 +1,6 @@
-// Records on each object what it was before a release, for `command: rollback`. The record may hold a password that the
-// release removed, and annotations are widely readable. So it is encrypted with a key that only readers of Secrets have.
+// Saves each object's previous version in an annotation, for `command: rollback`. That version may contain a password
+// that the release removed, and annotations are widely readable. It is therefore encrypted with a key that is stored in
+// a Secret.
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
@@ -7,9 +8,12 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import { canonical, type Fields, fieldsOf, jsonFields } from '../../util/shape.ts';
 import { annotated, annotationOf, withoutAnnotations } from './apply.ts';
 
-/** Both hold `DIGEST:DATA`. The first is for images, and for credentials that cannot create the key. */
-const PLAIN = `${MARK_PREFIX}previous`;
-const ENCRYPTED = `${MARK_PREFIX}previous-encrypted`;
+/**
+ * Both annotations have the form `DIGEST:DATA`. The unencrypted one is used for images, and if the credentials cannot
+ * create the key's Secret.
+ */
+const PLAIN_PREVIOUS_ANNOTATION = `${MARK_PREFIX}previous`;
+const ENCRYPTED_PREVIOUS_ANNOTATION = `${MARK_PREFIX}previous-encrypted`;
 /** The API server allows 256 KiB for all annotations of an object. */
 const MAX_ANNOTATION_BYTES = 250 * 1024;
 const MAX_OBJECT_BYTES = 4 * 1024 * 1024;
@@ -20,45 +24,58 @@ const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
 export interface RecordKey {
-  /** The digest of the release that replaces the content. */
+  /** The digest of the release that replaces the object's previous content. */
   readonly digest: string;
   readonly key: Uint8Array | null;
 }
 
-const encrypt = (content: Buffer, key: Uint8Array): Buffer => {
+const encryptPreviousVersion = (content: Buffer, key: Uint8Array): Buffer => {
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv(CIPHER, key, nonce);
   return Buffer.concat([nonce, cipher.update(content), cipher.final(), cipher.getAuthTag()]);
 };
 
-const decrypt = (content: Buffer, key: Uint8Array): Buffer => {
+const decryptPreviousVersion = (content: Buffer, key: Uint8Array): Buffer => {
   const decipher = createDecipheriv(CIPHER, key, content.subarray(0, NONCE_BYTES));
   decipher.setAuthTag(content.subarray(-TAG_BYTES));
   return Buffer.concat([decipher.update(content.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()]);
 };
 
-const findAnnotation = (live: KubeObject, digest: string): string | undefined =>
-  [ENCRYPTED, PLAIN].find((name) => annotationOf(live, name)?.startsWith(`${digest}:`));
+const findPreviousVersionAnnotation = (live: KubeObject, digest: string): string | undefined =>
+  [ENCRYPTED_PREVIOUS_ANNOTATION, PLAIN_PREVIOUS_ANNOTATION].find((name) =>
+    annotationOf(live, name)?.startsWith(`${digest}:`),
+  );
 
-export const isReleasedBy = (live: KubeObject, digest: string): boolean => findAnnotation(live, digest) !== undefined;
+export const isReleasedBy = (live: KubeObject, digest: string): boolean =>
+  findPreviousVersionAnnotation(live, digest) !== undefined;
 
-/** Returns null if that release left no readable record. Whoever can edit the annotation can edit the object too. */
+/**
+ * Returns null if the release left no readable previous version. The annotation is trusted, because anyone who can edit
+ * it can also edit the object.
+ */
 export const readPrevious = (live: KubeObject, { digest, key }: RecordKey): KubeObject | null => {
-  const name = findAnnotation(live, digest);
+  const name = findPreviousVersionAnnotation(live, digest);
   if (name === undefined) return null;
   try {
-    const stored = Buffer.from(annotationOf(live, name)?.slice(digest.length + 1) ?? '', 'base64');
-    const packed = name === ENCRYPTED && key !== null ? decrypt(stored, key) : stored;
-    const content = jsonFields(gunzipSync(packed, { maxOutputLength: MAX_OBJECT_BYTES }).toString());
+    const storedBytes = Buffer.from(annotationOf(live, name)?.slice(digest.length + 1) ?? '', 'base64');
+    const gzipped =
+      name === ENCRYPTED_PREVIOUS_ANNOTATION && key !== null ? decryptPreviousVersion(storedBytes, key) : storedBytes;
+    const content = jsonFields(gunzipSync(gzipped, { maxOutputLength: MAX_OBJECT_BYTES }).toString());
     const { apiVersion, kind, metadata } = live;
-    const place = { name: metadata.name, ...(metadata.namespace !== undefined && { namespace: metadata.namespace }) };
-    return { ...content, apiVersion, kind, metadata: { ...fieldsOf(content['metadata']), ...place } };
+    const nameAndNamespace = {
+      name: metadata.name,
+      ...(metadata.namespace !== undefined && { namespace: metadata.namespace }),
+    };
+    return { ...content, apiVersion, kind, metadata: { ...fieldsOf(content['metadata']), ...nameAndNamespace } };
   } catch {
     return null;
   }
 };
 
-/** A Secret gets no record. A repeated write keeps the first one. */
+/**
+ * A Secret's previous version is never saved. If the same release writes an object again, the first saved version is
+ * kept.
+ */
 export const withPrevious = (
   next: KubeObject,
   live: KubeObject,
@@ -66,10 +83,14 @@ export const withPrevious = (
   { digest, key }: RecordKey,
 ): KubeObject => {
   if (live.kind === 'Secret' || previous === null || isReleasedBy(live, digest)) return next;
-  const packed = gzipSync(canonical(previous));
-  const stored = key === null ? packed : encrypt(packed, key);
-  const cleared = withoutAnnotations(next, [PLAIN, ENCRYPTED]);
-  const recorded = annotated(cleared, { [key === null ? PLAIN : ENCRYPTED]: `${digest}:${stored.toString('base64')}` });
-  const fits = Buffer.byteLength(Object.entries(recorded.metadata.annotations ?? {}).join()) < MAX_ANNOTATION_BYTES;
-  return fits ? recorded : cleared;
+  const gzipped = gzipSync(canonical(previous));
+  const storedBytes = key === null ? gzipped : encryptPreviousVersion(gzipped, key);
+  const withoutRecord = withoutAnnotations(next, [PLAIN_PREVIOUS_ANNOTATION, ENCRYPTED_PREVIOUS_ANNOTATION]);
+  const withRecord = annotated(withoutRecord, {
+    [key === null ? PLAIN_PREVIOUS_ANNOTATION : ENCRYPTED_PREVIOUS_ANNOTATION]:
+      `${digest}:${storedBytes.toString('base64')}`,
+  });
+  const fitsAnnotationLimit =
+    Buffer.byteLength(Object.entries(withRecord.metadata.annotations ?? {}).join()) < MAX_ANNOTATION_BYTES;
+  return fitsAnnotationLimit ? withRecord : withoutRecord;
 };

@@ -1,4 +1,5 @@
-// The annotation on stable that lists the last whole release. It has names only, and outlives the rollout.
+// The release record is an annotation on stable that lists the objects of the last application release. It contains
+// only their names, and outlives the rollout.
 import { MARK_PREFIX, shortHash } from '../../kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { withoutRestartMarkers } from '../../kube/objects/restarts.ts';
@@ -8,15 +9,18 @@ import { annotationOf } from './apply.ts';
 import { podTemplateOf } from './workloads.ts';
 
 export const RECORD = `${MARK_PREFIX}application`;
-/** The Helm revision that a run was about to create. If it is still pending, that run was killed. */
+/**
+ * This annotation holds the Helm revision that a run was about to create. If that revision is still pending, the run
+ * was killed.
+ */
 export const HELM_REVISION = `${MARK_PREFIX}helm-revision`;
-/** On a pod template: restarts the pods when only their config changes. */
+/** This pod template annotation restarts the pods when only their ConfigMaps or Secrets change. */
 export const CONFIG_VERSION = `${MARK_PREFIX}config-version`;
 
 export const templateDigest = (workload: KubeObject | null): string =>
   shortHash(canonical(withoutRestartMarkers(podTemplateOf(workload))));
 
-/** null: there is none, or stable has been deployed in another way since. */
+/** Returns null if stable has no release record, or has since been deployed by other means. */
 export const recordOf = (stable: KubeObject | null): ReleaseRecord | null => {
   const { data } = releaseRecordSchema.safeParse(parseJson(annotationOf(stable, RECORD) ?? ''));
   return data !== undefined && (data.template === undefined || data.template === templateDigest(stable)) ? data : null;

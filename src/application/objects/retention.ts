@@ -1,4 +1,4 @@
-// Decides which objects of a release must never be deleted, because they may hold a user's data. Pure.
+// Pure functions that decide which objects of a release must never be deleted, because they may hold user data.
 import { configNamesOf, isSameConfig } from '../../kube/objects/config-names.ts';
 import { hasJobEnded } from '../../kube/objects/job-outcome.ts';
 import { groupOf, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
@@ -8,12 +8,15 @@ import { isJob, podSpecIn, selectsPodsOf } from './workloads.ts';
 
 export const RESOURCE_POLICY = 'helm.sh/resource-policy';
 
-type Typed = Pick<ResourceKind, 'apiVersion' | 'kind'>;
+type TypeMeta = Pick<ResourceKind, 'apiVersion' | 'kind'>;
 
 /** Deleting a Namespace or a CRD deletes all objects in it or of its kind. */
 const DATA_KINDS = ['PersistentVolumeClaim', 'PersistentVolume', 'Namespace', 'CustomResourceDefinition'];
 
-/** Any other kind may hold data. A custom resource can stand for a whole database. */
+/**
+ * Only these kinds are known to be stateless. Any other kind may hold data, because a custom resource can represent a
+ * whole database.
+ */
 const STATELESS_KINDS: Readonly<Record<string, readonly string[] | 'all'>> = {
   '': ['ConfigMap', 'Endpoints', 'LimitRange', 'ResourceQuota', 'Service', 'ServiceAccount'],
   apps: ['DaemonSet', 'Deployment', 'ReplicaSet'],
@@ -32,29 +35,37 @@ const STATELESS_KINDS: Readonly<Record<string, readonly string[] | 'all'>> = {
   'monitoring.coreos.com': ['PodMonitor', 'PrometheusRule', 'ServiceMonitor'],
 };
 
-export const isStatelessKind = (type: Typed): boolean => {
+export const isStatelessKind = (type: TypeMeta): boolean => {
   const kinds = STATELESS_KINDS[groupOf(type)];
   return kinds === 'all' || kinds?.includes(type.kind) === true;
 };
 
-export const isDataKind = ({ kind }: Typed): boolean => DATA_KINDS.includes(kind);
+export const isDataKind = ({ kind }: TypeMeta): boolean => DATA_KINDS.includes(kind);
 
-/** Whether deleting an object of this kind can delete a volume claim with it. */
-export const mayHoldClaims = (type: Typed): boolean =>
+/** True if deleting an object of this kind could also delete a PersistentVolumeClaim. */
+export const mayHoldClaims = (type: TypeMeta): boolean =>
   !isStatelessKind(type) && !(type.apiVersion === 'v1' && (type.kind === 'Secret' || type.kind === 'Pod'));
 
 export const isMarkedKeep = (object: KubeObject): boolean =>
   annotationOf(object, RESOURCE_POLICY)?.trim().toLowerCase() === 'keep';
 
-/** Whether Helm must not be left to delete this hook for its policy. A Job cannot run again unless it is replaced. */
+/**
+ * True if Helm must not be allowed to delete this hook under its delete policy. Jobs and Pods are exempt from `keep`,
+ * because they must be replaced to run again.
+ */
 export const isGuardedHook = (hook: KubeObject): boolean =>
   mayHoldClaims(hook) || (isMarkedKeep(hook) && !isJob(hook) && hook.kind !== 'Pod');
 
-/** Whether a rollback must not replace this hook. A rollback keeps more than an upgrade does, such as Secrets. */
+/**
+ * True if a rollback must not replace this hook. A rollback protects more kinds than an upgrade does, such as Secrets.
+ */
 export const isRetainedHook = (hook: KubeObject): boolean =>
   isGuardedHook(hook) || (!isStatelessKind(hook) && hook.kind !== 'Pod');
 
-/** https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#persistentvolumeclaim-retention */
+/**
+ * True for a StatefulSet whose PersistentVolumeClaims are deleted with it:
+ * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#persistentvolumeclaim-retention
+ */
 export const deletesItsClaims = ({ kind, spec }: KubeObject): boolean =>
   kind === 'StatefulSet' &&
   fieldsOf(fieldsOf(spec)['persistentVolumeClaimRetentionPolicy'])['whenDeleted'] === 'Delete' &&
@@ -63,7 +74,7 @@ export const deletesItsClaims = ({ kind, spec }: KubeObject): boolean =>
 export const hasActiveJobs = ({ kind, status }: KubeObject): boolean =>
   kind === 'CronJob' && listOf(fieldsOf(status)['active']).length > 0;
 
-const isNeededBy = (workload: KubeObject, object: KubeObject): boolean => {
+const workloadDependsOn = (workload: KubeObject, object: KubeObject): boolean => {
   const { kind, metadata } = object;
   const podSpec = podSpecIn(workload);
   if (kind === 'Service')
@@ -72,14 +83,19 @@ const isNeededBy = (workload: KubeObject, object: KubeObject): boolean => {
   return configNamesOf(podSpec).some((config) => isSameConfig(config, { kind, name: metadata.name }));
 };
 
-/** Of the live objects that `helm rollback` would delete, those that must stay, and those that their pods need. */
+/**
+ * Takes the live objects that `helm rollback` would delete, and selects those that must be kept, along with the objects
+ * that their pods depend on.
+ */
 export const selectRetained = (objects: readonly KubeObject[]): readonly KubeObject[] => {
-  const retained = objects.filter(
+  const retainedObjects = objects.filter(
     (object) =>
       !isStatelessKind(object) ||
       isMarkedKeep(object) ||
       hasActiveJobs(object) ||
       (isJob(object) && !hasJobEnded(object)),
   );
-  return objects.filter((object) => retained.some((other) => other === object || isNeededBy(other, object)));
+  return objects.filter((object) =>
+    retainedObjects.some((other) => other === object || workloadDependsOn(other, object)),
+  );
 };

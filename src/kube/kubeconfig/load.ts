@@ -99,12 +99,12 @@ const buildLoadedKubeconfig = (
 ): Omit<LoadedKubeconfig, 'origin'> => {
   const { cluster, user } = context;
   const server = context.server.href.replace(/\/+$/, '');
-  const own = ownCredential(user, cluster, server);
+  const renewable = ownCredential(user, cluster, server);
   const proxy = textOf(cluster['proxy-url']) || options.proxyFor(context.server);
   const config = new KubeConfig();
   const document = {
     clusters: [{ name: 'cluster', cluster: buildClientClusterEntry(cluster, server, proxy) }],
-    users: [{ name: 'user', user: buildClientUserEntry(user, own !== null) }],
+    users: [{ name: 'user', user: buildClientUserEntry(user, renewable !== null) }],
     contexts: [{ name: 'context', context: { cluster: 'cluster', user: 'user' } }],
     'current-context': 'context',
   };
@@ -114,9 +114,9 @@ const buildLoadedKubeconfig = (
     server,
     namespace: context.namespace,
     context: context.name,
-    own,
+    own: renewable,
     headers: impersonation(user),
-    authHint: own === null && hasOnlyPassword(user) ? BASIC_AUTH_HINT : null,
+    authHint: renewable === null && hasOnlyPassword(user) ? BASIC_AUTH_HINT : null,
     warnings: context.warnings,
     secrets: credentialsIn({ cluster, user, proxy }),
     exported: () => exportKubeconfig({ ...cluster, server }, user, context.namespace),

@@ -46,7 +46,7 @@ export interface ReadOptions {
   /** The JSON that kubectl or Helm produced for documents that this parser rejects, keyed by the document's text. */
   readonly conversions?: Conversions | undefined;
   /**
-   * True to round integers beyond 2^53 instead of rejecting them. This is for manifests that Helm applies itself, with
+   * If true, integers beyond 2^53 are rounded instead of rejected. This is for manifests that Helm applies itself, with
    * the exact value.
    */
   readonly mayRound?: boolean;

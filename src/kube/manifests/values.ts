@@ -1,5 +1,5 @@
-// Turns the nodes of a document into JSON: expands aliases within a budget, and merges maps as kubectl does.
-// https://github.com/yaml/go-yaml/blob/v2.4.3/decode.go
+// Converts the YAML nodes of a document to JSON. Aliases are expanded within a size budget, and maps are merged as in
+// kubectl: https://github.com/yaml/go-yaml/blob/v2.4.3/decode.go
 import { type Alias, isAlias, isMap, isScalar, isSeq, type ParsedNode, type Scalar, type YAMLMap } from 'yaml';
 import { canonical } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
@@ -16,12 +16,12 @@ import type { DocumentText } from './split.ts';
 import type { ParsedDocument } from './syntax.ts';
 import { UNKNOWN_ALIAS } from './syntax-errors.ts';
 
-/** The bytes that aliases may still add. All documents of a file share it. */
+/** The number of bytes that expanding YAML aliases may still add. All documents of a file share this budget. */
 export interface AliasBudget {
   remainingBytes: number;
 }
 
-/** A key that is written twice in one map. The last value counts, as for kubectl. */
+/** A key that appears twice in one YAML map. The last value wins, as in kubectl. */
 export interface DuplicateKey {
   readonly key: string;
   readonly offset: number;
@@ -29,62 +29,66 @@ export interface DuplicateKey {
   readonly isConflict: boolean;
 }
 
-interface Conversion {
+interface ConversionState {
   readonly blockScalars: ParsedDocument['blockScalars'];
   readonly format: DocumentText['format'];
   readonly budget: AliasBudget;
   readonly mayRound: boolean;
   readonly anchors: Map<string, ParsedNode>;
-  /** An anchor's name can be used again, so each alias remembers the node that it found. */
+  /** The node that each alias resolved to. It is remembered because an anchor name can be redefined later. */
   readonly targets: Map<Alias, ParsedNode>;
   readonly duplicateKeys: DuplicateKey[];
 }
 
-interface Context {
+interface NodeContext {
   readonly depth: number;
   readonly within: DuplicateKey['within'];
-  /** The key whose value is converted. */
+  /** The map key whose value is being converted. */
   readonly key: string | null;
   /** The offset of the outermost alias that is being expanded. */
   readonly aliasOffset: number | null;
 }
 
-interface Entry {
+interface MapEntry {
   readonly keyType: string;
   readonly value: Json;
 }
 
-/** A node costs memory however short its text is. With 64 MiB, this allows about as many aliased nodes as kubectl does. */
-const NODE_BYTES = 64;
+/**
+ * Each aliased node is charged at least this many bytes, because it uses memory however short its text is. With a 64
+ * MiB budget, this allows about as many aliased nodes as kubectl does.
+ */
+const MIN_BYTES_PER_NODE = 64;
 /** The API server stores these fields of a CRD's schema as floats, so it rounds them too. */
 const FLOAT_FIELDS: readonly (string | null)[] = ['maximum', 'minimum', 'multipleOf'];
 
-const refuse = (kind: RefusalError['kind'], node: ParsedNode, message: string): never => {
+const throwNodeError = (kind: RefusalError['kind'], node: ParsedNode, message: string): never => {
   throw new RefusalError(kind, node.range[0], message);
 };
 
-const readText = ({ blockScalars }: Conversion, node: Scalar.Parsed): string =>
+const readScalarText = ({ blockScalars }: ConversionState, node: Scalar.Parsed): string =>
   (node.source === '~' ? blockScalars.get(node.range[0]) : undefined) ?? node.source;
 
-const isPlain = ({ blockScalars }: Conversion, node: Scalar.Parsed): boolean =>
+const isPlainScalar = ({ blockScalars }: ConversionState, node: Scalar.Parsed): boolean =>
   node.type === 'PLAIN' && !(node.source === '~' && blockScalars.has(node.range[0]));
 
-const findTarget = (conversion: Conversion, alias: Alias.Parsed): ParsedNode => {
+const resolveAliasTarget = (conversion: ConversionState, alias: Alias.Parsed): ParsedNode => {
   const target = conversion.targets.get(alias) ?? conversion.anchors.get(alias.source);
-  if (target === undefined) return refuse('invalid', alias, UNKNOWN_ALIAS);
-  if (alias.range[0] < target.range[1]) refuse('invalid', alias, 'an alias refers to the value that contains it');
+  if (target === undefined) return throwNodeError('invalid', alias, UNKNOWN_ALIAS);
+  if (alias.range[0] < target.range[1])
+    throwNodeError('invalid', alias, 'an alias refers to the value that contains it');
   conversion.targets.set(alias, target);
   return target;
 };
 
-/** Follows an alias, records an anchor, and enforces the limits. */
-const enter = (
-  conversion: Conversion,
+/** Resolves an alias, records an anchor, and enforces the limits on nesting depth and alias expansion. */
+const enterYamlNode = (
+  conversion: ConversionState,
   node: ParsedNode,
-  context: Context,
-): readonly [Exclude<ParsedNode, Alias>, Context] => {
+  context: NodeContext,
+): readonly [Exclude<ParsedNode, Alias>, NodeContext] => {
   if (isAlias(node))
-    return enter(conversion, findTarget(conversion, node), {
+    return enterYamlNode(conversion, resolveAliasTarget(conversion, node), {
       ...context,
       aliasOffset: context.aliasOffset ?? node.range[0],
     });
@@ -93,109 +97,142 @@ const enter = (
     if (node.anchor !== undefined) conversion.anchors.set(node.anchor, node);
     return [node, context];
   }
-  conversion.budget.remainingBytes -= Math.max(NODE_BYTES, isScalar(node) ? readText(conversion, node).length : 0);
+  conversion.budget.remainingBytes -= Math.max(
+    MIN_BYTES_PER_NODE,
+    isScalar(node) ? readScalarText(conversion, node).length : 0,
+  );
   if (conversion.budget.remainingBytes < 0)
     throw new RefusalError('unsupported', context.aliasOffset, 'its aliases expand it beyond the size limit');
   return [node, context];
 };
 
-const resolveScalar = (conversion: Conversion, node: Scalar.Parsed): ScalarValue => {
-  // Go replaces half of a surrogate pair, which only a `\u` escape can produce.
-  const text = readText(conversion, node).replace(/\p{Surrogate}/gu, '\uFFFD');
+const resolveScalarNode = (conversion: ConversionState, node: Scalar.Parsed): ScalarValue => {
+  // Go replaces a lone surrogate with U+FFFD. Only a `\u` escape can produce one.
+  const text = readScalarText(conversion, node).replace(/\p{Surrogate}/gu, '\uFFFD');
   if (node.tag !== undefined) {
     const value = resolveTaggedScalar(node.tag, text);
-    return value === undefined ? refuse('invalid', node, 'a value does not fit its `!!` tag') : value;
+    return value === undefined ? throwNodeError('invalid', node, 'a value does not fit its `!!` tag') : value;
   }
-  if (!isPlain(conversion, node)) return text;
+  if (!isPlainScalar(conversion, node)) return text;
   const value = resolvePlainScalar(text);
   return conversion.format === 'json' && typeof value === 'string' ? Number(text) : value;
 };
 
-const convertScalar = (conversion: Conversion, node: Scalar.Parsed, { key }: Context): Json => {
-  const value = resolveScalar(conversion, node);
+const convertScalarToJson = (conversion: ConversionState, node: Scalar.Parsed, { key }: NodeContext): Json => {
+  const value = resolveScalarNode(conversion, node);
   if (typeof value === 'bigint' && wouldLoseDigits(value) && !conversion.mayRound && !FLOAT_FIELDS.includes(key))
-    refuse('unsupported', node, 'an integer above 2^53 would be rounded. Put it in quotes, or use a smaller number');
+    throwNodeError(
+      'unsupported',
+      node,
+      'an integer above 2^53 would be rounded. Put it in quotes, or use a smaller number',
+    );
   if (typeof value !== 'bigint' && typeof value !== 'number') return value;
   if (!Number.isFinite(Number(value)))
-    refuse('invalid', node, 'a number is infinite or NaN, which JSON does not allow. Put it in quotes');
+    throwNodeError('invalid', node, 'a number is infinite or NaN, which JSON does not allow. Put it in quotes');
   // Adding zero turns -0 into 0, as kubectl does.
   return Number(value) + 0;
 };
 
-const isMergeKey = (conversion: Conversion, key: ParsedNode): boolean => {
-  if (!isScalar(key) || readText(conversion, key) !== '<<') return false;
-  return key.tag === undefined ? isPlain(conversion, key) : ['!', `${STANDARD_TAG}merge`].includes(key.tag);
+const isMergeKey = (conversion: ConversionState, key: ParsedNode): boolean => {
+  if (!isScalar(key) || readScalarText(conversion, key) !== '<<') return false;
+  return key.tag === undefined ? isPlainScalar(conversion, key) : ['!', `${STANDARD_TAG}merge`].includes(key.tag);
 };
 
-const setEntry = (entries: Map<string, Entry>, key: string, entry: Entry, keyNode: ParsedNode): void => {
+const setMapEntry = (entries: Map<string, MapEntry>, key: string, entry: MapEntry, keyNode: ParsedNode): void => {
   const previous = entries.get(key);
-  // kubectl keeps both keys until it converts them to text, and then picks one at random.
+  // kubectl keeps both `1` and `"1"` until it converts the keys to strings, and then picks one at random.
   if (
     previous !== undefined &&
     previous.keyType !== entry.keyType &&
     canonical(previous.value) !== canonical(entry.value)
   )
-    refuse('unsupported', keyNode, 'two keys differ only in type, such as `1` and `"1"`. Remove one');
+    throwNodeError('unsupported', keyNode, 'two keys differ only in type, such as `1` and `"1"`. Remove one');
   entries.set(key, entry);
 };
 
-/** Returns the maps of a `<<`, in the order in which they are applied. The first in a list wins. */
+/**
+ * Returns the maps of a `<<` merge key in the order in which to apply them. The list is reversed because its first map
+ * wins.
+ */
 const readMergedMaps = (
-  conversion: Conversion,
+  conversion: ConversionState,
   key: ParsedNode,
   value: ParsedNode | null,
-  context: Context,
-): readonly ReadonlyMap<string, Entry>[] => {
+  context: NodeContext,
+): readonly ReadonlyMap<string, MapEntry>[] => {
   const message = 'the value of `<<` must be a map, or a list of maps';
-  if (value === null) return refuse('invalid', key, message);
-  enter(conversion, key, context);
-  if (isSeq(value)) enter(conversion, value, context);
+  if (value === null) return throwNodeError('invalid', key, message);
+  enterYamlNode(conversion, key, context);
+  if (isSeq(value)) enterYamlNode(conversion, value, context);
   const maps = (isSeq(value) ? value.items : [value]).map((item) => {
-    const [node, inner] = enter(conversion, item, { ...context, depth: context.depth + 1, within: 'map' });
-    return isMap(node) ? readEntries(conversion, node, inner) : refuse('invalid', key, message);
+    const [node, childContext] = enterYamlNode(conversion, item, {
+      ...context,
+      depth: context.depth + 1,
+      within: 'map',
+    });
+    return isMap(node) ? readMapEntries(conversion, node, childContext) : throwNodeError('invalid', key, message);
   });
   return maps.reverse();
 };
 
-const readKey = (conversion: Conversion, keyNode: ParsedNode, context: Context): { key: string; keyType: string } => {
-  const [node] = enter(conversion, keyNode, context);
-  if (!isScalar(node)) return refuse('invalid', keyNode, 'a map or list is used as a key. Put the value in quotes');
-  const value = resolveScalar(conversion, node);
+const readMapKey = (
+  conversion: ConversionState,
+  keyNode: ParsedNode,
+  context: NodeContext,
+): { key: string; keyType: string } => {
+  const [node] = enterYamlNode(conversion, keyNode, context);
+  if (!isScalar(node))
+    return throwNodeError('invalid', keyNode, 'a map or list is used as a key. Put the value in quotes');
+  const value = resolveScalarNode(conversion, node);
   const key =
-    formatKey(value) ?? refuse('invalid', keyNode, 'a key is empty, null or too large a number. Put it in quotes');
+    formatKey(value) ??
+    throwNodeError('invalid', keyNode, 'a key is empty, null or too large a number. Put it in quotes');
   return { key, keyType: typeof value };
 };
 
-/** Entries apply in the order in which they are written, so `<<` overrides the keys before it. */
-const readEntries = (conversion: Conversion, map: YAMLMap.Parsed, context: Context): ReadonlyMap<string, Entry> => {
-  const entries = new Map<string, Entry>();
-  const written = new Map<string, Json>();
+/** Map entries are applied in source order, so a `<<` merge overrides the keys before it. */
+const readMapEntries = (
+  conversion: ConversionState,
+  map: YAMLMap.Parsed,
+  context: NodeContext,
+): ReadonlyMap<string, MapEntry> => {
+  const entries = new Map<string, MapEntry>();
+  const explicitValues = new Map<string, Json>();
   for (const { key: keyNode, value: valueNode } of map.items) {
     if (isMergeKey(conversion, keyNode)) {
-      for (const merged of readMergedMaps(conversion, keyNode, valueNode, context))
-        for (const [key, entry] of merged) setEntry(entries, key, entry, keyNode);
+      for (const mergedMap of readMergedMaps(conversion, keyNode, valueNode, context))
+        for (const [key, entry] of mergedMap) setMapEntry(entries, key, entry, keyNode);
       continue;
     }
-    const { key, keyType } = readKey(conversion, keyNode, context);
-    const value = convertNode(conversion, valueNode, { ...context, depth: context.depth + 1, within: 'map', key });
-    if (written.has(key) && context.aliasOffset === null) {
-      const isConflict = canonical(written.get(key)) !== canonical(value);
+    const { key, keyType } = readMapKey(conversion, keyNode, context);
+    const value = convertNodeToJson(conversion, valueNode, {
+      ...context,
+      depth: context.depth + 1,
+      within: 'map',
+      key,
+    });
+    if (explicitValues.has(key) && context.aliasOffset === null) {
+      const isConflict = canonical(explicitValues.get(key)) !== canonical(value);
       conversion.duplicateKeys.push({ key, offset: keyNode.range[0], within: context.within, isConflict });
     }
-    written.set(key, value);
-    setEntry(entries, key, { keyType, value }, keyNode);
+    explicitValues.set(key, value);
+    setMapEntry(entries, key, { keyType, value }, keyNode);
   }
   return entries;
 };
 
-const convertNode = (conversion: Conversion, written: ParsedNode | null, outer: Context): Json => {
-  if (written === null) return null;
-  const [node, context] = enter(conversion, written, outer);
-  if (isScalar(node)) return convertScalar(conversion, node, context);
+const convertNodeToJson = (
+  conversion: ConversionState,
+  sourceNode: ParsedNode | null,
+  outerContext: NodeContext,
+): Json => {
+  if (sourceNode === null) return null;
+  const [node, context] = enterYamlNode(conversion, sourceNode, outerContext);
+  if (isScalar(node)) return convertScalarToJson(conversion, node, context);
   if (isMap(node))
-    return Object.fromEntries([...readEntries(conversion, node, context)].map(([key, { value }]) => [key, value]));
-  const inner: Context = { ...context, depth: context.depth + 1, within: 'list entry', key: null };
-  return node.items.map((item) => convertNode(conversion, item, inner));
+    return Object.fromEntries([...readMapEntries(conversion, node, context)].map(([key, { value }]) => [key, value]));
+  const childContext: NodeContext = { ...context, depth: context.depth + 1, within: 'list entry', key: null };
+  return node.items.map((item) => convertNodeToJson(conversion, item, childContext));
 };
 
 export const convertDocument = (
@@ -204,7 +241,7 @@ export const convertDocument = (
   budget: AliasBudget,
   mayRound: boolean,
 ): { readonly value: Json; readonly duplicateKeys: readonly DuplicateKey[] } => {
-  const conversion: Conversion = {
+  const conversion: ConversionState = {
     blockScalars,
     format,
     budget,
@@ -213,6 +250,6 @@ export const convertDocument = (
     targets: new Map(),
     duplicateKeys: [],
   };
-  const value = convertNode(conversion, root, { depth: 0, within: 'root', key: null, aliasOffset: null });
+  const value = convertNodeToJson(conversion, root, { depth: 0, within: 'root', key: null, aliasOffset: null });
   return { value, duplicateKeys: conversion.duplicateKeys };
 };
