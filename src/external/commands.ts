@@ -25,77 +25,94 @@ import { notifyParting, obey, saveNote } from './write.ts';
 
 export type FollowedControl = Following & Sender & { readonly spec: ControlSpec };
 
-/** The release that the controller has now, whoever began it; null: none is open. */
+/**
+ * Returns the release that the external controller is running, even if this action did not start it. Returns null if
+ * none is in progress.
+ */
 export const openIn = (input: Following, snapshot: PollResult): Track | null => {
-  const ours = notedIn(input, snapshot);
-  if (ours !== null && !isOver(statusIn(ours))) return ours;
-  const other = advanced(
+  const annotatedRelease = notedIn(input, snapshot);
+  if (annotatedRelease !== null && !isOver(statusIn(annotatedRelease))) return annotatedRelease;
+  const currentRelease = advanced(
     input,
     trackOf(input, snapshot, bareNote(snapshot, snapshot.controller.holder(snapshot).name)),
   );
-  return isOver(statusIn(other)) || statusIn(other).phase === 'unnoticed' ? null : other;
+  return isOver(statusIn(currentRelease)) || statusIn(currentRelease).phase === 'unnoticed' ? null : currentRelease;
 };
 
 export const entryOf = ({ snapshot, note, rollout }: Track, text: string | null = null): RolloutEntry => ({
   namespace: snapshot.ref.namespace,
   deployment: note.deployment,
   rollout,
-  // The controller continues the release whatever happens to the job.
+  // The lock is reported as held, because the controller continues the release even if the job ends.
   lock: 'held',
   runUrl: note.run.url,
   note: text,
   failed: false,
 });
 
-/** All checks that need no write. */
-const whyNot = (input: FollowedControl, track: Track, name: CommandName): string | null => {
-  const requests = requestsFor(track, statusIn(track), name);
-  const mayNot =
-    foreignText(input, track) ?? input.mayNotSteer(track.rollout) ?? unreachedUntil(track.snapshot, input.spec.until);
-  if (mayNot !== null) return mayNot;
-  const isUnwatched = name === 'resume' && track.note.leftAt !== null;
-  if (isUnwatched && lackingInputs(input.source, track.note.metrics) !== null)
+/** Explains why the command cannot be carried out, without writing anything. Returns null if it can. */
+const explainCommandRejection = (input: FollowedControl, release: Track, name: CommandName): string | null => {
+  const requests = requestsFor(release, statusIn(release), name);
+  const rejectionReason =
+    foreignText(input, release) ??
+    input.mayNotSteer(release.rollout) ??
+    unreachedUntil(release.snapshot, input.spec.until);
+  if (rejectionReason !== null) return rejectionReason;
+  const isResumingUnfollowedRelease = name === 'resume' && release.note.leftAt !== null;
+  if (isResumingUnfollowedRelease && lackingInputs(input.source, release.note.metrics) !== null)
     return 'no job is following this release, so this job must take over, and its metrics need a provider such as `prometheus`';
-  // Of a release that goes on by itself, `resume` resumes the following.
-  return requests.ok || (isUnwatched && statusIn(track).wait === null) ? null : requests.problem;
+  // If the release is not waiting and no job follows it, `resume` only makes this job follow it.
+  return requests.ok || (isResumingUnfollowedRelease && statusIn(release).wait === null) ? null : requests.problem;
 };
 
-const handed = (track: Track, name: CommandName, failed = false): Outcome => ({
+const buildCommandSentOutcome = (release: Track, name: CommandName, failed = false): Outcome => ({
   kind: 'accepted',
-  reason: reasonOf('handed-over', `Sent \`${name}\`. ${releaseStatusText(track.rollout)}`),
-  rollouts: [entryOf(track)],
+  reason: reasonOf('handed-over', `Sent \`${name}\`. ${releaseStatusText(release.rollout)}`),
+  rollouts: [entryOf(release)],
   failed,
 });
 
 /**
- * With no other job at it, this one follows and reports. Beside another it stays only for an abort, which has to be
- * pressed, and a promotion, which has to be taken back: that job may be lost.
+ * Follows and reports the release after a command, if no other job does. Otherwise this job keeps polling only after
+ * `abort`, which must be resent, and `promote`, whose spec change must be undone, because the other job may be lost.
  */
-const afterCommand = async (input: FollowedControl, track: Track, name: CommandName): Promise<Released> => {
-  const { note } = track;
+const followReleaseAfterCommand = async (
+  input: FollowedControl,
+  release: Track,
+  name: CommandName,
+): Promise<Released> => {
+  const { note } = release;
   const endsAt = input.clock.now() + (input.spec.followed ?? note.timings).timeoutMs;
-  const stays = name === 'abort' || name === 'promote';
+  const shouldKeepFollowing = name === 'abort' || name === 'promote';
   if (note.leftAt !== null && name !== 'pause') {
-    const taken = { ...track, note: { ...note, leftAt: null } };
-    await saveNote(input, taken);
-    input.began(track.snapshot.ref.namespace, note);
-    return follow(input, taken, { ...note.conduct, until: input.spec.until, endsAt });
+    const adoptedRelease = { ...release, note: { ...note, leftAt: null } };
+    await saveNote(input, adoptedRelease);
+    input.began(release.snapshot.ref.namespace, note);
+    return follow(input, adoptedRelease, { ...note.conduct, until: input.spec.until, endsAt });
   }
-  const reach = { until: null, onCancel: 'keep', isGuest: true, endsAt } as const;
-  if (stays) {
-    const { outcome } = await follow({ ...input, source: null, progress: () => undefined }, track, reach);
-    const rollout = outcome.kind === 'finished' ? outcome.rollout : track.rollout;
+  const limits = { until: null, onCancel: 'keep', isGuest: true, endsAt } as const;
+  if (shouldKeepFollowing) {
+    const { outcome } = await follow({ ...input, source: null, progress: () => undefined }, release, limits);
+    const rollout = outcome.kind === 'finished' ? outcome.rollout : release.rollout;
     return released(
-      handed({ ...track, rollout }, name, rollout.phase !== (name === 'abort' ? 'rolled-back' : 'promoted')),
+      buildCommandSentOutcome(
+        { ...release, rollout },
+        name,
+        rollout.phase !== (name === 'abort' ? 'rolled-back' : 'promoted'),
+      ),
     );
   }
-  const polled = await poll(input, outdated(track.snapshot));
-  const seen = polled.kind === 'ok' ? advanced(input, track, polled.value) : track;
-  if (note.leftAt !== null) await Promise.all([input.reportOther(seen.rollout), notifyParting(input, seen)]);
-  return released(handed(seen, name));
+  const pollResponse = await poll(input, outdated(release.snapshot));
+  const updatedRelease = pollResponse.kind === 'ok' ? advanced(input, release, pollResponse.value) : release;
+  if (note.leftAt !== null)
+    await Promise.all([input.reportOther(updatedRelease.rollout), notifyParting(input, updatedRelease)]);
+  return released(buildCommandSentOutcome(updatedRelease, name));
 };
 
-/** Gives a command to the controller that owns the workload; null: none does. */
+/**
+ * Sends a command to the Flagger or Argo Rollouts controller that manages the workload. Returns null if no controller
+ * does.
+ */
 export const steerFollowed = async (input: FollowedControl, name: CommandName): Promise<Released | null> => {
   const { spec, cluster } = input;
   const subject = {
@@ -103,41 +120,41 @@ export const steerFollowed = async (input: FollowedControl, name: CommandName): 
     deployment: spec.deployment ?? '',
     images: [],
   };
-  const found = await controllerFor(
+  const controllerObject = await controllerFor(
     input,
     (await listControllers(input, subject.namespace)).snapshots,
     subject.deployment,
     spec.followed?.isKindNamed,
   );
-  if (found === null) return null;
-  const denied = await checkRbac(
+  if (controllerObject === null) return null;
+  const rbacFindings = await checkRbac(
     cluster,
-    permissionsOf(found, { starts: false, steers: true }),
+    permissionsOf(controllerObject, { starts: false, steers: true }),
     subject.namespace,
     deadline(),
   );
-  if (denied.length > 0) return released(refused(denied, subject));
-  const polled = await poll(input, found);
-  if (polled.kind !== 'ok')
-    return released(refused([problemFinding(polled, refText(found.ref), cluster.server)], subject));
-  return steer(input, polled.value, name, subject);
+  if (rbacFindings.length > 0) return released(refused(rbacFindings, subject));
+  const pollResponse = await poll(input, controllerObject);
+  if (pollResponse.kind !== 'ok')
+    return released(refused([problemFinding(pollResponse, refText(controllerObject.ref), cluster.server)], subject));
+  return applyCommandToRelease(input, pollResponse.value, name, subject);
 };
 
-const steer = async (
+const applyCommandToRelease = async (
   input: FollowedControl,
   snapshot: PollResult,
   name: CommandName,
   subject: Subject,
 ): Promise<Released> => {
-  const track = openIn(input, snapshot);
-  const ended = track === null ? endedBefore(input, snapshot, name) : null;
-  if (ended !== null) return ended;
-  const isOwnOver = track === null || foreignText(input, track) !== null;
-  if (isOwnOver && (name === 'resume' || name === 'promote') && wasPromoted(input, snapshot)) {
+  const release = openIn(input, snapshot);
+  const finishedOutcome = release === null ? reportFinishedReleaseOnResume(input, snapshot, name) : null;
+  if (finishedOutcome !== null) return finishedOutcome;
+  const isOwnReleaseOver = release === null || foreignText(input, release) !== null;
+  if (isOwnReleaseOver && (name === 'resume' || name === 'promote') && wasPromoted(input, snapshot)) {
     const reason = reasonOf('already-running', "This run's release is already promoted");
     return released({ kind: 'unchanged', reason, subject, findings: [] });
   }
-  if (track === null)
+  if (release === null)
     return released(
       rejection(
         'no-rollout',
@@ -145,47 +162,54 @@ const steer = async (
         subject,
       ),
     );
-  const wrong = whyNot(input, track, name);
-  if (wrong !== null) return released(rejection('command-refused', refusalText(wrong), subject));
+  const rejectionReason = explainCommandRejection(input, release, name);
+  if (rejectionReason !== null) return released(rejection('command-refused', refusalText(rejectionReason), subject));
   const { by, commandId: id, rolloutId, spec } = input;
-  const isRepeat = name === 'resume' && isAtOwnGate(input, track, spec.until);
-  const isNeeded = !isRepeat && requestsFor(track, statusIn(track), name).ok;
-  const done = isNeeded ? await obey(input, track, { name, by, id, rolloutId, raw: name }) : track;
-  const failed = done.note.asked.find((one) => one.id === id)?.refused ?? null;
-  return failed === null
-    ? afterCommand(input, done, name)
-    : released(rejection('command-refused', refusalText(failed), subject));
+  const isRepeat = name === 'resume' && isAtOwnGate(input, release, spec.until);
+  const isNeeded = !isRepeat && requestsFor(release, statusIn(release), name).ok;
+  const updatedRelease = isNeeded ? await obey(input, release, { name, by, id, rolloutId, raw: name }) : release;
+  const failureReason = updatedRelease.note.asked.find((command) => command.id === id)?.refused ?? null;
+  return failureReason === null
+    ? followReleaseAfterCommand(input, updatedRelease, name)
+    : released(rejection('command-refused', refusalText(failureReason), subject));
 };
 
-/** The job after one that ended with `until` wants the outcome, also where the controller was quicker. */
-const endedBefore = (input: FollowedControl, snapshot: PollResult, name: CommandName): Promise<Released> | null => {
+/**
+ * Reports the outcome of a release that ended before `resume` ran. A job that continues after `until` needs that
+ * outcome even if the controller finished first.
+ */
+const reportFinishedReleaseOnResume = (
+  input: FollowedControl,
+  snapshot: PollResult,
+  name: CommandName,
+): Promise<Released> | null => {
   const note = notes.read(snapshot.object);
   if (name !== 'resume' || note === null || isOfAnotherRun(input.run, note.run)) return null;
-  const track = trackOf(input, snapshot, note);
-  return input.mayNotSteer(track.rollout) === null
-    ? follow(input, track, { until: null, onCancel: 'keep', endsAt: 0 })
+  const release = trackOf(input, snapshot, note);
+  return input.mayNotSteer(release.rollout) === null
+    ? follow(input, release, { until: null, onCancel: 'keep', endsAt: 0 })
     : null;
 };
 
-/** What the report needs of the post step's time. */
-const REPORT_MS: Ms = 45_000;
+/** The part of the post step's time that is reserved for the final report. */
+const REPORT_RESERVE_MS: Ms = 45_000;
 
-/** For the post step: does what the cancel asked for, where main was not given the time. */
+/** Runs in the post step, and finishes handling a cancellation if the main step was killed before it could. */
 export const finishFollowed = async (
   input: Following,
-  saved: { readonly target: { readonly namespace: string }; readonly rolloutId: string },
+  savedState: { readonly target: { readonly namespace: string }; readonly rolloutId: string },
   giveUpAt: Ms,
 ): Promise<Released | { readonly kind: 'nothing' } | { readonly kind: 'failed'; readonly why: string }> => {
-  const { snapshots, unread } = await listControllers(input, saved.target.namespace);
-  const snapshot = snapshots.find(({ object }) => notes.read(object)?.id === saved.rolloutId);
+  const { snapshots, unread } = await listControllers(input, savedState.target.namespace);
+  const snapshot = snapshots.find(({ object }) => notes.read(object)?.id === savedState.rolloutId);
   const note = snapshot === undefined ? null : notes.read(snapshot.object);
-  const away = unread.find(({ problem }) => problem.kind !== 'forbidden');
+  const listFailure = unread.find(({ problem }) => problem.kind !== 'forbidden');
   if (snapshot === undefined || note === null)
-    return away === undefined ? { kind: 'nothing' } : { kind: 'failed', why: away.problem.message };
-  const track = trackOf(input, snapshot, note);
-  return follow({ ...input, cancelled: AbortSignal.abort() }, track, {
+    return listFailure === undefined ? { kind: 'nothing' } : { kind: 'failed', why: listFailure.problem.message };
+  const release = trackOf(input, snapshot, note);
+  return follow({ ...input, cancelled: AbortSignal.abort() }, release, {
     ...note.conduct,
     until: null,
-    endsAt: giveUpAt - REPORT_MS,
+    endsAt: giveUpAt - REPORT_RESERVE_MS,
   });
 };

@@ -5,7 +5,7 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Dependencies } from '../rollout/reconciler/context.ts';
 import type { Ms } from '../util/units.ts';
 
-/** What a job needs to follow releases that a controller carries out. */
+/** The dependencies that a job needs to follow a release that Flagger or Argo Rollouts runs. */
 export interface Following
   extends Pick<
     Dependencies,
@@ -22,34 +22,40 @@ export interface Following
     | 'readsLogs'
   > {
   readonly controllers: readonly ExternalController[];
-  /** This job's own. */
+  /** The workflow run that this job belongs to. */
   readonly run: Run;
-  /** From here on a post step has something to do. */
+  /** Called when the job takes on a release. From then on, the post step has work to finish. */
   readonly began: (namespace: string, note: Note) => void;
-  /** Reports on a release that another job began, where that one would have. false: not all of it arrived. */
+  /**
+   * Reports on a release that another job started, in the places where that job would have. Returns false if any report
+   * failed.
+   */
   readonly reportOther: (rollout: Rollout) => Promise<boolean>;
 }
 
 export interface PollResult extends ControllerSnapshot {
   readonly controller: ExternalController;
-  /** When all of it was read. */
+  /** The time at which the controller's object and its related objects were last read in full. */
   readonly at: Ms;
 }
 
-/** One release, as far as this job knows it. */
+/** This job's current view of a release that an external controller runs. */
 export interface Track {
   readonly snapshot: PollResult;
   readonly note: Note;
   readonly rollout: Rollout;
-  /** Why this job will never get its abort through. */
+  /** The RBAC error that prevents this job from aborting the release. Unset if no abort was denied. */
   readonly denied?: string;
 }
 
-const CALL_MS: Ms = 15_000;
+const API_CALL_TIMEOUT_MS: Ms = 15_000;
 
-export const deadline = (): AbortSignal => AbortSignal.timeout(CALL_MS);
+export const deadline = (): AbortSignal => AbortSignal.timeout(API_CALL_TIMEOUT_MS);
 
-/** A cancel ends what is under way when it comes, and nothing that it asks for. */
+/**
+ * Creates a timeout signal that also aborts when the run is cancelled. Calls made after the cancellation get only the
+ * timeout, so that cleanup can still run.
+ */
 export const untilCancel = ({ cancelled }: Pick<Following, 'cancelled'>): AbortSignal =>
   cancelled.aborted ? deadline() : AbortSignal.any([cancelled, deadline()]);
 

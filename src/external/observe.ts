@@ -28,10 +28,10 @@ import { templateHash } from '../workloads/deployment/read/template.ts';
 import { deadline, type Following, type PollResult, untilCancel } from './context.ts';
 import { imagesIn } from './controllers/shared.ts';
 
-type Poller = Pick<Following, 'controllers' | 'cluster' | 'clock' | 'cancelled'>;
+type PollContext = Pick<Following, 'controllers' | 'cluster' | 'clock' | 'cancelled'>;
 
-/** Of the controller's object alone. */
-const snapshotOf = (controller: ExternalController, object: KubeObject): PollResult => {
+/** Creates a snapshot that holds only the controller's object, without its related objects. */
+const createInitialSnapshot = (controller: ExternalController, object: KubeObject): PollResult => {
   const ref = objectRef(controller.kind, object.metadata.namespace ?? '', object.metadata.name);
   return { controller, ref, object, seen: { objects: new Map([[refKey(ref), object]]), lists: new Map() }, at: 0 };
 };
@@ -41,68 +41,78 @@ export const holderIn = (snapshot: PollResult): KubeObject | null =>
 
 export interface Listed {
   readonly snapshots: readonly PollResult[];
-  /** Kinds that the cluster has, and that could not be listed. */
+  /** The controller kinds that the cluster serves, but that could not be listed. */
   readonly unread: readonly { readonly controller: ExternalController; readonly problem: CallProblem }[];
 }
 
-/** The objects of all controllers in a namespace; `''`: in all. */
+/** Lists the Flagger Canaries and Argo Rollouts in a namespace. An empty `namespace` means all namespaces. */
 export const listControllers = async (
-  { controllers, cluster }: Poller,
+  { controllers, cluster }: PollContext,
   namespace: string,
   signal: () => AbortSignal = deadline,
 ): Promise<Listed> => {
-  const byKind = [...new Map(controllers.map((controller) => [controller.kind.plural, controller])).values()];
-  const served = await cluster.discover(
-    byKind.map(({ kind }) => kind),
+  const controllersByKind = [
+    ...new Map(controllers.map((controller) => [controller.kind.plural, controller])).values(),
+  ];
+  const discovery = await cluster.discover(
+    controllersByKind.map(({ kind }) => kind),
     signal(),
   );
-  const there = byKind.filter((_, index) => served.kind !== 'ok' || served.value[index]?.length !== 0);
-  const answers = await Promise.all(
-    there.map(async (controller) => ({
+  const installedControllers = controllersByKind.filter(
+    (_, index) => discovery.kind !== 'ok' || discovery.value[index]?.length !== 0,
+  );
+  const responses = await Promise.all(
+    installedControllers.map(async (controller) => ({
       controller,
       answer: await cluster.list(listRef(controller.kind, namespace), signal()),
     })),
   );
-  const ownerOf = (listed: ExternalController, object: KubeObject): ExternalController =>
-    controllers.find((one) => one.kind.plural === listed.kind.plural && one.owns(object)) ?? listed;
+  const findOwningController = (listedController: ExternalController, object: KubeObject): ExternalController =>
+    controllers.find(
+      (controller) => controller.kind.plural === listedController.kind.plural && controller.owns(object),
+    ) ?? listedController;
   return {
-    snapshots: answers.flatMap(({ controller, answer }) =>
-      answer.kind === 'ok' ? answer.value.map((object) => snapshotOf(ownerOf(controller, object), object)) : [],
+    snapshots: responses.flatMap(({ controller, answer }) =>
+      answer.kind === 'ok'
+        ? answer.value.map((object) => createInitialSnapshot(findOwningController(controller, object), object))
+        : [],
     ),
-    unread: answers.flatMap(({ controller, answer }) =>
+    unread: responses.flatMap(({ controller, answer }) =>
       answer.kind === 'ok' || answer.kind === 'missing' ? [] : [{ controller, problem: answer }],
     ),
   };
 };
 
 /**
- * The object that releases the Deployment of this name, else the one of this name. A Deployment that only shares its name
- * with one is not a controller's, unless the user has named the kind.
+ * Finds the Canary or Rollout that releases the Deployment with this name, or else the one that has this name itself. A
+ * Deployment that merely shares its name with such an object is not managed by it, unless the user named the kind.
  */
 export const controllerFor = async (
-  { cluster }: Poller,
+  { cluster }: PollContext,
   snapshots: readonly PollResult[],
   name: string,
   isKindNamed = false,
 ): Promise<PollResult | null> => {
-  const byHolder = snapshots.find((snapshot) => {
+  const matchByDeployment = snapshots.find((snapshot) => {
     const holder = snapshot.controller.holder(snapshot);
     return holder.kind === DEPLOYMENT.kind && holder.name === name;
   });
-  const byName = snapshots.find(({ ref }) => ref.name === name);
-  if (isKindNamed) return byName ?? byHolder ?? null;
-  if (byHolder !== undefined || byName === undefined) return byHolder ?? null;
-  const sameName = await cluster.read(objectRef(DEPLOYMENT, byName.ref.namespace, name), deadline());
-  return sameName.kind === 'missing' || sameName.kind === 'forbidden' ? byName : null;
+  const matchByName = snapshots.find(({ ref }) => ref.name === name);
+  if (isKindNamed) return matchByName ?? matchByDeployment ?? null;
+  if (matchByDeployment !== undefined || matchByName === undefined) return matchByDeployment ?? null;
+  const deploymentResponse = await cluster.read(objectRef(DEPLOYMENT, matchByName.ref.namespace, name), deadline());
+  return deploymentResponse.kind === 'missing' || deploymentResponse.kind === 'forbidden' ? matchByName : null;
 };
 
-/** While the controller's object stays as it is, the rest is read this often. */
-const WHOLE_MS: Ms = 15_000;
+/** While the controller's object is unchanged, its related objects are re-read at this interval. */
+const FULL_READ_INTERVAL_MS: Ms = 15_000;
 
-const completed = async (input: Poller, snapshot: PollResult): Promise<CallResult<PollResult>> => {
+const readRelatedObjects = async (input: PollContext, snapshot: PollResult): Promise<CallResult<PollResult>> => {
   const { controller, seen } = snapshot;
-  const isNew = (ref: ReadRef): boolean => !seen.objects.has(refKey(ref)) && !seen.lists.has(refKey(ref));
-  const refs = [controller.holder(snapshot), ...controller.reads(snapshot), ...podLists(snapshot)].filter(isNew);
+  const isUncached = (ref: ReadRef): boolean => !seen.objects.has(refKey(ref)) && !seen.lists.has(refKey(ref));
+  const refs = [controller.holder(snapshot), ...controller.reads(snapshot), ...listPodReads(snapshot)].filter(
+    isUncached,
+  );
   if (refs.length === 0) {
     const details = await readAll(input.cluster, controller.details(snapshot), untilCancel(input));
     return {
@@ -110,45 +120,53 @@ const completed = async (input: Poller, snapshot: PollResult): Promise<CallResul
       value: details.kind === 'read' ? { ...snapshot, seen: mergeCaches(seen, details.seen) } : snapshot,
     };
   }
-  const read = await readAll(input.cluster, refs, untilCancel(input));
-  return read.kind === 'failed' ? read.problem : completed(input, { ...snapshot, seen: mergeCaches(seen, read.seen) });
+  const readResult = await readAll(input.cluster, refs, untilCancel(input));
+  return readResult.kind === 'failed'
+    ? readResult.problem
+    : readRelatedObjects(input, { ...snapshot, seen: mergeCaches(seen, readResult.seen) });
 };
 
-/** The controller's object first, so that nothing that its status names is older than it. */
-export const poll = async (input: Poller, last: PollResult): Promise<CallResult<PollResult>> => {
+/**
+ * Reads the controller's object first, so that the objects that its status refers to are never older than the status.
+ */
+export const poll = async (input: PollContext, previous: PollResult): Promise<CallResult<PollResult>> => {
   const at = input.clock.now();
-  const read = await input.cluster.read(last.ref, untilCancel(input));
-  if (read.kind !== 'ok') return read;
-  const isSame = read.value.metadata.resourceVersion === last.object.metadata.resourceVersion;
-  if (isSame && at - last.at < WHOLE_MS) return { kind: 'ok', value: last };
-  return completed(input, { ...snapshotOf(last.controller, read.value), at });
+  const response = await input.cluster.read(previous.ref, untilCancel(input));
+  if (response.kind !== 'ok') return response;
+  const isUnchanged = response.value.metadata.resourceVersion === previous.object.metadata.resourceVersion;
+  if (isUnchanged && at - previous.at < FULL_READ_INTERVAL_MS) return { kind: 'ok', value: previous };
+  return readRelatedObjects(input, { ...createInitialSnapshot(previous.controller, response.value), at });
 };
 
-/** The next poll reads everything. */
+/** Marks the snapshot as stale, so that the next poll re-reads all related objects. */
 export const outdated = (snapshot: PollResult): PollResult => ({ ...snapshot, at: 0 });
 
-const ARMS: readonly Arm[] = ['stable', 'canary'];
+const VERSION_ROLES: readonly Arm[] = ['stable', 'canary'];
 
-export const ownerIn = (snapshot: PollResult, arm: Arm): KubeObject | null =>
-  snapshot.controller.arms(snapshot)[arm].owner;
+export const ownerIn = (snapshot: PollResult, version: Arm): KubeObject | null =>
+  snapshot.controller.arms(snapshot)[version].owner;
 
-const listOf = (snapshot: PollResult, arm: Arm): ListRef => {
-  const owner = ownerIn(snapshot, arm);
+const getPodListRef = (snapshot: PollResult, version: Arm): ListRef => {
+  const owner = ownerIn(snapshot, version);
   return listRef(POD, snapshot.ref.namespace, owner === null ? NO_PODS : selectorText(deploymentOf(owner).selector));
 };
 
-const podLists = (snapshot: PollResult): readonly ListRef[] =>
-  ARMS.filter((arm) => ownerIn(snapshot, arm) !== null).map((arm) => listOf(snapshot, arm));
+const listPodReads = (snapshot: PollResult): readonly ListRef[] =>
+  VERSION_ROLES.filter((version) => ownerIn(snapshot, version) !== null).map((version) =>
+    getPodListRef(snapshot, version),
+  );
 
-/** Those on their way out may be of the revision before. */
-export const podsIn = (snapshot: PollResult, arm: Arm): readonly KubeObject[] =>
-  listIn(snapshot.seen, listOf(snapshot, arm)).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+/** Terminating pods are excluded, because they may belong to the previous revision. */
+export const podsIn = (snapshot: PollResult, version: Arm): readonly KubeObject[] =>
+  listIn(snapshot.seen, getPodListRef(snapshot, version)).filter(
+    ({ metadata }) => metadata.deletionTimestamp === undefined,
+  );
 
-const armStatus = (snapshot: PollResult, arm: Arm): ArmStatus | null => {
-  const owner = ownerIn(snapshot, arm);
+const buildVersionStatus = (snapshot: PollResult, version: Arm): ArmStatus | null => {
+  const owner = ownerIn(snapshot, version);
   if (owner === null) return null;
   const { uid, replicas, status, template } = deploymentOf(owner);
-  const pods = podsIn(snapshot, arm);
+  const pods = podsIn(snapshot, version);
   return {
     uid,
     replicas,
@@ -163,7 +181,7 @@ const armStatus = (snapshot: PollResult, arm: Arm): ArmStatus | null => {
   };
 };
 
-/** The route is the controller's, and is not read. */
+/** The observation has no traffic data, because the controller manages the route and the action does not read it. */
 export const observationOf = (snapshot: PollResult): Observation => ({
   at: snapshot.at,
   asked: weightOnly(0),
@@ -174,35 +192,38 @@ export const observationOf = (snapshot: PollResult): Observation => ({
   verification: null,
   progress: null,
   restored: false,
-  stable: armStatus(snapshot, 'stable'),
-  canary: armStatus(snapshot, 'canary'),
+  stable: buildVersionStatus(snapshot, 'stable'),
+  canary: buildVersionStatus(snapshot, 'canary'),
   health: { stable: healthOf(podsIn(snapshot, 'stable')), canary: healthOf(podsIn(snapshot, 'canary')) },
 });
 
-/** For what asks metrics: the arms are the controller's. */
+/** Adapts a `Workload` for metric queries, so that stable and canary refer to the external controller's pods. */
 export const asWorkload = (base: Workload, snapshot: PollResult): Workload => {
   const [stable, canary] = [podsIn(snapshot, 'stable'), podsIn(snapshot, 'canary')];
   return {
     ...base,
     observe: () => observationOf(snapshot),
-    pods: (_seen, _target, arm) => podsIn(snapshot, arm),
-    podsOf: (_seen, _target, arm) => listOf(snapshot, arm),
+    pods: (_seen, _target, version) => podsIn(snapshot, version),
+    podsOf: (_seen, _target, version) => getPodListRef(snapshot, version),
     podsExpression: () => ({ stable: namesOf(stable), canary: namesOf(canary) }),
   };
 };
 
-/** Names of the controller's object go into queries. */
-const safe = (name: string): string => name.replace(/[^a-z0-9.-]/g, '');
+/** Removes unsafe characters, because names from the controller's object are inserted into queries. */
+const sanitizeNameForQuery = (name: string): string => name.replace(/[^a-z0-9.-]/g, '');
 
-/** With the placeholders resolved. */
+/**
+ * Sets the target's Deployment, Service and route names to the controller's, so that query placeholders resolve to
+ * them.
+ */
 export const namedByController = (target: Target, snapshot: PollResult): Target => {
   const { stable, canary } = snapshot.controller.arms(snapshot);
   return {
     ...target,
-    deployment: safe(stable.deployment),
-    canaryDeployment: safe(canary.deployment),
-    service: stable.service === null ? null : safe(stable.service),
-    canaryService: canary.service === null || stable.service === null ? null : safe(canary.service),
-    routes: [{ ...snapshot.ref, name: safe(snapshot.controller.route(snapshot)) }],
+    deployment: sanitizeNameForQuery(stable.deployment),
+    canaryDeployment: sanitizeNameForQuery(canary.deployment),
+    service: stable.service === null ? null : sanitizeNameForQuery(stable.service),
+    canaryService: canary.service === null || stable.service === null ? null : sanitizeNameForQuery(canary.service),
+    routes: [{ ...snapshot.ref, name: sanitizeNameForQuery(snapshot.controller.route(snapshot)) }],
   };
 };

@@ -14,90 +14,103 @@ import * as notes from './release-note.ts';
 import { advanced, statusIn, trackOf } from './track.ts';
 import { notifyParting, pressStop, saveNote, tidy, watchAnnotation } from './write.ts';
 
-/** Sweeps that try to report an end. What fails so often, such as a missing permission, fails for ever. */
-const MOST_TRIES = 5;
+/**
+ * The number of sweeps that try to report a finished release. A failure that repeats this often, such as a missing
+ * permission, is permanent.
+ */
+const MAX_REPORT_ATTEMPTS = 5;
 
-const isOfThisRepository = ({ run }: Following, note: Note): boolean =>
+const belongsToThisRepository = ({ run }: Following, note: Note): boolean =>
   note.run.repository === null || note.run.repository.toLowerCase() === run.repository?.toLowerCase();
 
-const sweepEnded = async (input: Following, track: Track): Promise<RolloutEntry> => {
-  const { note } = track;
-  if (!isOfThisRepository(input, note))
-    return entryOf(await tidy(input, track, true), 'Finished. A sweep in its own repository reports the result');
-  await notifyParting(input, track);
-  const isReported = await input.reportOther(track.rollout);
-  const isKept = !isReported && note.tries + 1 < MOST_TRIES;
-  if (isKept) await saveNote(input, { ...track, note: { ...note, tries: note.tries + 1 } });
-  const tidied = await tidy(input, track, isKept);
+const sweepFinishedRelease = async (input: Following, release: Track): Promise<RolloutEntry> => {
+  const { note } = release;
+  if (!belongsToThisRepository(input, note))
+    return entryOf(await tidy(input, release, true), 'Finished. A sweep in its own repository reports the result');
+  await notifyParting(input, release);
+  const isReported = await input.reportOther(release.rollout);
+  const shouldRetryReport = !isReported && note.tries + 1 < MAX_REPORT_ATTEMPTS;
+  if (shouldRetryReport) await saveNote(input, { ...release, note: { ...note, tries: note.tries + 1 } });
+  const cleanedRelease = await tidy(input, release, shouldRetryReport);
   const text = isReported
     ? 'Finished. The result was reported'
-    : `Finished. The result could not be reported${isKept ? '. The next sweep tries again' : ''}`;
-  const isTidy = tidied === track;
+    : `Finished. The result could not be reported${shouldRetryReport ? '. The next sweep tries again' : ''}`;
+  const isCleanedUp = cleanedRelease === release;
   return {
-    ...entryOf(tidied, isTidy ? text : `${text}; ${tidied.rollout.warnings.at(-1)}`),
-    failed: !isTidy || track.rollout.phase === 'halted',
+    ...entryOf(cleanedRelease, isCleanedUp ? text : `${text}; ${cleanedRelease.rollout.warnings.at(-1)}`),
+    failed: !isCleanedUp || release.rollout.phase === 'halted',
   };
 };
 
-const sweepOne = async (input: Following, snapshot: PollResult, note: Note): Promise<RolloutEntry> => {
-  const seen = advanced(input, trackOf(input, snapshot, note));
-  if (isOver(statusIn(seen))) return sweepEnded(input, withCaveats(seen));
-  const track = await pressStop(input, await watchAnnotation(input, seen));
+const sweepControllerRelease = async (input: Following, snapshot: PollResult, note: Note): Promise<RolloutEntry> => {
+  const polledRelease = advanced(input, trackOf(input, snapshot, note));
+  if (isOver(statusIn(polledRelease))) return sweepFinishedRelease(input, withCaveats(polledRelease));
+  const release = await pressStop(input, await watchAnnotation(input, polledRelease));
   const now = input.clock.now();
-  const trouble = troubleOf(track, now - note.startedAt);
-  const goesOn = reasonOf('paused', `No job is following the release. ${snapshot.controller.title} continues it`);
+  const failure = troubleOf(release, now - note.startedAt);
+  const continuesReason = reasonOf(
+    'paused',
+    `No job is following the release. ${snapshot.controller.title} continues it`,
+  );
   const rollout =
-    trouble === null && track.rollout.phase === 'rolling-back'
-      ? track.rollout
-      : unfinished(track, trouble ?? goesOn, now);
-  const told = turnOf(rollout);
-  // A job that follows it knows more.
-  if (note.leftAt !== null && isOfThisRepository(input, note)) await notifyParting(input, { ...track, rollout });
+    failure === null && release.rollout.phase === 'rolling-back'
+      ? release.rollout
+      : unfinished(release, failure ?? continuesReason, now);
+  const statusKey = turnOf(rollout);
+  // A sweep reports only if no job is following the release, because such a job has more complete information.
+  if (note.leftAt !== null && belongsToThisRepository(input, note)) await notifyParting(input, { ...release, rollout });
   if (
     note.leftAt !== null &&
-    told !== note.told &&
-    isOfThisRepository(input, note) &&
+    statusKey !== note.told &&
+    belongsToThisRepository(input, note) &&
     (await input.reportOther(rollout))
   )
-    await saveNote(input, { snapshot, note: { ...track.note, told, steps: rollout.steps } });
-  return trouble === null
-    ? entryOf(track)
-    : { ...entryOf({ ...track, rollout }, 'Manual action is required'), failed: true };
+    await saveNote(input, { snapshot, note: { ...release.note, told: statusKey, steps: rollout.steps } });
+  return failure === null
+    ? entryOf(release)
+    : { ...entryOf({ ...release, rollout }, 'Manual action is required'), failed: true };
 };
 
-const visit = async (input: FollowedControl, found: PollResult): Promise<readonly RolloutEntry[]> => {
+const inspectOrSweepRelease = async (
+  input: FollowedControl,
+  snapshot: PollResult,
+): Promise<readonly RolloutEntry[]> => {
   const isSweep = input.spec.command === 'sweep';
-  if (isSweep && notes.read(found.object) === null) return [];
-  const polled = await poll(input, found);
-  if (polled.kind === 'missing') return [];
-  if (polled.kind !== 'ok') return [unreadEntry(found.ref.namespace, found.ref.name, polled.message)];
-  const note = notes.read(polled.value.object);
-  if (isSweep) return note === null ? [] : [await sweepOne(input, polled.value, note)];
-  const open = openIn(input, polled.value);
-  return open === null ? [] : [entryOf(open)];
+  if (isSweep && notes.read(snapshot.object) === null) return [];
+  const pollResponse = await poll(input, snapshot);
+  if (pollResponse.kind === 'missing') return [];
+  if (pollResponse.kind !== 'ok')
+    return [buildUnreadableEntry(snapshot.ref.namespace, snapshot.ref.name, pollResponse.message)];
+  const note = notes.read(pollResponse.value.object);
+  if (isSweep) return note === null ? [] : [await sweepControllerRelease(input, pollResponse.value, note)];
+  const activeRelease = openIn(input, pollResponse.value);
+  return activeRelease === null ? [] : [entryOf(activeRelease)];
 };
 
-const unreadEntry = (namespace: string, deployment: string, note: string): RolloutEntry => ({
+const buildUnreadableEntry = (namespace: string, deployment: string, note: string): RolloutEntry => ({
   ...{ namespace, deployment, note },
   ...{ rollout: null, lock: 'free', runUrl: null, failed: true },
 });
 
-const reasonFor = (isSweep: boolean, entries: readonly RolloutEntry[]): Reason => {
+const summarizeRolloutEntries = (isSweep: boolean, entries: readonly RolloutEntry[]): Reason => {
   const { length } = entries;
-  const unsafe = entries.filter(({ failed }) => failed).length;
-  if (isSweep && unsafe > 0) return reasonOf('sweep-failed', `${unsafe} of ${length} rollouts could not be recovered`);
-  const some = length === 0 ? 'No rollout' : length === 1 ? '1 rollout' : `${length} rollouts`;
+  const failedCount = entries.filter(({ failed }) => failed).length;
+  if (isSweep && failedCount > 0)
+    return reasonOf('sweep-failed', `${failedCount} of ${length} rollouts could not be recovered`);
+  const countText = length === 0 ? 'No rollout' : length === 1 ? '1 rollout' : `${length} rollouts`;
   return isSweep
-    ? reasonOf('swept', `${some} ${length > 1 ? 'were' : 'was'} checked`)
-    : reasonOf('listed', `${some} ${length > 1 ? 'are' : 'is'} in progress`);
+    ? reasonOf('swept', `${countText} ${length > 1 ? 'were' : 'was'} checked`)
+    : reasonOf('listed', `${countText} ${length > 1 ? 'are' : 'is'} in progress`);
 };
 
-/** `status` and `sweep`, with the releases of controllers beside our own. */
-export const withFollowed = async (input: FollowedControl, own: Released): Promise<Released> => {
+/** Extends the result of `status` or `sweep` with the releases that Flagger and Argo Rollouts run. */
+export const withFollowed = async (input: FollowedControl, nativeResult: Released): Promise<Released> => {
   const { spec, cluster } = input;
-  const { outcome } = own;
-  // An account that only follows has no right to our own state.
-  if (outcome.kind !== 'accepted' && (outcome.kind !== 'rejected' || outcome.reason.code !== 'forbidden')) return own;
+  const { outcome } = nativeResult;
+  // A `forbidden` rejection is tolerated, because a ServiceAccount that only follows controllers has no RBAC permission
+  // on the action's own state.
+  if (outcome.kind !== 'accepted' && (outcome.kind !== 'rejected' || outcome.reason.code !== 'forbidden'))
+    return nativeResult;
   const namespace = spec.namespace ?? cluster.defaultNamespace;
   const { snapshots, unread } = await listControllers(input, namespace === '*' ? '' : namespace);
   for (const { controller, problem } of unread)
@@ -106,18 +119,18 @@ export const withFollowed = async (input: FollowedControl, own: Released): Promi
       `Could not list the releases of ${controller.title}: ${problem.message}`,
       problem.kind === 'forbidden' ? 'info' : 'warning',
     );
-  const matching =
+  const matchingSnapshots =
     spec.deployment === null
       ? snapshots
       : [await controllerFor(input, snapshots, spec.deployment, spec.followed?.isKindNamed)].filter(
-          (one) => one !== null,
+          (snapshot) => snapshot !== null,
         );
-  if (matching.length === 0) return own;
+  if (matchingSnapshots.length === 0) return nativeResult;
   if (outcome.kind === 'rejected')
     say(input, `Only Flagger and Argo Rollouts releases are listed. ${outcome.reason.text}`, 'warning');
-  const ours = outcome.kind === 'accepted' ? outcome.rollouts : [];
-  const rollouts = ours.filter(({ rollout }) => spec.deployment === null || rollout !== null);
-  rollouts.push(...(await inBatches(matching, (snapshot) => visit(input, snapshot))).flat());
-  const reason = reasonFor(spec.command === 'sweep', rollouts);
+  const nativeRollouts = outcome.kind === 'accepted' ? outcome.rollouts : [];
+  const rollouts = nativeRollouts.filter(({ rollout }) => spec.deployment === null || rollout !== null);
+  rollouts.push(...(await inBatches(matchingSnapshots, (snapshot) => inspectOrSweepRelease(input, snapshot))).flat());
+  const reason = summarizeRolloutEntries(spec.command === 'sweep', rollouts);
   return released({ kind: 'accepted', reason, rollouts, failed: reason.code === 'sweep-failed' });
 };

@@ -1,4 +1,4 @@
-// Who releases a workload: this action, Flagger or Argo Rollouts.
+// Determines whether this action, Flagger or Argo Rollouts releases a workload.
 
 import type { RuleId } from '../findings/catalog/index.ts';
 import type { Finding } from '../findings/finding.ts';
@@ -14,32 +14,37 @@ import { deadline, type PollResult } from './context.ts';
 import { controllerFor, holderIn, type Listed, listControllers, ownerIn, poll } from './observe.ts';
 import type { FollowedRelease } from './prepare.ts';
 
-const NOT_TAKEN_OVER: readonly RuleId[] = ['controller-not-ready', 'argo-workload-ref-pods'];
+const UNMANAGED_WORKLOAD_RULES: readonly RuleId[] = ['controller-not-ready', 'argo-workload-ref-pods'];
 
 /**
  * A Canary or Rollout may refer to a Deployment without managing it, during a migration or after the controller was
- * uninstalled. The Deployment then serves by its own pods, or is yet to be created from the manifest.
+ * uninstalled. The Deployment's own pods then serve the traffic, or the manifest has yet to create it.
  */
-const isUnmanaged = async (input: FollowedRelease, found: PollResult): Promise<boolean> => {
+const isDeploymentUnmanaged = async (input: FollowedRelease, snapshot: PollResult): Promise<boolean> => {
   const { deployment, manifest } = input.spec;
-  const { kind, name } = found.controller.holder(found);
+  const { kind, name } = snapshot.controller.holder(snapshot);
   if (kind !== DEPLOYMENT.kind || name !== deployment) return manifest !== null;
-  const polled = await poll(input, found);
-  if (polled.kind !== 'ok') return false;
-  const holder = holderIn(polled.value);
-  if (holder === null) return manifest !== null;
-  const { replicas, labels } = deploymentOf(holder);
+  const pollResponse = await poll(input, snapshot);
+  if (pollResponse.kind !== 'ok') return false;
+  const templateObject = holderIn(pollResponse.value);
+  if (templateObject === null) return manifest !== null;
+  const { replicas, labels } = deploymentOf(templateObject);
   if (replicas === 0) return false;
-  if (ownerIn(polled.value, 'stable') === null) return true;
-  if (found.controller.obstacles(polled.value).some(({ rule }) => NOT_TAKEN_OVER.includes(rule))) return true;
-  // Flagger points the Service at its primary. Where it selects the Deployment's own pods, the Canary is a leftover.
-  const ref = objectRef(SERVICE, found.ref.namespace, input.spec.service ?? deployment);
-  const read = await readAll(input.cluster, [ref], deadline());
-  const service = read.kind === 'read' ? objectIn(read.seen, ref) : null;
+  if (ownerIn(pollResponse.value, 'stable') === null) return true;
+  if (snapshot.controller.obstacles(pollResponse.value).some(({ rule }) => UNMANAGED_WORKLOAD_RULES.includes(rule)))
+    return true;
+  // Flagger points the Service at its primary. If the Service selects the Deployment's own pods, the Canary is a
+  // leftover.
+  const ref = objectRef(SERVICE, snapshot.ref.namespace, input.spec.service ?? deployment);
+  const readResult = await readAll(input.cluster, [ref], deadline());
+  const service = readResult.kind === 'read' ? objectIn(readResult.seen, ref) : null;
   return service !== null && selects(service, labels);
 };
 
-/** `owner`: the Canary or Rollout; null: this action releases the workload, also where those kinds are `unread`. */
+/**
+ * Finds the Canary or Rollout that manages the workload. `owner` is null if this action releases it, which is also
+ * assumed if those kinds cannot be listed (`unread`).
+ */
 export const findOwner = async (
   input: FollowedRelease,
   namespace: string,
@@ -49,15 +54,23 @@ export const findOwner = async (
   // A cancel ends a native release at once, so it must not wait for these calls.
   const signal = followed === undefined ? () => AbortSignal.any([input.cancelled, deadline()]) : deadline;
   const { snapshots, unread } = await listControllers(input, namespace, signal);
-  const found = await controllerFor(input, snapshots, deployment, followed?.isKindNamed);
-  const isOurs = found === null || (followed === undefined && (await isUnmanaged(input, found)));
-  return { owner: isOurs ? null : found, unread };
+  const snapshot = await controllerFor(input, snapshots, deployment, followed?.isKindNamed);
+  const isNativeRelease =
+    snapshot === null || (followed === undefined && (await isDeploymentUnmanaged(input, snapshot)));
+  return { owner: isNativeRelease ? null : snapshot, unread };
 };
 
-/** How a native release is rejected where a controller owns the workload. */
-const LIKE_A_CONTROLLER: readonly ReasonCode[] = ['deployment-not-found', 'stable-not-healthy', 'owned-by-controller'];
+/** The reason codes with which a native release is rejected if an external controller manages the workload. */
+const CONTROLLER_SYMPTOM_CODES: readonly ReasonCode[] = [
+  'deployment-not-found',
+  'stable-not-healthy',
+  'owned-by-controller',
+];
 
-/** Adds the RBAC permissions that would have shown the owner. null: an unread controller cannot explain this outcome. */
+/**
+ * Adds warnings about the RBAC permissions needed to detect an external controller. Returns null if an undetected
+ * controller cannot explain the outcome.
+ */
 export const withPermissionHints = async (
   { cluster }: FollowedRelease,
   { outcome }: Released,
@@ -66,14 +79,15 @@ export const withPermissionHints = async (
 ): Promise<Released | null> => {
   if (outcome.kind !== 'rejected' || unread.length === 0) return null;
   const { findings, reason } = outcome;
-  if (!findings.some(hasPosition) && (findings.length === 0 || !LIKE_A_CONTROLLER.includes(reason.code))) return null;
+  if (!findings.some(hasPosition) && (findings.length === 0 || !CONTROLLER_SYMPTOM_CODES.includes(reason.code)))
+    return null;
   const permissions = unread.flatMap(({ controller }) => controller.permissions);
   const titles = unread.map(({ controller }) => controller.title).join(' or ');
   const hints = (await checkRbac(cluster, permissions, namespace, deadline())).map(
-    (one): Finding => ({
-      ...one,
+    (rbacFinding): Finding => ({
+      ...rbacFinding,
       severity: 'warning',
-      message: `Could not check whether ${titles} manages this workload. ${one.message}`,
+      message: `Could not check whether ${titles} manages this workload. ${rbacFinding.message}`,
     }),
   );
   return released({ ...outcome, findings: [...findings, ...hints] });

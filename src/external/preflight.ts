@@ -27,31 +27,32 @@ import * as notes from './release-note.ts';
 import { bareNote, planOf, revisionIn } from './track.ts';
 import { commandsInForce } from './write.ts';
 
-/** Everything that is known before the first write. */
+/** The result of the pre-flight checks for a release that an external controller runs. */
 export interface Checked {
   readonly snapshot: PollResult;
-  readonly version: Version;
-  /** The template is the one that is asked for already. */
+  readonly version: ReleaseVersion;
+  /** True if the pod template already has the requested version. */
   readonly isThere: boolean;
   readonly note: Note;
   readonly permissions: readonly Permission[];
   readonly findings: readonly Finding[];
 }
 
-const policyFindings = (
+const checkControllerCompatibility = (
   { spec }: FollowedRelease,
   snapshot: PollResult,
-  { holder, images }: Version,
+  { holder, images }: ReleaseVersion,
 ): readonly Finding[] => {
-  const until = unreachedUntil(snapshot, spec.conduct.until);
-  const earlier = notes.read(snapshot.object);
-  // A pause of ours ends with the release that it was for; somebody else's is not ours to lift.
-  const isOurs = earlier !== null && commandsInForce(earlier).includes('pause');
+  const untilProblem = unreachedUntil(snapshot, spec.conduct.until);
+  const previousNote = notes.read(snapshot.object);
+  // A pause that this action set ends with the release that it was for. The action never lifts a pause that a user or
+  // another tool set.
+  const isPausedByAction = previousNote !== null && commandsInForce(previousNote).includes('pause');
   const isPaused = snapshot.controller.read(snapshot, revisionIn(snapshot)).wait === 'paused';
   return [
-    ...(until === null
+    ...(untilProblem === null
       ? []
-      : [finding('controller-until-weight', 'until', until, 'Use one of those weights, or `promotion`')]),
+      : [finding('controller-until-weight', 'until', untilProblem, 'Use one of those weights, or `promotion`')]),
     ...(spec.judgement.pods === undefined
       ? []
       : [
@@ -62,7 +63,7 @@ const policyFindings = (
             'Remove `preset: pods`',
           ),
         ]),
-    ...(isPaused && !isOurs && !carries(holder, { images, mark: null })
+    ...(isPaused && !isPausedByAction && !carries(holder, { images, mark: null })
       ? [
           finding(
             'controller-paused',
@@ -75,23 +76,25 @@ const policyFindings = (
   ];
 };
 
-/** Sent dry, the write tells whether it is accepted, and the template as the API server completes it. */
-const tried = async (
+/**
+ * Dry-runs the pod template write, which shows whether it is accepted and how the API server completes the template.
+ */
+const dryRunTemplateWrite = async (
   input: FollowedRelease,
   snapshot: PollResult,
-  version: Version,
+  version: ReleaseVersion,
 ): Promise<Pick<Checked, 'isThere' | 'findings'>> => {
   const { cluster, spec } = input;
   const { holder, images, owner, template } = version;
-  const live = deploymentOf(holder).template;
+  const liveTemplate = deploymentOf(holder).template;
   if (owner !== null) {
-    const isThere = carries(holder, { images, mark: null });
-    const isOld = isThere && carries(ownerIn(snapshot, 'stable'), { images, mark: null });
-    if (!isOld || spec.manifest === null || writtenPaths(live, template, '').length === 0)
-      return { isThere, findings: [] };
+    const isTemplateApplied = carries(holder, { images, mark: null });
+    const isAlreadyStable = isTemplateApplied && carries(ownerIn(snapshot, 'stable'), { images, mark: null });
+    if (!isAlreadyStable || spec.manifest === null || writtenPaths(liveTemplate, template, '').length === 0)
+      return { isThere: isTemplateApplied, findings: [] };
     const message = `${ownerText(owner)} manages the pod template, so releases are detected by their images. The manifest does not change any image`;
     return {
-      isThere,
+      isThere: isTemplateApplied,
       findings: [
         finding(
           'controller-manifest-same-images',
@@ -103,58 +106,76 @@ const tried = async (
     };
   }
   const write = templateWrite(snapshot, version, markIn(holder));
-  const answer = await cluster.send(write, { dryRun: true, signal: deadline() });
-  if (answer.kind !== 'ok')
-    return { isThere: false, findings: [problemFinding(answer, refText(write.ref), cluster.server)] };
+  const response = await cluster.send(write, { dryRun: true, signal: deadline() });
+  if (response.kind !== 'ok')
+    return { isThere: false, findings: [problemFinding(response, refText(write.ref), cluster.server)] };
   const request = { cluster, spec, namespace: snapshot.ref.namespace, signal: deadline() };
   return {
-    isThere: isSameVersion(deploymentOf(answer.value).template, live),
+    isThere: isSameVersion(deploymentOf(response.value).template, liveTemplate),
     findings: spec.manifest === null ? [] : await checkTemplate(request, toJson(template)),
   };
 };
 
-const unreadable = async (
+const explainReadFailure = async (
   input: FollowedRelease,
   snapshot: PollResult,
   failure: Finding,
 ): Promise<readonly Finding[]> => {
-  const all = permissionsOf(snapshot, { starts: true, steers: true });
-  const denied =
-    failure.code === 'forbidden' ? await checkRbac(input.cluster, all, snapshot.ref.namespace, deadline()) : [];
-  return denied.length === 0 ? [failure] : denied;
+  const permissions = permissionsOf(snapshot, { starts: true, steers: true });
+  const rbacFindings =
+    failure.code === 'forbidden' ? await checkRbac(input.cluster, permissions, snapshot.ref.namespace, deadline()) : [];
+  return rbacFindings.length === 0 ? [failure] : rbacFindings;
 };
 
-/** Reads and checks; writes nothing. The problem: all that refuses the release. `left`: it runs already, but for this. */
+/**
+ * Runs the pre-flight checks for an external controller's release, without writing. Fails with the findings that reject
+ * it. If the version is already promoted, `left` reports the differences that remain.
+ */
 export const check = async (
   input: FollowedRelease,
-  found: PollResult,
+  initialSnapshot: PollResult,
 ): Promise<
   Result<Checked | { readonly snapshot: PollResult; readonly left: readonly Finding[] }, readonly Finding[]>
 > => {
   const { spec, cluster } = input;
-  const polled = await poll(input, found);
-  if (polled.kind !== 'ok')
-    return problem(await unreadable(input, found, problemFinding(polled, refText(found.ref), cluster.server)));
-  const snapshot = polled.value;
+  const pollResponse = await poll(input, initialSnapshot);
+  if (pollResponse.kind !== 'ok')
+    return problem(
+      await explainReadFailure(
+        input,
+        initialSnapshot,
+        problemFinding(pollResponse, refText(initialSnapshot.ref), cluster.server),
+      ),
+    );
+  const snapshot = pollResponse.value;
   const [holder, obstacles] = [holderIn(snapshot), snapshot.controller.obstacles(snapshot)];
-  const gone = finding(
+  const missingTargetFinding = finding(
     'controller-target-missing',
     refText(snapshot.ref),
     `${refText(snapshot.controller.holder(snapshot))} does not exist`,
   );
-  if (holder === null) return problem(hasErrors(obstacles) ? obstacles : [gone]);
+  if (holder === null) return problem(hasErrors(obstacles) ? obstacles : [missingTargetFinding]);
   const version = versionOf(spec, snapshot, holder);
-  const starts = version.owner === null;
+  const startsRelease = version.owner === null;
   const permissions = [
-    ...permissionsOf(snapshot, { starts, steers: starts || spec.metrics.length > 0 }),
+    ...permissionsOf(snapshot, { starts: startsRelease, steers: startsRelease || spec.metrics.length > 0 }),
     ...input.sourcePermissions,
   ];
-  const denied = await checkRbac(cluster, permissions, snapshot.ref.namespace, deadline());
-  const early = [...obstacles, ...version.findings, ...policyFindings(input, snapshot, version), ...denied];
-  if (hasErrors(early)) return problem(withoutAcknowledged(early, spec.surroundings.allow));
-  const { isThere, findings: ofWrite } = await tried(input, snapshot, version);
+  const rbacFindings = await checkRbac(cluster, permissions, snapshot.ref.namespace, deadline());
+  const earlyFindings = [
+    ...obstacles,
+    ...version.findings,
+    ...checkControllerCompatibility(input, snapshot, version),
+    ...rbacFindings,
+  ];
+  if (hasErrors(earlyFindings)) return problem(withoutAcknowledged(earlyFindings, spec.surroundings.allow));
+  const { isThere: isTemplateApplied, findings: writeFindings } = await dryRunTemplateWrite(input, snapshot, version);
   const revision = { ...revisionIn(snapshot), images: version.images };
-  if (isThere && !hasErrors(ofWrite) && snapshot.controller.read(snapshot, revision).phase === 'promoted')
+  if (
+    isTemplateApplied &&
+    !hasErrors(writeFindings) &&
+    snapshot.controller.read(snapshot, revision).phase === 'promoted'
+  )
     return ok({
       snapshot,
       left: [
@@ -162,27 +183,31 @@ export const check = async (
         ...(await checkComparable(cluster, snapshot.ref.namespace, spec.manifest, deadline())),
       ],
     });
-  const analysed = await withAnalysis(input, snapshot, {
+  const analysis = await withAnalysis(input, snapshot, {
     ...bareNote(snapshot, spec.deployment),
     id: input.rolloutId,
     run: input.run,
     revision,
   });
   const findings = withoutAcknowledged(
-    [...early, ...allowing(ofWrite, spec.surroundings.allow), ...analysed.findings],
+    [...earlyFindings, ...allowing(writeFindings, spec.surroundings.allow), ...analysis.findings],
     spec.surroundings.allow,
   );
   return hasErrors(findings)
     ? problem(findings)
-    : ok({ snapshot, version, isThere, note: analysed.note, permissions, findings });
+    : ok({ snapshot, version, isThere: isTemplateApplied, note: analysis.note, permissions, findings });
 };
 
-/** What `command: plan` reports. */
+/** Builds the outcome of `command: plan` for a release that an external controller runs. */
 export const planned = ({ snapshot, note, version, permissions, findings }: Checked): Outcome => {
   const plan = planOf(snapshot, note);
   const fields = ['spec.template', `spec.template.metadata.annotations.${REVISION}`];
-  const template = { object: refText(snapshot.controller.holder(snapshot)), action: 'patch', fields } as const;
-  const noted = { object: refText(snapshot.ref), action: 'patch', fields: [`metadata.annotations.${NOTE}`] } as const;
+  const templateChange = { object: refText(snapshot.controller.holder(snapshot)), action: 'patch', fields } as const;
+  const noteChange = {
+    object: refText(snapshot.ref),
+    action: 'patch',
+    fields: [`metadata.annotations.${NOTE}`],
+  } as const;
   return {
     kind: 'planned',
     reason: reasonOf('planned', 'The plan was created. Nothing was changed'),
@@ -190,7 +215,7 @@ export const planned = ({ snapshot, note, version, permissions, findings }: Chec
       plan,
       findings,
       durationMs: plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0),
-      touches: version.owner === null ? [template, noted] : [noted],
+      touches: version.owner === null ? [templateChange, noteChange] : [noteChange],
       role: roleYaml(permissions, snapshot.ref.namespace),
       watchdogRole: null,
       peak: null,
@@ -199,42 +224,42 @@ export const planned = ({ snapshot, note, version, permissions, findings }: Chec
   };
 };
 
-/** What is to be released, in the object that holds the template. */
-interface Version extends ImageChoice {
+/** The version to release, together with the object that holds its pod template. */
+interface ReleaseVersion extends ImageChoice {
   readonly holder: KubeObject;
   readonly template: Fields;
-  /** The GitOps tool that would revert the template; null: it may be written. */
+  /** The GitOps tool that would revert the pod template, or null if the action may write it. */
   readonly owner: Owner | null;
 }
 
-const withImages = (template: Fields, images: ImageChoice['images']): Fields => {
+const withContainerImages = (template: Fields, images: ImageChoice['images']): Fields => {
   const spec = fieldsOf(template['spec']);
-  const changed = (one: Fields): Fields => ({
-    ...one,
-    image: images.find(({ container }) => container === one['name'])?.image ?? one['image'],
+  const withNewImage = (containerSpec: Fields): Fields => ({
+    ...containerSpec,
+    image: images.find(({ container }) => container === containerSpec['name'])?.image ?? containerSpec['image'],
   });
   const lists = ['containers', 'initContainers'].filter((list) => list in spec);
   return {
     ...template,
-    spec: { ...spec, ...Object.fromEntries(lists.map((list) => [list, items(spec[list]).map(changed)])) },
+    spec: { ...spec, ...Object.fromEntries(lists.map((list) => [list, items(spec[list]).map(withNewImage)])) },
   };
 };
 
-export const versionOf = ({ images, manifest }: Spec, snapshot: PollResult, holder: KubeObject): Version => {
-  const live = deploymentOf(holder);
+export const versionOf = ({ images, manifest }: Spec, snapshot: PollResult, holder: KubeObject): ReleaseVersion => {
+  const liveState = deploymentOf(holder);
   const ref = snapshot.controller.holder(snapshot);
-  const found = ownerOf(holder, [['spec', 'template']]);
-  // Helm's command line does nothing before its next upgrade.
-  const owner = found?.tool === 'helm' ? null : found;
+  const managingTool = ownerOf(holder, [['spec', 'template']]);
+  // Plain Helm is ignored, because it reverts nothing before its next upgrade.
+  const owner = managingTool?.tool === 'helm' ? null : managingTool;
   if (manifest === null) {
-    const chosen = chooseImages({ ...live, title: ref.kind }, images);
-    return { ...chosen, holder, owner, template: withImages(live.template, chosen.images) };
+    const imageChoice = chooseImages({ ...liveState, title: ref.kind }, images);
+    return { ...imageChoice, holder, owner, template: withContainerImages(liveState.template, imageChoice.images) };
   }
-  const template = withRestart(writtenTemplate(manifest), live);
+  const template = withRestart(writtenTemplate(manifest), liveState);
   const where = `${manifest.file}:${manifest.places.deployment.line}`;
   const findings =
     manifest.deployment['kind'] === ref.kind
-      ? manifestFindings(manifest, live, ref.namespace)
+      ? manifestFindings(manifest, liveState, ref.namespace)
       : [
           finding(
             'controller-manifest-kind',
@@ -246,12 +271,20 @@ export const versionOf = ({ images, manifest }: Spec, snapshot: PollResult, hold
   return { holder, owner, template, findings, images: imagesIn({ ...holder, spec: { template } }) };
 };
 
-/** Image and mark in one write, refused where the template has changed since it was read. */
-export const templateWrite = (snapshot: PollResult, { holder, template }: Version, mark: string | null): Request => {
+/**
+ * Writes the pod template and the revision annotation in one patch, which fails if the template has changed since it
+ * was read.
+ */
+export const templateWrite = (
+  snapshot: PollResult,
+  { holder, template }: ReleaseVersion,
+  revisionAnnotation: string | null,
+): Request => {
   const metadata = fieldsOf(template['metadata']);
-  const others = without(fieldsOf(metadata['annotations']), new Set([REVISION]));
-  const all = mark === null ? others : { ...others, [REVISION]: mark };
-  const annotations = Object.keys(all).length === 0 ? undefined : all;
+  const otherAnnotations = without(fieldsOf(metadata['annotations']), new Set([REVISION]));
+  const allAnnotations =
+    revisionAnnotation === null ? otherAnnotations : { ...otherAnnotations, [REVISION]: revisionAnnotation };
+  const annotations = Object.keys(allAnnotations).length === 0 ? undefined : allAnnotations;
   return jsonPatch(snapshot.controller.holder(snapshot), [
     testOf('/spec/template', toJson(deploymentOf(holder).template)),
     addAt('/spec/template', toJson({ ...template, metadata: { ...metadata, annotations } })),

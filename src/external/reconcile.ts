@@ -26,80 +26,103 @@ import * as notes from './release-note.ts';
 import { advanced, statusIn, warned } from './track.ts';
 import { keepNotifierState, notifyParting, pressStop, saveNote, stopped, tidy, watchAnnotation } from './write.ts';
 
-/** How far a job follows. */
+/** Determines when a job stops following a release, and how it reacts to a cancellation. */
 export interface Reach {
   readonly until: Until | null;
   readonly endsAt: Ms;
   readonly onCancel: 'rollback' | 'keep';
-  /** Another job reports, and keeps the note. */
+  /** True if another job reports the release and maintains its release note. */
   readonly isGuest?: true;
 }
 
 export const POLL_MS: Ms = 2_000;
-/** A control plane that is replaced is away for minutes. */
-const AWAY_MS: Ms = 10 * 60_000;
-/** A controller that aborts at its deadline does so a moment after it has said that it is stuck. */
-const STUCK_MS: Ms = 15_000;
-/** Numbers alone are no reason to edit a comment more often. */
-const NUMBERS_MS: Ms = 60_000;
+/** The job tolerates an unreachable API server for this long, because replacing a control plane takes minutes. */
+const MAX_API_OUTAGE_MS: Ms = 10 * 60_000;
+/**
+ * The wait before a stuck release is reported as halted. A controller that aborts at its progress deadline does so
+ * shortly after reporting it.
+ */
+const STUCK_GRACE_MS: Ms = 15_000;
+/** If only details change, progress reports such as the pull request comment are updated at most this often. */
+const DETAIL_REPORT_INTERVAL_MS: Ms = 60_000;
 
-const CANCELLED = reasonOf('cancelled', 'The workflow run was cancelled');
+const CANCELLED_REASON = reasonOf('cancelled', 'The workflow run was cancelled');
 
-/** `look`: whose pods are asked about. */
-const sampled = async (input: Following, track: Track, snapshot: PollResult, isLast = false): Promise<Track> => {
-  const { rollout } = track;
-  const askedAt = input.clock.now();
-  const question = questionOf(rollout, askedAt, isLast);
-  if (question === null || input.source === null || input.cancelled.aborted) return track;
-  const metrics = rollout.plan.metrics.filter(({ name }) => question.metrics.includes(name));
+/** Samples the metrics that are due, for the pods in `snapshot`. */
+const sampleReleaseMetrics = async (
+  input: Following,
+  release: Track,
+  snapshot: PollResult,
+  isFinalSample = false,
+): Promise<Track> => {
+  const { rollout } = release;
+  const queriedAt = input.clock.now();
+  const sampleRequest = questionOf(rollout, queriedAt, isFinalSample);
+  if (sampleRequest === null || input.source === null || input.cancelled.aborted) return release;
+  const metrics = rollout.plan.metrics.filter(({ name }) => sampleRequest.metrics.includes(name));
   const target = namedByController(rollout.plan.target, snapshot);
-  const during = { rollout, now: askedAt, isJoined: track.note.revision.wasThere };
+  const during = { rollout, now: queriedAt, isJoined: release.note.revision.wasThere };
   const queries = bindQueries(metrics, asWorkload(input.workload, snapshot), snapshot.seen, target, {
-    ...question,
+    ...sampleRequest,
     during,
   });
-  const samples = await input.source.sample(queries, question.from, askedAt, untilCancel(input));
+  const samples = await input.source.sample(queries, sampleRequest.from, queriedAt, untilCancel(input));
   const now = input.clock.now();
-  const folded = recorded(foldSamples(rollout, question.metrics, samples, now, askedAt), now, 'running');
-  // Only the pods tell why a counter went down.
-  const isInDoubt = folded.metrics.some(({ doubts }) => doubts.length > 0);
-  return { ...track, rollout: folded, snapshot: isInDoubt ? outdated(track.snapshot) : track.snapshot };
+  const updatedRollout = recorded(foldSamples(rollout, sampleRequest.metrics, samples, now, queriedAt), now, 'running');
+  // Only the pods' restart counts can explain why a counter decreased, so the next poll re-reads them.
+  const hasUnexplainedCounterDrop = updatedRollout.metrics.some(({ doubts }) => doubts.length > 0);
+  return {
+    ...release,
+    rollout: updatedRollout,
+    snapshot: hasUnexplainedCounterDrop ? outdated(release.snapshot) : release.snapshot,
+  };
 };
 
-const acted = async (input: Following, seen: Track, reach: Reach): Promise<Track> => {
-  if (isOver(statusIn(seen))) return seen;
-  const track = await sampled(input, await pressStop(input, await watchAnnotation(input, seen)), seen.snapshot);
-  if (track.note.stop !== null) return track;
-  const isCancelled = input.cancelled.aborted && reach.onCancel === 'rollback';
-  const why = isCancelled ? CANCELLED : verdictOn(track.rollout, input.clock.now());
-  return why === null ? track : stopped(input, track, why);
+const handleCommandsAndMetrics = async (input: Following, polledRelease: Track, limits: Reach): Promise<Track> => {
+  if (isOver(statusIn(polledRelease))) return polledRelease;
+  const release = await sampleReleaseMetrics(
+    input,
+    await pressStop(input, await watchAnnotation(input, polledRelease)),
+    polledRelease.snapshot,
+  );
+  if (release.note.stop !== null) return release;
+  const isCancelled = input.cancelled.aborted && limits.onCancel === 'rollback';
+  const abortReason = isCancelled ? CANCELLED_REASON : verdictOn(release.rollout, input.clock.now());
+  return abortReason === null ? release : stopped(input, release, abortReason);
 };
 
-/** Why this job ends on purpose while the release goes on; null: it stays. */
-const leaving = (input: Following, track: Track, { until, endsAt, onCancel }: Reach): string | null => {
-  const { phase, step } = statusIn(track);
+/** Returns the reason why this job deliberately ends while the release continues, or null if it keeps following. */
+const findReasonToStopFollowing = (
+  input: Following,
+  release: Track,
+  { until, endsAt, onCancel }: Reach,
+): string | null => {
+  const { phase, step } = statusIn(release);
   if (input.cancelled.aborted && onCancel === 'keep') return 'The workflow run was cancelled';
   if (input.clock.now() >= endsAt) return 'The job reached its `timeout`';
-  // An abort has to be pressed, and what `promote` has switched has to be taken back.
-  if (until === null || track.rollout.phase === 'rolling-back' || track.rollout.skipsSteps) return null;
-  const weight = track.rollout.plan.steps[step]?.weight ?? -1;
-  const isThere = phase === 'promoting' || (until.kind === 'weight' && weight >= until.weight);
-  return isThere
+  // `until` does not apply during an abort, which must be resent, or after `promote`, whose spec change must be undone.
+  if (until === null || release.rollout.phase === 'rolling-back' || release.rollout.skipsSteps) return null;
+  const weight = release.rollout.plan.steps[step]?.weight ?? -1;
+  const isUntilReached = phase === 'promoting' || (until.kind === 'weight' && weight >= until.weight);
+  return isUntilReached
     ? `The job ends at ${until.kind === 'weight' ? formatWeight(until.weight) : 'the promotion'} (\`until\`)`
     : null;
 };
 
-/** Why a person is needed; `forMs`: how long the controller has been where it is. */
-export const troubleOf = (track: Track, forMs: Ms): Reason | null => {
-  const { snapshot, note, rollout } = track;
-  const { phase, reason, wait } = statusIn(track);
-  if (track.denied !== undefined)
+/**
+ * Returns the reason why the release needs manual action, or null. `unchangedMs` is the time since the controller's
+ * status last changed.
+ */
+export const troubleOf = (release: Track, unchangedMs: Ms): Reason | null => {
+  const { snapshot, note, rollout } = release;
+  const { phase, reason, wait } = statusIn(release);
+  if (release.denied !== undefined)
     return reasonOf(
       'forbidden',
-      `The release continues, because the job lacks RBAC permissions to abort it: ${track.denied}`,
+      `The release continues, because the job lacks RBAC permissions to abort it: ${release.denied}`,
     );
-  if (phase === 'stuck' && forMs >= STUCK_MS) return reason;
-  if (wait !== null || forMs < note.timings.readyMs + 2 * snapshot.controller.paceMs(snapshot)) return null;
+  if (phase === 'stuck' && unchangedMs >= STUCK_GRACE_MS) return reason;
+  if (wait !== null || unchangedMs < note.timings.readyMs + 2 * snapshot.controller.paceMs(snapshot)) return null;
   if (phase === 'starting' && rollout.plan.steps.length === 0 && rollout.observation?.canary?.rolledOut === true)
     return reasonOf(
       'engine-failed',
@@ -108,97 +131,109 @@ export const troubleOf = (track: Track, forMs: Ms): Reason | null => {
   if (phase !== 'unnoticed') return null;
   return reasonOf(
     'engine-failed',
-    `${snapshot.controller.title} has not detected the new version after ${formatDuration(forMs)}. Check that the controller is running`,
+    `${snapshot.controller.title} has not detected the new version after ${formatDuration(unchangedMs)}. Check that the controller is running`,
   );
 };
 
-/** A controller that has died leaves its status as it was. */
-const overdue = (track: Track, forMs: Ms): readonly string[] => {
-  const { snapshot, rollout } = track;
-  const { phase, step, wait, doing } = statusIn(track);
+/** Warns if a step takes far longer than planned, because a crashed controller leaves its status unchanged. */
+const describeOverdueStep = (release: Track, unchangedMs: Ms): readonly string[] => {
+  const { snapshot, rollout } = release;
+  const { phase, step, wait, doing } = statusIn(release);
   const dueMs =
     (rollout.plan.steps[step]?.intervalMs ?? 0) +
     2 * snapshot.controller.paceMs(snapshot) +
     rollout.plan.timings.readyMs;
-  const isSilent = phase === 'stepping' && wait === null && doing === null && forMs > dueMs;
-  return isSilent
+  const isOverdue = phase === 'stepping' && wait === null && doing === null && unchangedMs > dueMs;
+  return isOverdue
     ? [
         `${snapshot.controller.title} has been at step ${step + 1} much longer than planned. Check that the controller is running`,
       ]
     : [];
 };
 
-const lostOf = ({ snapshot, rollout }: Track, { kind, message }: CallProblem, now: Ms): Reason | null => {
+const explainPollFailure = ({ snapshot, rollout }: Track, { kind, message }: CallProblem, now: Ms): Reason | null => {
   if (kind === 'missing') return reasonOf('stable-changed', `${refText(snapshot.ref)} was deleted`);
-  return now - rollout.lookedAt < AWAY_MS
+  return now - rollout.lookedAt < MAX_API_OUTAGE_MS
     ? null
     : reasonOf('cluster-unreachable', `Could not read the status of the release: ${message}`);
 };
 
-/** The job ends before the release. What should have been aborted and is not needs a person. */
-export const unfinished = ({ rollout, snapshot }: Track, why: Reason, now: Ms): Rollout => {
+/**
+ * Builds the final state for a job that ends before the release does. If a requested abort has not taken effect, the
+ * rollout is halted and needs manual action.
+ */
+export const unfinished = ({ rollout, snapshot }: Track, cause: Reason, now: Ms): Rollout => {
   const stop = rollout.phase === 'rolling-back' ? rollout.reason : null;
   const reason =
-    stop !== null && why.code === 'paused'
+    stop !== null && cause.code === 'paused'
       ? { ...stop, text: `${stop.text}. ${snapshot.controller.title} has not rolled it back yet` }
-      : why;
+      : cause;
   return { ...rollout, phase: reason.code === 'paused' ? 'left' : 'halted', reason, finishedAt: now };
 };
 
-const left = async (input: Following, track: Track, why: Reason, reach: Reach): Promise<Rollout> => {
+const stopFollowingRelease = async (
+  input: Following,
+  release: Track,
+  cause: Reason,
+  limits: Reach,
+): Promise<Rollout> => {
   const now = input.clock.now();
-  const told = turnOf(unfinished(track, why, now));
-  const note = { ...track.note, leftAt: now, steps: track.rollout.steps, told };
-  const failed = reach.isGuest ? null : await saveNote(input, { ...track, note });
-  if (!reach.isGuest) await notifyParting(input, { ...track, rollout: unfinished(track, why, now) });
-  const untold =
-    failed === null ? [] : [`Could not annotate the release, so a sweep may not report its result: ${failed.message}`];
-  return unfinished(warned(track, ...untold), why, now);
+  const statusKey = turnOf(unfinished(release, cause, now));
+  const note = { ...release.note, leftAt: now, steps: release.rollout.steps, told: statusKey };
+  const saveProblem = limits.isGuest ? null : await saveNote(input, { ...release, note });
+  if (!limits.isGuest) await notifyParting(input, { ...release, rollout: unfinished(release, cause, now) });
+  const warnings =
+    saveProblem === null
+      ? []
+      : [`Could not annotate the release, so a sweep may not report its result: ${saveProblem.message}`];
+  return unfinished(warned(release, ...warnings), cause, now);
 };
 
-/** What the end of a release has to say beside its outcome. */
-export const withCaveats = (track: Track): Track => {
-  if (track.rollout.phase !== 'promoted') return track;
-  const { stop } = track.note;
-  if (stop === null) return warned(track, ...unanalysed(track.rollout));
-  const text = `${stop.text}. ${track.snapshot.controller.title} promoted the release before the abort took effect`;
-  // Found to be worse, and serving everybody: that is no success.
+/** Adds warnings to a promoted release if a metric was never analysed, or if an abort came too late. */
+export const withCaveats = (release: Track): Track => {
+  if (release.rollout.phase !== 'promoted') return release;
+  const { stop } = release.note;
+  if (stop === null) return warned(release, ...unanalysed(release.rollout));
+  const text = `${stop.text}. ${release.snapshot.controller.title} promoted the release before the abort took effect`;
+  // If a metric failed but the version was promoted anyway, the rollout is halted rather than successful.
   return stop.metric === null
-    ? warned(track, text)
-    : { ...track, rollout: { ...track.rollout, phase: 'halted', reason: { ...stop, text } } };
+    ? warned(release, text)
+    : { ...release, rollout: { ...release.rollout, phase: 'halted', reason: { ...stop, text } } };
 };
 
-/** The controller's status, with the action's own metrics while it analyses them. */
-const heartbeatText = (rollout: Rollout, now: Ms): string => {
+/** Formats the controller's status, with the action's own metrics while it analyses them. */
+const formatHeartbeat = (rollout: Rollout, now: Ms): string => {
   const metrics = rollout.phase === 'progressing' ? metricsText(rollout, now) : '';
   return metrics === '' ? releaseStatusText(rollout) : `${releaseStatusText(rollout)}. ${metrics}`;
 };
 
 /** Logs changes and one heartbeat a minute, and reports each transition. */
-const narrator = ({ log, progress, watch, clock }: Following): ((rollout: Rollout) => void) => {
-  let last: Rollout | null = null;
-  let logged: Entry | null = null;
-  let shown = { turn: '', details: '', at: 0 };
+const createProgressReporter = ({ log, progress, watch, clock }: Following): ((rollout: Rollout) => void) => {
+  let previousRollout: Rollout | null = null;
+  let lastEntry: Entry | null = null;
+  let lastReport = { turn: '', details: '', at: 0 };
   return (rollout) => {
     const now = clock.now();
-    const entries = [...newsOf(last, rollout)];
-    if (entries.length === 0 && logged !== null && now - logged.at >= HEARTBEAT_MS)
-      entries.push({ at: now, group: logged.group, level: 'info', text: heartbeatText(rollout, now) });
+    const entries = [...newsOf(previousRollout, rollout)];
+    if (entries.length === 0 && lastEntry !== null && now - lastEntry.at >= HEARTBEAT_MS)
+      entries.push({ at: now, group: lastEntry.group, level: 'info', text: formatHeartbeat(rollout, now) });
     for (const entry of entries) log(entry);
-    logged = entries.at(-1) ?? logged;
-    last = rollout;
+    lastEntry = entries.at(-1) ?? lastEntry;
+    previousRollout = rollout;
     watch?.(rollout);
     const verdicts = rollout.steps.at(-1)?.metrics.map(({ verdict }) => verdict);
     const details = JSON.stringify([rollout.followed?.standing.doing, verdicts, rollout.warnings]);
-    const next = { turn: turnOf(rollout), details, at: now };
-    const isNews = next.turn !== shown.turn || (details !== shown.details && next.at - shown.at >= NUMBERS_MS);
-    if (!isNews || rollout.finishedAt !== null) return;
+    const currentReport = { turn: turnOf(rollout), details, at: now };
+    const shouldReport =
+      currentReport.turn !== lastReport.turn ||
+      (details !== lastReport.details && currentReport.at - lastReport.at >= DETAIL_REPORT_INTERVAL_MS);
+    if (!shouldReport || rollout.finishedAt !== null) return;
     progress(rollout);
-    shown = next;
+    lastReport = currentReport;
   };
 };
 
-const lastWords = async (
+const readCanaryPodNotes = async (
   input: Following,
   snapshot: PollResult,
   { phase, reason }: Rollout,
@@ -207,8 +242,14 @@ const lastWords = async (
     ? []
     : notesOf(input.cluster, podsIn(snapshot, 'canary'), AbortSignal.timeout(5_000));
 
-/** As soon as it turns back or is promoted: the controller removes pods without asking. */
-const signsAfterSteps = (input: Following, snapshot: PollResult, rollout: Rollout): Promise<PodDiagnostics> | null =>
+/**
+ * Reads pod diagnostics as soon as a rollback or promotion starts, because the controller deletes pods without notice.
+ */
+const startPodDiagnostics = (
+  input: Following,
+  snapshot: PollResult,
+  rollout: Rollout,
+): Promise<PodDiagnostics> | null =>
   input.cancelled.aborted || !['rolling-back', 'rolled-back', 'promoting'].includes(rollout.phase)
     ? null
     : readDiagnostics(
@@ -218,51 +259,68 @@ const signsAfterSteps = (input: Following, snapshot: PollResult, rollout: Rollou
         untilCancel(input),
       );
 
-/** Our metrics are asked as often as for a release of our own. */
-const pauseOf = ({ rollout }: Track, now: Ms): Ms =>
+/**
+ * Polls faster when a metric is about to be due, so that the action's own metrics are sampled as often as in a native
+ * release.
+ */
+const getNextPollDelayMs = ({ rollout }: Track, now: Ms): Ms =>
   questionOf(rollout, now + POLL_MS / 2) !== null || (rollout.metrics.length > 0 && rollout.step < 0)
     ? POLL_MS / 2
     : POLL_MS;
 
-/** The loop: polls, analyses, passes commands on, reports. The controller has the state, and needs nothing of it. */
-export const follow = async (input: Following, start: Track, reach: Reach): Promise<Released> => {
-  const narrate = narrator(input);
-  let track = start;
-  let withPods = start.snapshot;
-  let turnedAt = input.clock.now();
-  let signs: Promise<PodDiagnostics> | null = null;
-  const ended = async (rollout: Rollout): Promise<Released> => {
-    narrate(rollout);
+/**
+ * Follows an external controller's release: polls its status, analyses metrics, forwards commands and reports progress.
+ * The controller holds the state, and does not depend on this loop.
+ */
+export const follow = async (input: Following, initialRelease: Track, limits: Reach): Promise<Released> => {
+  const reportProgress = createProgressReporter(input);
+  let release = initialRelease;
+  let lastSnapshotWithPods = initialRelease.snapshot;
+  let statusChangedAt = input.clock.now();
+  let diagnostics: Promise<PodDiagnostics> | null = null;
+  const finishFollowing = async (rollout: Rollout): Promise<Released> => {
+    reportProgress(rollout);
     return {
-      outcome: { kind: 'finished', rollout, ...(signs && { signs: await signs }) },
-      pods: await lastWords(input, withPods, rollout),
+      outcome: { kind: 'finished', rollout, ...(diagnostics && { signs: await diagnostics }) },
+      pods: await readCanaryPodNotes(input, lastSnapshotWithPods, rollout),
     };
   };
   for (;;) {
-    const before = turnOf(track.rollout);
-    const polled = await poll(input, track.snapshot);
-    if (polled.kind === 'ok') track = await acted(input, advanced(input, track, polled.value), reach);
+    const previousStatusKey = turnOf(release.rollout);
+    const pollResponse = await poll(input, release.snapshot);
+    if (pollResponse.kind === 'ok')
+      release = await handleCommandsAndMetrics(input, advanced(input, release, pollResponse.value), limits);
     else if (!input.cancelled.aborted)
-      track = warned(track, `Some reads of ${refText(track.snapshot.ref)} failed (${polled.kind})`);
-    signs ??= signsAfterSteps(input, withPods, track.rollout);
-    if (isOver(statusIn(track))) {
-      const counted = await sampled(input, track, withPods, track.rollout.phase === 'rolled-back');
-      const keepsNote = reach.isGuest === true && track.note.run.repository !== null;
-      return ended((await tidy(input, withCaveats(counted), keepsNote)).rollout);
+      release = warned(release, `Some reads of ${refText(release.snapshot.ref)} failed (${pollResponse.kind})`);
+    diagnostics ??= startPodDiagnostics(input, lastSnapshotWithPods, release.rollout);
+    if (isOver(statusIn(release))) {
+      const sampledRelease = await sampleReleaseMetrics(
+        input,
+        release,
+        lastSnapshotWithPods,
+        release.rollout.phase === 'rolled-back',
+      );
+      const keepsNote = limits.isGuest === true && release.note.run.repository !== null;
+      return finishFollowing((await tidy(input, withCaveats(sampledRelease), keepsNote)).rollout);
     }
     const now = input.clock.now();
-    if (turnOf(track.rollout) !== before) turnedAt = now;
-    track = warned(track, ...overdue(track, now - turnedAt));
-    if (podsIn(track.snapshot, 'canary').length > 0) withPods = track.snapshot;
-    const trouble = polled.kind === 'ok' ? troubleOf(track, now - turnedAt) : lostOf(track, polled, now);
-    const why = leaving(input, track, reach);
-    const goesOn =
-      why === null ? null : reasonOf('paused', `${why}. ${track.snapshot.controller.title} continues the release`);
-    const end = trouble ?? goesOn;
-    if (end !== null) return ended(await left(input, track, end, reach));
-    narrate(track.rollout);
-    if (!reach.isGuest && notes.read(track.snapshot.object)?.id === track.note.id)
-      await keepNotifierState(input, track);
-    await rest(input, pauseOf(track, now));
+    if (turnOf(release.rollout) !== previousStatusKey) statusChangedAt = now;
+    release = warned(release, ...describeOverdueStep(release, now - statusChangedAt));
+    if (podsIn(release.snapshot, 'canary').length > 0) lastSnapshotWithPods = release.snapshot;
+    const failure =
+      pollResponse.kind === 'ok'
+        ? troubleOf(release, now - statusChangedAt)
+        : explainPollFailure(release, pollResponse, now);
+    const stopReason = findReasonToStopFollowing(input, release, limits);
+    const continuesReason =
+      stopReason === null
+        ? null
+        : reasonOf('paused', `${stopReason}. ${release.snapshot.controller.title} continues the release`);
+    const endReason = failure ?? continuesReason;
+    if (endReason !== null) return finishFollowing(await stopFollowingRelease(input, release, endReason, limits));
+    reportProgress(release.rollout);
+    if (!limits.isGuest && notes.read(release.snapshot.object)?.id === release.note.id)
+      await keepNotifierState(input, release);
+    await rest(input, getNextPollDelayMs(release, now));
   }
 };

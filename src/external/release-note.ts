@@ -1,4 +1,4 @@
-// Our annotations on a Canary or Rollout.
+// Reads and writes the action's annotations on a Flagger Canary or an Argo Rollout.
 import { z } from 'zod';
 import { COMMAND } from '../kube/objects/command-annotation.ts';
 import { addAt, annotationPath, jsonPatch, removeAt, testAbsent, testOf } from '../kube/objects/json-patch.ts';
@@ -32,7 +32,10 @@ const noteSchema = z.object({
   ...{ run, fromImages, metrics, judgement, timings, conduct, ahead, asked, steps },
 });
 
-/** Whoever may write the object may write anything: null for what is no note. */
+/**
+ * Parses the release note annotation. Returns null if it is missing or invalid, because any user with write access to
+ * the object can change it.
+ */
 export const read = (object: KubeObject): Note | null => {
   try {
     return noteSchema.parse(JSON.parse(object.metadata.annotations?.[NOTE] ?? ''));
@@ -41,17 +44,20 @@ export const read = (object: KubeObject): Note | null => {
   }
 };
 
-/** All annotations of an object share 256 KiB. */
-const LONGEST = 64 * 1024;
+/** The release note's size is limited, because all annotations of an object share 256 KiB. */
+const MAX_NOTE_LENGTH = 64 * 1024;
 
-const textOf = (note: Note): string => {
-  const whole = JSON.stringify(note);
-  if (whole.length <= LONGEST) return whole;
+const serializeReleaseNote = (note: Note): string => {
+  const json = JSON.stringify(note);
+  if (json.length <= MAX_NOTE_LENGTH) return json;
   return JSON.stringify({ ...note, steps: note.steps.map((step) => ({ ...step, metrics: [] })) });
 };
 
-/** Refused when another job has written since the object was read. */
-const annotated = (ref: ObjectRef, { metadata }: KubeObject, key: string, value: string | null): Request => {
+/**
+ * Builds a patch that sets or removes an annotation. It fails if another job has changed that annotation since the
+ * object was read.
+ */
+const buildAnnotationPatch = (ref: ObjectRef, { metadata }: KubeObject, key: string, value: string | null): Request => {
   const path = annotationPath(key);
   const guard =
     metadata.annotations === undefined
@@ -60,13 +66,16 @@ const annotated = (ref: ObjectRef, { metadata }: KubeObject, key: string, value:
   return jsonPatch(ref, [...guard, value === null ? removeAt(path) : addAt(path, value)]);
 };
 
-/** null removes it. */
+/** Builds the patch that writes the release note, or removes it if `note` is null. */
 export const write = (ref: ObjectRef, object: KubeObject, note: Note | null): Request =>
-  annotated(ref, object, NOTE, note === null ? null : textOf(note));
+  buildAnnotationPatch(ref, object, NOTE, note === null ? null : serializeReleaseNote(note));
 
-/** Records the run whose release was promoted; [] where the runner does not number its runs. */
+/**
+ * Records the workflow run whose release was promoted. Returns no request if the CI system does not number its runs.
+ */
 export const promoted = (ref: ObjectRef, object: KubeObject, run: Run): readonly Request[] =>
-  run.order === undefined ? [] : [annotated(ref, object, LAST_RELEASE, JSON.stringify(attemptIn(run)))];
+  run.order === undefined ? [] : [buildAnnotationPatch(ref, object, LAST_RELEASE, JSON.stringify(attemptIn(run)))];
 
-/** Removes the command that somebody left with kubectl. */
-export const takeCommand = (ref: ObjectRef, object: KubeObject): Request => annotated(ref, object, COMMAND, null);
+/** Builds the patch that removes a command annotation, which a user set with kubectl. */
+export const takeCommand = (ref: ObjectRef, object: KubeObject): Request =>
+  buildAnnotationPatch(ref, object, COMMAND, null);

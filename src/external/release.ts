@@ -27,58 +27,68 @@ import { isPromoted, notedIn, orderFinding } from './run-order.ts';
 import { advanced, revisionIn, statusIn, trackOf, warned } from './track.ts';
 import { commandsInForce, rewrite, sendAll, undoing } from './write.ts';
 
-const controllerIssues = ({ followed }: Spec, { controller, ref }: PollResult): readonly ConfigFinding[] =>
+const listUnsupportedInputIssues = ({ followed }: Spec, { controller, ref }: PollResult): readonly ConfigFinding[] =>
   (followed?.foreign ?? []).map((issue) => ({
     ...issue,
     message: `${controller.title} manages this workload through ${refText(ref)}. ${issue.message}`,
   }));
 
-/** Configuration that was applied a moment ago starts a release at the controller's next interval, and that may fail. */
-const checkSettled: typeof check = async (input, found) => {
-  const checked = await check(input, found);
-  if (!checked.ok || !('left' in checked.value) || input.spec.command === 'plan') return checked;
-  const { snapshot } = checked.value;
-  if (snapshot.controller.mayHaveMissed?.(snapshot) !== true) return checked;
+/**
+ * Waits one controller interval before concluding that nothing changed. Configuration that was just applied starts a
+ * release at the next interval, and that release may fail.
+ */
+const runPreflightWhenSettled: typeof check = async (input, initialSnapshot) => {
+  const preflightResult = await check(input, initialSnapshot);
+  if (!preflightResult.ok || !('left' in preflightResult.value) || input.spec.command === 'plan')
+    return preflightResult;
+  const { snapshot } = preflightResult.value;
+  if (snapshot.controller.mayHaveMissed?.(snapshot) !== true) return preflightResult;
   say(
     input,
     `The pod template differs from stable's. Waiting one interval for ${snapshot.controller.title} to start a release`,
   );
   const waitMs = Math.min(snapshot.controller.paceMs(snapshot) + 2 * POLL_MS, input.spec.timeoutMs);
   await input.clock.sleepUntil(input.clock.now() + waitMs, input.cancelled).catch(() => undefined);
-  return check(input, found);
+  return check(input, initialSnapshot);
 };
 
-/** Starts a release through the Canary or Rollout that was `found`, and follows it. */
-export const followRelease = async (input: FollowedRelease, found: PollResult): Promise<Released> => {
+/** Starts a release through a Flagger Canary or an Argo Rollout, and follows it. */
+export const followRelease = async (input: FollowedRelease, initialSnapshot: PollResult): Promise<Released> => {
   const { spec } = input;
-  const subject = { namespace: found.ref.namespace, deployment: spec.deployment, images: requestedImages(spec) };
-  const issues = controllerIssues(spec, found);
+  const subject = {
+    namespace: initialSnapshot.ref.namespace,
+    deployment: spec.deployment,
+    images: requestedImages(spec),
+  };
+  const issues = listUnsupportedInputIssues(spec, initialSnapshot);
   if (issues.length > 0) return released(misconfigured(issues));
   if (spec.command === 'rollback') {
-    const text = `${found.controller.title} manages this workload (${refText(found.ref)}). To roll back, use \`command: run\` with the previous image`;
+    const text = `${initialSnapshot.controller.title} manages this workload (${refText(initialSnapshot.ref)}). To roll back, use \`command: run\` with the previous image`;
     return released(rejection('command-refused', text, subject));
   }
   say(
     input,
-    `${found.controller.title} manages ${spec.deployment}, using the steps and analysis of ${refText(found.ref)}`,
+    `${initialSnapshot.controller.title} manages ${spec.deployment}, using the steps and analysis of ${refText(initialSnapshot.ref)}`,
   );
-  const checked = await checkSettled(input, found);
+  const preflightResult = await runPreflightWhenSettled(input, initialSnapshot);
   if (input.cancelled.aborted)
     return released(rejection('cancelled', 'The workflow run was cancelled before anything was changed', subject));
-  if (!checked.ok) return released(refused(checked.problem, subject));
-  if ('left' in checked.value) return released(unchanged(spec, subject, checked.value.left));
-  if (spec.command === 'plan') return released(planned(checked.value));
+  if (!preflightResult.ok) return released(refused(preflightResult.problem, subject));
+  if ('left' in preflightResult.value) return released(unchanged(spec, subject, preflightResult.value.left));
+  if (spec.command === 'plan') return released(planned(preflightResult.value));
   const endsAt = input.clock.now() + spec.timeoutMs;
-  const started = await start(input, checked.value);
-  return started.ok
-    ? follow(input, started.value, { ...spec.conduct, endsAt })
-    : released(refused([started.problem], subject));
+  const startResult = await startOrJoinRelease(input, preflightResult.value);
+  return startResult.ok
+    ? follow(input, startResult.value, { ...spec.conduct, endsAt })
+    : released(refused([startResult.problem], subject));
 };
 
-const WAIT_MS = 10_000;
+const START_POLL_MS = 10_000;
 
-/** What has to happen before there is a release to follow; null: nothing. */
-const awaited = ({ version, isThere }: Checked, snapshot: PollResult): string | null => {
+/**
+ * Describes the event that the job must wait for before there is a release to follow. Returns null if there is none.
+ */
+const describeStartBlocker = ({ version, isThere }: Checked, snapshot: PollResult): string | null => {
   const { controller } = snapshot;
   if (version.owner !== null)
     return carries(holderIn(snapshot), { images: version.images, mark: null })
@@ -89,153 +99,186 @@ const awaited = ({ version, isThere }: Checked, snapshot: PollResult): string | 
   return isBusy && !isThere ? `${controller.title} to finish promoting the previous release` : null;
 };
 
-interface Ready {
+interface StartSnapshots {
   readonly snapshot: PollResult;
-  /** The snapshot before it. */
+  /** The snapshot from the poll before `snapshot`. */
   readonly before: PollResult;
 }
 
-const whenReady = async (input: FollowedRelease, checked: Checked): Promise<Result<Ready, Finding>> => {
-  const { note } = checked;
-  const where = refText(checked.snapshot.ref);
-  for (let [before, told] = [checked.snapshot, '']; !input.cancelled.aborted; await rest(input, WAIT_MS)) {
-    const polled = await poll(input, outdated(before));
-    if (polled.kind === 'missing') return problem(problemFinding(polled, where, input.cluster.server));
-    const what = polled.kind === 'ok' ? awaited(checked, polled.value) : 'the API server';
-    if (polled.kind === 'ok' && what === null && !input.cancelled.aborted)
-      return ok({ snapshot: polled.value, before });
-    if (polled.kind === 'ok') before = polled.value;
+const waitUntilReleaseCanStart = async (
+  input: FollowedRelease,
+  preflight: Checked,
+): Promise<Result<StartSnapshots, Finding>> => {
+  const { note } = preflight;
+  const where = refText(preflight.snapshot.ref);
+  for (
+    let [before, lastMessage] = [preflight.snapshot, ''];
+    !input.cancelled.aborted;
+    await rest(input, START_POLL_MS)
+  ) {
+    const pollResponse = await poll(input, outdated(before));
+    if (pollResponse.kind === 'missing') return problem(problemFinding(pollResponse, where, input.cluster.server));
+    const blocker = pollResponse.kind === 'ok' ? describeStartBlocker(preflight, pollResponse.value) : 'the API server';
+    if (pollResponse.kind === 'ok' && blocker === null && !input.cancelled.aborted)
+      return ok({ snapshot: pollResponse.value, before });
+    if (pollResponse.kind === 'ok') before = pollResponse.value;
     if (input.clock.now() - note.startedAt >= note.timings.timeoutMs)
       return problem(
         finding(
           'controller-start-timeout',
           where,
-          `Timed out after ${formatDuration(note.timings.timeoutMs)} waiting for ${what}`,
+          `Timed out after ${formatDuration(note.timings.timeoutMs)} waiting for ${blocker}`,
         ),
       );
     if (input.cancelled.aborted) break;
-    if (told === `Waiting for ${what}`) continue;
-    told = `Waiting for ${what}`;
-    say(input, told);
-    const waiting = { standing: { ...UNNOTICED, doing: told }, commands: [] };
-    input.progress(foldStatus(trackOf(input, before, note).rollout, waiting, note, input.clock.now()));
+    if (lastMessage === `Waiting for ${blocker}`) continue;
+    lastMessage = `Waiting for ${blocker}`;
+    say(input, lastMessage);
+    const waitingState = { standing: { ...UNNOTICED, doing: lastMessage }, commands: [] };
+    input.progress(foldStatus(trackOf(input, before, note).rollout, waitingState, note, input.clock.now()));
   }
   return problem(
     finding('controller-start-cancelled', where, 'The workflow run was cancelled before anything was changed'),
   );
 };
 
-/** The revision to follow, and whether this job has to write it. */
-const revisionOf = (
+/** Returns the revision to follow, and whether this job has to write it to the pod template. */
+const chooseRevisionToFollow = (
   input: FollowedRelease,
-  checked: Checked,
-  { snapshot, before }: Ready,
+  preflight: Checked,
+  { snapshot, before }: StartSnapshots,
 ): readonly [Revision, boolean] => {
-  const { images, owner } = checked.version;
+  const { images, owner } = preflight.version;
   const { controller } = snapshot;
   if (owner !== null)
-    return [{ images, mark: null, baseline: controller.baseline(before), wasThere: checked.isThere }, false];
-  const now = { ...revisionIn(snapshot), images };
+    return [{ images, mark: null, baseline: controller.baseline(before), wasThere: preflight.isThere }, false];
+  const currentRevision = { ...revisionIn(snapshot), images };
   const isBusy = isUnderWay(controller.read(snapshot, revisionIn(snapshot)));
   const isStopped = (notes.read(snapshot.object)?.stop ?? null) !== null;
-  if (checked.isThere && carries(holderIn(snapshot), now) && isBusy && !isStopped) return [now, false];
+  if (preflight.isThere && carries(holderIn(snapshot), currentRevision) && isBusy && !isStopped)
+    return [currentRevision, false];
   const stable = ownerIn(snapshot, 'stable');
-  // With stable's own mark it is stable's template again, and there is nothing to try out.
-  const isBack =
+  // Reusing stable's revision annotation restores stable's exact pod template, which needs no canary analysis.
+  const isReturnToStable =
     input.spec.manifest === null && carries(stable, { images, mark: null }) && (controller.returnsToStable || !isBusy);
-  // Nothing to write: the controller's verdict on the configuration that the template has now is the outcome.
-  if (isBack && checked.isThere && carries(holderIn(snapshot), now) && now.mark === markIn(stable)) return [now, false];
-  const mark = isBack ? markIn(stable) : controller.markFor(snapshot, images, input.rolloutId);
-  return [{ ...now, mark, wasThere: false }, true];
+  // There is nothing to write. The outcome is the controller's verdict on the template's current configuration.
+  if (
+    isReturnToStable &&
+    preflight.isThere &&
+    carries(holderIn(snapshot), currentRevision) &&
+    currentRevision.mark === markIn(stable)
+  )
+    return [currentRevision, false];
+  const revisionAnnotation = isReturnToStable ? markIn(stable) : controller.markFor(snapshot, images, input.rolloutId);
+  return [{ ...currentRevision, mark: revisionAnnotation, wasThere: false }, true];
 };
 
-/** The pull request of the release before would otherwise wait for ever: its note is replaced. */
-const reportEarlier = async (
+/**
+ * Reports the outcome of the previous release. Its release note is being replaced, so its pull request would otherwise
+ * never get a result.
+ */
+const reportPreviousRelease = async (
   input: FollowedRelease,
-  earlier: Note,
+  previousNote: Note,
   snapshots: readonly PollResult[],
 ): Promise<void> => {
-  const over = snapshots
-    .map((snapshot) => advanced(input, trackOf(input, snapshot, earlier)))
-    .find((one) => isOver(statusIn(one)));
-  if (over !== undefined) void input.notifier?.parting(withCaveats(over).rollout);
-  if (over !== undefined) await input.reportOther(withCaveats(over).rollout);
+  const finishedRelease = snapshots
+    .map((snapshot) => advanced(input, trackOf(input, snapshot, previousNote)))
+    .find((release) => isOver(statusIn(release)));
+  if (finishedRelease !== undefined) void input.notifier?.parting(withCaveats(finishedRelease).rollout);
+  if (finishedRelease !== undefined) await input.reportOther(withCaveats(finishedRelease).rollout);
 };
 
-const written = async (input: FollowedRelease, snapshot: PollResult, revision: Revision): Promise<Finding | null> => {
-  const holder = holderIn(snapshot);
+const writePodTemplate = async (
+  input: FollowedRelease,
+  snapshot: PollResult,
+  revision: Revision,
+): Promise<Finding | null> => {
+  const templateObject = holderIn(snapshot);
   const where = refText(snapshot.controller.holder(snapshot));
-  if (holder === null) return finding('controller-target-missing', where, `${where} was deleted`);
-  const earlier = notes.read(snapshot.object);
-  // First: what hurried the release before must not let this one through unchecked.
-  const unhurried =
-    earlier !== null && commandsInForce(earlier).includes('promote')
+  if (templateObject === null) return finding('controller-target-missing', where, `${where} was deleted`);
+  const previousNote = notes.read(snapshot.object);
+  // A `promote` command from the previous release is undone first, so that this release does not skip its analysis.
+  const undoPromoteRequests =
+    previousNote !== null && commandsInForce(previousNote).includes('promote')
       ? snapshot.controller.undo(snapshot, 'promote')
       : [];
-  const failed = await sendAll(input, [
-    ...unhurried,
-    templateWrite(snapshot, versionOf(input.spec, snapshot, holder), revision.mark),
+  const writeProblem = await sendAll(input, [
+    ...undoPromoteRequests,
+    templateWrite(snapshot, versionOf(input.spec, snapshot, templateObject), revision.mark),
   ]);
-  if (failed === null) return null;
-  // The answer may be all that was lost.
-  const again = await poll(input, outdated(snapshot));
-  return again.kind === 'ok' && carries(holderIn(again.value), revision)
+  if (writeProblem === null) return null;
+  // The write may have succeeded even though its response was lost.
+  const repoll = await poll(input, outdated(snapshot));
+  return repoll.kind === 'ok' && carries(holderIn(repoll.value), revision)
     ? null
-    : problemFinding(failed, where, input.cluster.server);
+    : problemFinding(writeProblem, where, input.cluster.server);
 };
 
-/** Puts this release's note in the place of all that the one before has left. What went wrong, as warnings. */
-const noted = async (
+/**
+ * Replaces the previous release's note and leftover commands with this release's note. Returns any failure as a
+ * warning.
+ */
+const replaceReleaseNote = async (
   input: FollowedRelease,
   snapshot: PollResult,
   note: Note,
-  earlier: Note | null,
+  previousNote: Note | null,
 ): Promise<readonly string[]> => {
-  const before = earlier === null ? null : notedIn(input, snapshot);
-  const failed = await rewrite(input, snapshot, (fresh) => [
-    ...(earlier === null ? [] : undoing(fresh, earlier)),
-    ...(before !== null && isPromoted(before) ? notes.promoted(fresh.ref, fresh.object, before.note.run) : []),
-    notes.write(fresh.ref, fresh.object, note),
-    ...(commandIn(fresh.object) === null || note.revision.wasThere ? [] : [notes.takeCommand(fresh.ref, fresh.object)]),
+  const previousRelease = previousNote === null ? null : notedIn(input, snapshot);
+  const writeProblem = await rewrite(input, snapshot, (freshSnapshot) => [
+    ...(previousNote === null ? [] : undoing(freshSnapshot, previousNote)),
+    ...(previousRelease !== null && isPromoted(previousRelease)
+      ? notes.promoted(freshSnapshot.ref, freshSnapshot.object, previousRelease.note.run)
+      : []),
+    notes.write(freshSnapshot.ref, freshSnapshot.object, note),
+    ...(commandIn(freshSnapshot.object) === null || note.revision.wasThere
+      ? []
+      : [notes.takeCommand(freshSnapshot.ref, freshSnapshot.object)]),
   ]);
-  return failed === null
+  return writeProblem === null
     ? []
-    : [`Could not annotate the release, so comment commands and sweeps will not find it: ${failed.message}`];
+    : [`Could not annotate the release, so comment commands and sweeps will not find it: ${writeProblem.message}`];
 };
 
-/** Starts the release, joins it where it is under way, or waits until a delivery tool has brought it. */
-const start = async (input: FollowedRelease, checked: Checked): Promise<Result<Track, Finding>> => {
-  const ready = await whenReady(input, checked);
-  if (!ready.ok) return ready;
-  const { snapshot, before } = ready.value;
-  // Where a delivery tool writes the template, the order of commits decides.
-  const order = checked.version.owner === null ? orderFinding(input, snapshot) : null;
-  if (order?.severity === 'error') return problem(order);
-  const [revision, writes] = revisionOf(input, checked, ready.value);
-  const found = notes.read(snapshot.object);
-  const same = found !== null && !writes && revision.wasThere && isSameRelease(found, revision) ? found : null;
-  const earlier = same === null ? found : null;
-  const { id, startedAt, asked, steps, leftAt } = same ?? { ...checked.note, startedAt: input.clock.now() };
-  const fromImages = (same?.fromImages ?? imagesIn(ownerIn(before, 'stable'))).filter(({ container }) =>
-    revision.images.some((one) => one.container === container),
+/** Starts the release, joins it if it is already in progress, or waits until a GitOps tool has synced it. */
+const startOrJoinRelease = async (input: FollowedRelease, preflight: Checked): Promise<Result<Track, Finding>> => {
+  const waitResult = await waitUntilReleaseCanStart(input, preflight);
+  if (!waitResult.ok) return waitResult;
+  const { snapshot, before } = waitResult.value;
+  // If a GitOps tool writes the pod template, the order of commits decides, so the order of workflow runs is not
+  // checked.
+  const orderProblem = preflight.version.owner === null ? orderFinding(input, snapshot) : null;
+  if (orderProblem?.severity === 'error') return problem(orderProblem);
+  const [revision, shouldWrite] = chooseRevisionToFollow(input, preflight, waitResult.value);
+  const existingNote = notes.read(snapshot.object);
+  const joinedNote =
+    existingNote !== null && !shouldWrite && revision.wasThere && isSameRelease(existingNote, revision)
+      ? existingNote
+      : null;
+  const previousNote = joinedNote === null ? existingNote : null;
+  const { id, startedAt, asked, steps, leftAt } = joinedNote ?? { ...preflight.note, startedAt: input.clock.now() };
+  const fromImages = (joinedNote?.fromImages ?? imagesIn(ownerIn(before, 'stable'))).filter(({ container }) =>
+    revision.images.some((image) => image.container === container),
   );
-  const note = { ...checked.note, ...memosOf(same), revision, fromImages, id, startedAt, asked, steps };
+  const note = { ...preflight.note, ...memosOf(joinedNote), revision, fromImages, id, startedAt, asked, steps };
   input.began(snapshot.ref.namespace, note);
-  const failed = writes ? await written(input, snapshot, revision) : null;
-  if (failed !== null) return problem(failed);
+  const writeProblem = shouldWrite ? await writePodTemplate(input, snapshot, revision) : null;
+  if (writeProblem !== null) return problem(writeProblem);
   say(
     input,
-    `${refText(snapshot.controller.holder(snapshot))} ${writes ? 'now has' : 'has'} the new version. Following ${refText(snapshot.ref)}`,
+    `${refText(snapshot.controller.holder(snapshot))} ${shouldWrite ? 'now has' : 'has'} the new version. Following ${refText(snapshot.ref)}`,
   );
-  // What a delivery tool owns is annotated only where comments have to find their release.
-  const isNoted = checked.version.owner === null || note.run.pullRequest !== null || found !== null;
-  const unnoted = isNoted ? await noted(input, snapshot, note, earlier) : [];
-  if (earlier !== null) {
-    const after = await poll(input, outdated(snapshot));
-    await reportEarlier(input, earlier, [before, ...(after.kind === 'ok' ? [after.value] : [])]);
+  // An object that a GitOps tool manages is annotated only if pull request comments must find the release, or if it
+  // already has a release note.
+  const shouldAnnotate = preflight.version.owner === null || note.run.pullRequest !== null || existingNote !== null;
+  const annotationWarnings = shouldAnnotate ? await replaceReleaseNote(input, snapshot, note, previousNote) : [];
+  if (previousNote !== null) {
+    const repoll = await poll(input, outdated(snapshot));
+    await reportPreviousRelease(input, previousNote, [before, ...(repoll.kind === 'ok' ? [repoll.value] : [])]);
   }
-  const track = { ...trackOf(input, outdated(snapshot), { ...note, leftAt }), note };
-  const warnings = withoutAcknowledged([checked.findings, order ?? []].flat(), input.spec.surroundings.allow);
-  const rollout = { ...track.rollout, findings: savedFindings(warnings) };
-  return ok(warned({ ...track, rollout }, ...warnings.map(warningText), ...unnoted));
+  const release = { ...trackOf(input, outdated(snapshot), { ...note, leftAt }), note };
+  const warnings = withoutAcknowledged([preflight.findings, orderProblem ?? []].flat(), input.spec.surroundings.allow);
+  const rollout = { ...release.rollout, findings: savedFindings(warnings) };
+  return ok(warned({ ...release, rollout }, ...warnings.map(warningText), ...annotationWarnings));
 };

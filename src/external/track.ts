@@ -17,7 +17,7 @@ import { foldStatus } from './machine/fold.ts';
 import { holderIn, observationOf, ownerIn } from './observe.ts';
 import * as notes from './release-note.ts';
 
-/** Whatever the template has now. */
+/** Returns the revision that the pod template currently has. */
 export const revisionIn = (snapshot: PollResult): Revision => ({
   images: imagesIn(holderIn(snapshot)),
   mark: markIn(holderIn(snapshot)),
@@ -27,8 +27,8 @@ export const revisionIn = (snapshot: PollResult): Revision => ({
 
 const MINUTE: Ms = 60_000;
 
-/** For a release that this action did not start, and therefore does not analyse. */
-const UNASKED: Pick<Note, 'metrics' | 'judgement' | 'timings' | 'conduct'> = {
+/** The settings for a release that this action did not start, and therefore does not analyse. */
+const NO_ANALYSIS_SETTINGS: Pick<Note, 'metrics' | 'judgement' | 'timings' | 'conduct'> = {
   metrics: [],
   judgement: {
     ...{ ...ODDS.balanced, minFailures: MIN_FAILURES, minRequests: 0 },
@@ -41,14 +41,14 @@ const UNASKED: Pick<Note, 'metrics' | 'judgement' | 'timings' | 'conduct'> = {
   conduct: { until: null, holdMs: 0, onCancel: 'keep', approval: { approvers: [], selfApproval: true, timeoutMs: 0 } },
 };
 
-const NOBODY: Run = { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null };
+const UNKNOWN_RUN: Run = { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null };
 
-/** Of the release that the controller has, whoever began it. */
+/** Creates a release note for the controller's current release, with no workflow run and no metrics. */
 export const bareNote = (snapshot: PollResult, deployment: string): Note => ({
-  ...UNASKED,
+  ...NO_ANALYSIS_SETTINGS,
   id: snapshot.ref.name,
   deployment,
-  run: NOBODY,
+  run: UNKNOWN_RUN,
   revision: revisionIn(snapshot),
   fromImages: imagesIn(ownerIn(snapshot, 'stable')),
   startedAt: snapshot.at,
@@ -60,7 +60,7 @@ export const bareNote = (snapshot: PollResult, deployment: string): Note => ({
   tries: 0,
 });
 
-/** The steps are read anew each time: they are the controller's, and may be edited. */
+/** The steps are re-read from the controller's object each time, because users may edit them during a release. */
 export const planOf = (snapshot: PollResult, note: Note): Plan => {
   const { run, fromImages, metrics, judgement, timings, conduct, deployment } = note;
   const { controller, ref } = snapshot;
@@ -85,64 +85,87 @@ export const planOf = (snapshot: PollResult, note: Note): Plan => {
 
 export const statusIn = ({ rollout }: Track): ControllerStatus => rollout.followed?.standing ?? UNNOTICED;
 
-/** What carries a command out, or why it cannot be. */
+/** Returns the API requests that carry out a command, or the reason why it cannot be carried out. */
 export const requestsFor = (
   { snapshot, note }: Pick<Track, 'snapshot' | 'note'>,
-  standing: ControllerStatus,
+  status: ControllerStatus,
   name: CommandName,
 ): Result<readonly Request[], string> => {
-  if (isOver(standing)) return problem('the release has ended');
-  if (name !== 'abort' && (note.stop !== null || standing.phase === 'returning'))
+  if (isOver(status)) return problem('the release has ended');
+  if (name !== 'abort' && (note.stop !== null || status.phase === 'returning'))
     return problem('the release is already rolling back');
-  if (name === 'pause' && standing.wait === 'paused') return problem('the release is already paused');
-  // It would hit the revision before.
-  if (standing.phase === 'unnoticed' && !(name === 'resume' && standing.wait === 'paused'))
+  if (name === 'pause' && status.wait === 'paused') return problem('the release is already paused');
+  // Until the controller has detected the new revision, a command would affect the previous one.
+  if (status.phase === 'unnoticed' && !(name === 'resume' && status.wait === 'paused'))
     return problem(`${snapshot.controller.title} has not started the release yet. Try again when it has`);
   return snapshot.controller.steer(snapshot, name);
 };
 
 /**
- * `helm upgrade --force` and `kubectl replace` drop the revision annotation and keep the image. Its images then identify
- * the release, unless they are the ones that stable had before.
+ * `helm upgrade --force` and `kubectl replace` drop the revision annotation but keep the image. The images then
+ * identify the release, unless stable already had them.
  */
-const statusOfRelease = (snapshot: PollResult, { revision, fromImages }: Note): ControllerStatus => {
-  const read = snapshot.controller.read(snapshot, revision);
-  const byImages = { ...revision, mark: null, wasThere: true };
-  const isUnmarked = [holderIn(snapshot), ownerIn(snapshot, 'stable')].some(
-    (one) => markIn(one) === null && carries(one, byImages),
+const readReleaseStatus = (snapshot: PollResult, { revision, fromImages }: Note): ControllerStatus => {
+  const reportedStatus = snapshot.controller.read(snapshot, revision);
+  const revisionByImages = { ...revision, mark: null, wasThere: true };
+  const isAnnotationMissing = [holderIn(snapshot), ownerIn(snapshot, 'stable')].some(
+    (object) => markIn(object) === null && carries(object, revisionByImages),
   );
   const hasNewImage = revision.images.some(
-    ({ container, image }) => !fromImages.some((old) => old.container === container && isSameImage(old.image, image)),
+    ({ container, image }) =>
+      !fromImages.some(
+        (previousImage) => previousImage.container === container && isSameImage(previousImage.image, image),
+      ),
   );
-  return read.phase === 'superseded' && isUnmarked && hasNewImage ? snapshot.controller.read(snapshot, byImages) : read;
+  return reportedStatus.phase === 'superseded' && isAnnotationMissing && hasNewImage
+    ? snapshot.controller.read(snapshot, revisionByImages)
+    : reportedStatus;
 };
 
-/** After the steps, those that ran are the plan: Flagger's status shows its default iterations only while they run. */
-const withStepsRun = (plan: Plan, { steps }: Rollout, standing: ControllerStatus): Plan => {
-  const isPast = isOver(standing) || standing.phase === 'promoting' || standing.phase === 'stuck';
-  if (!isPast || steps.every(({ weight }, index) => weight === plan.steps[index]?.weight)) return plan;
-  const ran = steps.map(({ weight, intervalMs }) => ({ weight, intervalMs, asked: weight }));
-  return { ...plan, steps: ran.map((step) => ({ ...step, approval: false, canaryReplicas: 1 })) };
+/**
+ * Once the steps are over, the plan uses the steps that actually ran, because Flagger's status shows its default
+ * iterations only while they run.
+ */
+const withExecutedSteps = (plan: Plan, { steps }: Rollout, status: ControllerStatus): Plan => {
+  const areStepsOver = isOver(status) || status.phase === 'promoting' || status.phase === 'stuck';
+  if (!areStepsOver || steps.every(({ weight }, index) => weight === plan.steps[index]?.weight)) return plan;
+  const executedSteps = steps.map(({ weight, intervalMs }) => ({ weight, intervalMs, asked: weight }));
+  return { ...plan, steps: executedSteps.map((step) => ({ ...step, approval: false, canaryReplicas: 1 })) };
 };
 
-/** With what a poll shows, and what other jobs have noted. */
-export const advanced = ({ clock }: Following, before: Track, snapshot: PollResult = before.snapshot): Track => {
-  const found = notes.read(snapshot.object);
-  const isOurs = found !== null && isSameRelease(found, before.note.revision);
-  const note = isOurs ? withWishes(before.note, found) : before.note;
+/** Updates the tracked release with the latest poll, and with commands that other jobs recorded in the release note. */
+export const advanced = ({ clock }: Following, previous: Track, snapshot: PollResult = previous.snapshot): Track => {
+  const savedNote = notes.read(snapshot.object);
+  const isNoteForThisRelease = savedNote !== null && isSameRelease(savedNote, previous.note.revision);
+  const note = isNoteForThisRelease ? withWishes(previous.note, savedNote) : previous.note;
   const observation = observationOf(snapshot);
-  const read = statusOfRelease(snapshot, note);
-  const trouble = read.phase === 'unnoticed' || isOver(read) ? null : observation.canary?.problem;
-  const standing = { ...read, wait: isOver(read) ? null : read.wait, doing: trouble ?? read.doing };
-  const commands = ROLLOUT_COMMANDS.filter((name) => requestsFor({ snapshot, note }, standing, name).ok);
-  const metrics = foldLives(before.rollout.metrics, observation);
-  // Before and after the steps the controller's canary may be another version.
-  const polled = before.rollout.phase === 'progressing' ? withObservation(before.rollout, observation) : before.rollout;
-  const seen = { ...polled, plan: withStepsRun(planOf(snapshot, note), polled, standing), observation, metrics };
-  return { snapshot, note, rollout: foldStatus(seen, { standing, commands }, note, clock.now()) };
+  const reportedStatus = readReleaseStatus(snapshot, note);
+  const podProblem =
+    reportedStatus.phase === 'unnoticed' || isOver(reportedStatus) ? null : observation.canary?.problem;
+  const status = {
+    ...reportedStatus,
+    wait: isOver(reportedStatus) ? null : reportedStatus.wait,
+    doing: podProblem ?? reportedStatus.doing,
+  };
+  const commands = ROLLOUT_COMMANDS.filter((name) => requestsFor({ snapshot, note }, status, name).ok);
+  const metrics = foldLives(previous.rollout.metrics, observation);
+  // Pod health is recorded only during the steps, because before and after them the controller's canary may run another
+  // version.
+  const observedRollout =
+    previous.rollout.phase === 'progressing' ? withObservation(previous.rollout, observation) : previous.rollout;
+  const updatedRollout = {
+    ...observedRollout,
+    plan: withExecutedSteps(planOf(snapshot, note), observedRollout, status),
+    observation,
+    metrics,
+  };
+  return { snapshot, note, rollout: foldStatus(updatedRollout, { standing: status, commands }, note, clock.now()) };
 };
 
-/** As it was left, before anything is concluded from the poll. */
+/**
+ * Restores a release from its release note, as the last job left it. The controller's current status is not applied
+ * yet.
+ */
 export const trackOf = ({ clock }: Following, snapshot: PollResult, note: Note): Track => {
   const { steps, startedAt, leftAt } = note;
   const now = clock.now();
@@ -158,7 +181,7 @@ export const trackOf = ({ clock }: Following, snapshot: PollResult, note: Note):
   return { snapshot, note, rollout };
 };
 
-export const warned = (track: Track, ...texts: readonly string[]): Track => ({
-  ...track,
-  rollout: { ...track.rollout, warnings: [...new Set([...track.rollout.warnings, ...texts])] },
+export const warned = (release: Track, ...warnings: readonly string[]): Track => ({
+  ...release,
+  rollout: { ...release.rollout, warnings: [...new Set([...release.rollout.warnings, ...warnings])] },
 });

@@ -10,130 +10,157 @@ import * as notes from './release-note.ts';
 import { isPromoted } from './run-order.ts';
 import { advanced, requestsFor, statusIn, warned } from './track.ts';
 
-/** In order, up to the first that fails; null: all went through. */
+/** Sends the requests in order, and stops at the first failure. Returns that failure, or null if all succeeded. */
 export const sendAll = async ({ cluster }: Following, requests: readonly Request[]): Promise<CallProblem | null> => {
   for (const request of requests) {
-    const answer = await cluster.send(request, { dryRun: false, signal: deadline() });
-    if (answer.kind !== 'ok') return answer;
+    const response = await cluster.send(request, { dryRun: false, signal: deadline() });
+    if (response.kind !== 'ok') return response;
   }
   return null;
 };
 
-const TRIES = 4;
+const MAX_WRITE_ATTEMPTS = 4;
 
-/** Plans from a fresh read of the controller's object, and again where that did not get through. */
+/**
+ * Re-reads the controller's object, then builds and sends the requests. Retries if a write fails, unless RBAC denied
+ * it.
+ */
 export const rewrite = async (
   input: Following,
   snapshot: PollResult,
-  plan: (fresh: PollResult, found: Note | null) => readonly Request[],
-  tries = TRIES,
+  buildRequests: (freshSnapshot: PollResult, savedNote: Note | null) => readonly Request[],
+  attemptsLeft = MAX_WRITE_ATTEMPTS,
 ): Promise<CallProblem | null> => {
-  const read = await input.cluster.read(snapshot.ref, deadline());
-  if (read.kind !== 'ok') return read;
-  const failed = await sendAll(input, plan({ ...snapshot, object: read.value }, notes.read(read.value)));
-  return failed === null || failed.kind === 'forbidden' || tries === 1
-    ? failed
-    : rewrite(input, snapshot, plan, tries - 1);
+  const response = await input.cluster.read(snapshot.ref, deadline());
+  if (response.kind !== 'ok') return response;
+  const writeProblem = await sendAll(
+    input,
+    buildRequests({ ...snapshot, object: response.value }, notes.read(response.value)),
+  );
+  return writeProblem === null || writeProblem.kind === 'forbidden' || attemptsLeft === 1
+    ? writeProblem
+    : rewrite(input, snapshot, buildRequests, attemptsLeft - 1);
 };
 
-/** Never over the note of a later release. */
+/** Saves the release note, but never overwrites the note of a later release. */
 export const saveNote = (
   input: Following,
   { snapshot, note }: Pick<Track, 'snapshot' | 'note'>,
 ): Promise<CallProblem | null> =>
-  rewrite(input, snapshot, ({ ref, object }, found) => {
-    if (found !== null && isSameRelease(found, note.revision))
-      return [notes.write(ref, object, { ...withWishes(note, found), ...memosOf(found) })];
-    return found !== null && found.startedAt > note.startedAt ? [] : [notes.write(ref, object, note)];
+  rewrite(input, snapshot, ({ ref, object }, savedNote) => {
+    if (savedNote !== null && isSameRelease(savedNote, note.revision))
+      return [notes.write(ref, object, { ...withWishes(note, savedNote), ...memosOf(savedNote) })];
+    return savedNote !== null && savedNote.startedAt > note.startedAt ? [] : [notes.write(ref, object, note)];
   });
 
-/** Our commands that are still set in the object's spec. */
+/** Lists the action's commands whose changes are still set in the spec of the controller's object. */
 export const commandsInForce = ({ asked }: Note): readonly CommandName[] => {
-  const done = asked.filter(({ refused }) => refused === null).map(({ name }) => name);
-  return done.filter((name, index) => name === 'promote' || index === done.length - 1);
+  const acceptedCommands = asked.filter(({ refused }) => refused === null).map(({ name }) => name);
+  return acceptedCommands.filter((name, index) => name === 'promote' || index === acceptedCommands.length - 1);
 };
 
 export const undoing = (snapshot: PollResult, note: Note): readonly Request[] =>
   commandsInForce(note).flatMap((name) => snapshot.controller.undo(snapshot, name));
 
-/** After the end only the record of a promotion stays on the object. `keepsNote`: its end is still to be reported. */
-export const tidy = async (input: Following, track: Track, keepsNote = false): Promise<Track> => {
-  const failed = await rewrite(input, track.snapshot, (fresh, found) =>
-    found === null || !isSameRelease(found, track.note.revision)
+/**
+ * Removes the action's changes from the controller's object after a release, leaving only the record of a promotion.
+ * `keepsNote` keeps the release note if the result still has to be reported.
+ */
+export const tidy = async (input: Following, release: Track, keepsNote = false): Promise<Track> => {
+  const writeProblem = await rewrite(input, release.snapshot, (freshSnapshot, savedNote) =>
+    savedNote === null || !isSameRelease(savedNote, release.note.revision)
       ? []
       : [
-          ...undoing(fresh, found),
-          ...(isPromoted(track) ? notes.promoted(fresh.ref, fresh.object, found.run) : []),
-          ...(keepsNote ? [] : [notes.write(fresh.ref, fresh.object, null)]),
+          ...undoing(freshSnapshot, savedNote),
+          ...(isPromoted(release) ? notes.promoted(freshSnapshot.ref, freshSnapshot.object, savedNote.run) : []),
+          ...(keepsNote ? [] : [notes.write(freshSnapshot.ref, freshSnapshot.object, null)]),
         ],
   );
-  if (failed === null) return track;
+  if (writeProblem === null) return release;
   return warned(
-    track,
-    `Could not restore ${refText(track.snapshot.ref)} (${failed.message}). A sweep or the next run restores it`,
+    release,
+    `Could not restore ${refText(release.snapshot.ref)} (${writeProblem.message}). A sweep or the next run restores it`,
   );
 };
 
-/** Sent at each poll until the controller has acted: it may overwrite the request, or not be ready for it. */
-export const pressStop = async (input: Following, track: Track): Promise<Track> => {
-  const requests = requestsFor(track, statusIn(track), 'abort');
-  const failed = track.note.stop !== null && requests.ok ? await sendAll(input, requests.value) : null;
-  if (failed?.kind === 'forbidden') return { ...track, denied: failed.message };
-  return failed === null || failed.kind === 'conflict'
-    ? track
-    : warned(track, `The abort request failed and will be retried: ${failed.message}`);
+/**
+ * Resends the abort at each poll until the controller has acted, because the controller may overwrite the request or
+ * not be ready for it.
+ */
+export const pressStop = async (input: Following, release: Track): Promise<Track> => {
+  const requests = requestsFor(release, statusIn(release), 'abort');
+  const writeProblem = release.note.stop !== null && requests.ok ? await sendAll(input, requests.value) : null;
+  if (writeProblem?.kind === 'forbidden') return { ...release, denied: writeProblem.message };
+  return writeProblem === null || writeProblem.kind === 'conflict'
+    ? release
+    : warned(release, `The abort request failed and will be retried: ${writeProblem.message}`);
 };
 
-/** The note comes second: it only tells other jobs why. */
-export const stopped = async (input: Following, track: Track, stop: Reason): Promise<Track> => {
-  const next = await pressStop(input, advanced(input, { ...track, note: withWishes(track.note, { asked: [], stop }) }));
-  await saveNote(input, next);
-  return next;
+/** The abort is sent before the release note is saved, because the note only explains the reason to other jobs. */
+export const stopped = async (input: Following, release: Track, reason: Reason): Promise<Track> => {
+  const updatedRelease = await pressStop(
+    input,
+    advanced(input, { ...release, note: withWishes(release.note, { asked: [], stop: reason }) }),
+  );
+  await saveNote(input, updatedRelease);
+  return updatedRelease;
 };
 
-/** Carries a command out; the last of the note's `asked` says what became of it. */
-export const obey = async (input: Following, track: Track, command: Command): Promise<Track> => {
+/** Carries out a command, and records its result as the last entry of the release note's `asked` list. */
+export const obey = async (input: Following, release: Track, command: Command): Promise<Track> => {
   const { name, by, rolloutId } = command;
   const at = input.clock.now();
-  const noted = (refused: string | null): Track => {
-    const asked: Asked = { ...command, id: command.id ?? `by-hand-${at}`, at, refused, acknowledged: true };
+  const recordCommand = (rejectionReason: string | null): Track => {
+    const recordedCommand: Asked = {
+      ...command,
+      id: command.id ?? `by-hand-${at}`,
+      at,
+      refused: rejectionReason,
+      acknowledged: true,
+    };
     const text = `Aborted by ${by ?? 'a cluster user'}`;
     const stop =
-      name === 'abort' && refused === null ? ({ code: 'aborted-by-user', text, metric: null } as const) : null;
-    return advanced(input, { ...track, note: withWishes(track.note, { asked: [asked], stop }) });
+      name === 'abort' && rejectionReason === null ? ({ code: 'aborted-by-user', text, metric: null } as const) : null;
+    return advanced(input, { ...release, note: withWishes(release.note, { asked: [recordedCommand], stop }) });
   };
-  if (rolloutId !== null && rolloutId !== track.note.id) return noted('the command is for another release');
-  const requests = requestsFor(track, statusIn(track), name);
-  if (!requests.ok) return noted(requests.problem);
-  // First the note: it says what has to be taken back at the end.
-  const unsaved = await saveNote(input, noted(null));
-  if (name === 'abort') return pressStop(input, noted(null));
-  const failed = unsaved ?? (await sendAll(input, requests.value));
-  if (failed === null) return noted(null);
-  await saveNote(input, noted(failed.message));
-  return noted(failed.message);
+  if (rolloutId !== null && rolloutId !== release.note.id) return recordCommand('the command is for another release');
+  const requests = requestsFor(release, statusIn(release), name);
+  if (!requests.ok) return recordCommand(requests.problem);
+  // The release note is saved first, because it records which changes must be undone at the end.
+  const saveProblem = await saveNote(input, recordCommand(null));
+  if (name === 'abort') return pressStop(input, recordCommand(null));
+  const writeProblem = saveProblem ?? (await sendAll(input, requests.value));
+  if (writeProblem === null) return recordCommand(null);
+  await saveNote(input, recordCommand(writeProblem.message));
+  return recordCommand(writeProblem.message);
 };
 
-/** A command that was left with kubectl: whoever takes it away carries it out. */
-export const watchAnnotation = async (input: Following, track: Track): Promise<Track> => {
-  const { ref, object } = track.snapshot;
+/**
+ * Handles a command that a user set as an annotation with kubectl. The job that succeeds in removing the annotation
+ * carries it out.
+ */
+export const watchAnnotation = async (input: Following, release: Track): Promise<Track> => {
+  const { ref, object } = release.snapshot;
   const command = commandIn(object);
-  if (command === null || statusIn(track).phase === 'unnoticed') return track;
-  return (await sendAll(input, [notes.takeCommand(ref, object)])) === null ? obey(input, track, command) : track;
+  if (command === null || statusIn(release).phase === 'unnoticed') return release;
+  return (await sendAll(input, [notes.takeCommand(ref, object)])) === null ? obey(input, release, command) : release;
 };
 
 /** Saves the notifier state in the release's annotation, if it has one. A failure at worst duplicates a message. */
 export const keepNotifierState = async (input: Following, { snapshot, note, rollout }: Track): Promise<void> => {
   const memos = input.notifier?.memos(rollout) ?? {};
-  const isKept = canonical(notes.read(snapshot.object)?.memos ?? {}) === canonical(memos);
-  if (isKept || Object.keys(memos).length === 0) return;
-  await rewrite(input, snapshot, ({ ref, object }, found) =>
-    found?.id === note.id ? [notes.write(ref, object, { ...found, memos })] : [],
+  const isAlreadySaved = canonical(notes.read(snapshot.object)?.memos ?? {}) === canonical(memos);
+  if (isAlreadySaved || Object.keys(memos).length === 0) return;
+  await rewrite(input, snapshot, ({ ref, object }, savedNote) =>
+    savedNote?.id === note.id ? [notes.write(ref, object, { ...savedNote, memos })] : [],
   );
 };
 
-/** Tells receivers how this job leaves a release, so that the next job need not. */
-export const notifyParting = async (input: Following, track: Track): Promise<void> => {
-  await input.notifier?.parting(track.rollout);
-  await keepNotifierState(input, track);
+/**
+ * Notifies the notification targets of the state in which this job leaves the release, so that the next job does not
+ * repeat it.
+ */
+export const notifyParting = async (input: Following, release: Track): Promise<void> => {
+  await input.notifier?.parting(release.rollout);
+  await keepNotifierState(input, release);
 };

@@ -14,18 +14,21 @@ export const textAt = (object: KubeObject, pointer: string): string => textOf(va
 export const countAt = (object: KubeObject, pointer: string): number => countOf(valueAt(object, pointer)) ?? 0;
 export const isSet = (object: KubeObject, pointer: string): boolean => valueAt(object, pointer) === true;
 
-/** Of anything with a `spec.template`. */
+/** Lists the container images of any object that has a `spec.template`. */
 export const imagesIn = (object: KubeObject | null): readonly ContainerImage[] =>
   object === null ? [] : deploymentOf(object).containers.map(({ name, image }) => ({ container: name, image }));
 
 export const markIn = (object: KubeObject | null): string | null =>
   object === null ? null : (texts(valueAt(object, '/spec/template/metadata/annotations'))[REVISION] ?? null);
 
-/** The mark alone does not tell: `kubectl set image` leaves it where it is. */
+/**
+ * True if the object's pod template has the revision's annotation and images. The annotation alone is not enough,
+ * because `kubectl set image` leaves it unchanged.
+ */
 export const carries = (object: KubeObject | null, { images, mark }: Pick<Revision, 'images' | 'mark'>): boolean =>
   (mark === null || markIn(object) === mark) &&
   images.every(({ container, image }) =>
-    imagesIn(object).some((one) => one.container === container && isSameImage(one.image, image)),
+    imagesIn(object).some((candidate) => candidate.container === container && isSameImage(candidate.image, image)),
   );
 
 export const reasonOf = (code: ReasonCode, text: string, metric: string | null = null): Reason => ({
@@ -35,20 +38,25 @@ export const reasonOf = (code: ReasonCode, text: string, metric: string | null =
 });
 
 export const superseded = (
-  holder: KubeObject | null,
+  templateObject: KubeObject | null,
   stable: KubeObject | null,
   revision: Revision,
 ): ControllerStatus => {
-  const images = imagesIn(holder).filter(({ container }) => revision.images.some((one) => one.container === container));
-  const named = plain(images.map(({ image }) => image).join(', ')) || 'another pod template';
-  const isBack = images.length > 0 && carries(stable, { images, mark: null });
-  const text = isBack
-    ? `The pod template was reverted to ${named}, which stable runs`
-    : `Replaced by a release of ${named}`;
+  const images = imagesIn(templateObject).filter(({ container }) =>
+    revision.images.some((candidate) => candidate.container === container),
+  );
+  const imagesText = plain(images.map(({ image }) => image).join(', ')) || 'another pod template';
+  const isReverted = images.length > 0 && carries(stable, { images, mark: null });
+  const text = isReverted
+    ? `The pod template was reverted to ${imagesText}, which stable runs`
+    : `Replaced by a release of ${imagesText}`;
   return { ...UNNOTICED, phase: 'superseded', weight: null, reason: reasonOf('superseded', text) };
 };
 
-/** What a controller said, fit for a report: addresses of stores and webhooks hold tokens, and so may their answers. */
+/**
+ * Makes a controller's message safe for a report. URLs and error responses of metrics providers and webhooks are
+ * removed, because they may contain tokens.
+ */
 export const quoted = (message: string): string =>
   plain(
     message
@@ -60,19 +68,19 @@ export const quoted = (message: string): string =>
       .replace(/\b[a-z]+:\/\/\S+/gi, '(URL omitted)'),
   );
 
-const UNITS: Readonly<Record<string, Ms>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-const LONGEST_MS: Ms = 1e11;
+const MS_PER_UNIT: Readonly<Record<string, Ms>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
+const MAX_DURATION_MS: Ms = 1e11;
 
-/** As Go writes one, `1m30s`; null: it is none. */
+/** Parses a Go duration such as `1m30s`. Returns null if the text is not one. */
 export const goDuration = (text: string): Ms | null => {
   if (text.length > 40 || !/^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ms|s|m|h))+$/.test(text)) return null;
   const parts = [...text.matchAll(/([\d.]+)(ms|s|m|h)/g)];
   return Math.min(
-    LONGEST_MS,
-    parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (UNITS[unit] ?? 0), 0),
+    MAX_DURATION_MS,
+    parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (MS_PER_UNIT[unit] ?? 0), 0),
   );
 };
 
-/** [] where the field of the spec is so already. */
+/** Builds the patch that sets a boolean `spec` field. Returns no request if the field already has that value. */
 export const switched = ({ ref, object }: ControllerSnapshot, field: string, value: boolean): readonly Request[] =>
   isSet(object, `/spec/${field}`) === value ? [] : [jsonPatch(ref, [addAt(`/spec/${field}`, value)])];

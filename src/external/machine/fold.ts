@@ -13,7 +13,7 @@ import type { Phase, Rollout, StepMetric, StepRecord, Wait } from '../../rollout
 import { weightOnly } from '../../rollout/model/traffic.ts';
 import type { Ms } from '../../util/units.ts';
 
-const PHASES: Readonly<Record<ControllerStatus['phase'], Phase>> = {
+const ROLLOUT_PHASE_BY_CONTROLLER_PHASE: Readonly<Record<ControllerStatus['phase'], Phase>> = {
   unnoticed: 'preparing',
   starting: 'preparing',
   stepping: 'progressing',
@@ -22,31 +22,31 @@ const PHASES: Readonly<Record<ControllerStatus['phase'], Phase>> = {
   promoted: 'promoted',
   'rolled-back': 'rolled-back',
   superseded: 'rolled-back',
-  // It may heal: whoever follows decides when it has halted.
+  // A stuck release may recover, so the job that follows it decides when to report it as halted.
   stuck: 'progressing',
 };
 
-/** Looks that lie further apart leave room for a step that nobody saw. */
-const WATCHED_MS: Ms = 30_000;
+/** If two polls are further apart than this, a step may have run unobserved between them. */
+const MAX_POLL_GAP_MS: Ms = 30_000;
 
-/** What a controller says, as the rollout that reports and outputs are made from. */
+/** Applies the external controller's status to the `Rollout` from which reports and outputs are built. */
 export const foldStatus = (
-  before: Rollout,
+  previous: Rollout,
   { standing, commands }: Omit<Followed, 'wasWatched'>,
   { asked, stop }: Wishes,
   now: Ms,
 ): Rollout => {
-  const wasWatched = before.followed !== undefined && now - before.lookedAt <= WATCHED_MS;
+  const wasWatched = previous.followed !== undefined && now - previous.lookedAt <= MAX_POLL_GAP_MS;
   const skipsSteps = asked.some(({ name, refused }) => name === 'promote' && refused === null);
-  const reason = reasonOf(before, standing, stop);
-  const told = { ...before, followed: { standing, commands, wasWatched }, asked, reason, skipsSteps };
-  const stepped = withSteps(told, standing, now);
-  const waits = waitsOf(told, standing, now);
+  const reason = selectOutcomeReason(previous, standing, stop);
+  const updated = { ...previous, followed: { standing, commands, wasWatched }, asked, reason, skipsSteps };
+  const withUpdatedSteps = syncStepsWithController(updated, standing, now);
+  const waits = computeActiveWaits(updated, standing, now);
   const isStopping = stop !== null && !isOver(standing) && standing.phase !== 'promoting';
   return {
-    ...stepped,
-    phase: isStopping ? 'rolling-back' : PHASES[standing.phase],
-    traffic: trafficOf(stepped, standing, now),
+    ...withUpdatedSteps,
+    phase: isStopping ? 'rolling-back' : ROLLOUT_PHASE_BY_CONTROLLER_PHASE[standing.phase],
+    traffic: computeTrafficState(withUpdatedSteps, standing, now),
     waits,
     paused: waits[0]?.kind === 'paused' ? { by: waits[0].by, since: waits[0].since } : null,
     finishedAt: isOver(standing) ? now : null,
@@ -55,65 +55,76 @@ export const foldStatus = (
   };
 };
 
-/** A controller does not know why we aborted, and may clear its own reason while traffic shifts back. */
-const reasonOf = (before: Rollout, { phase, reason }: ControllerStatus, stop: Reason | null): Reason | null => {
+/** The controller does not know why the action aborted, and may clear its own reason while traffic shifts back. */
+const selectOutcomeReason = (
+  previous: Rollout,
+  { phase, reason }: ControllerStatus,
+  stop: Reason | null,
+): Reason | null => {
   if (phase === 'promoted') return null;
   if (phase === 'superseded' || phase === 'stuck') return reason;
-  const isKept = before.followed?.standing.phase === 'returning' && reason?.code === 'aborted-by-user';
-  return stop ?? (isKept ? before.reason : reason);
+  const keepsPreviousReason = previous.followed?.standing.phase === 'returning' && reason?.code === 'aborted-by-user';
+  return stop ?? (keepsPreviousReason ? previous.reason : reason);
 };
 
-const waitsOf = ({ waits, asked }: Rollout, { wait }: ControllerStatus, now: Ms): readonly Wait[] => {
+const computeActiveWaits = ({ waits, asked }: Rollout, { wait }: ControllerStatus, now: Ms): readonly Wait[] => {
   if (wait === null) return [];
   if (waits[0]?.kind === wait) return waits;
-  const last = asked.findLast(({ refused }) => refused === null);
-  const by = (last?.name === 'pause' ? last.by : null) ?? 'a cluster user';
+  const lastCommand = asked.findLast(({ refused }) => refused === null);
+  const by = (lastCommand?.name === 'pause' ? lastCommand.by : null) ?? 'a cluster user';
   return [wait === 'paused' ? { kind: wait, by, since: now } : { kind: wait, since: now }];
 };
 
-const trafficOf = ({ traffic, steps }: Rollout, standing: ControllerStatus, now: Ms): Rollout['traffic'] => {
-  const verified = standing.weight === null ? null : weightOnly(standing.weight);
+const computeTrafficState = ({ traffic, steps }: Rollout, status: ControllerStatus, now: Ms): Rollout['traffic'] => {
+  const verified = status.weight === null ? null : weightOnly(status.weight);
   // A release that has ended may have had traffic between two polls.
-  const mayHaveHad = steps.length > 0 || standing.weight !== 0 || isOver(standing);
+  const mayHaveHadTraffic = steps.length > 0 || status.weight !== 0 || isOver(status);
   return {
     ...traffic,
     wanted: verified ?? traffic.wanted,
     verified,
-    firstAt: traffic.firstAt ?? (mayHaveHad ? now : null),
-    wayBackDoneAt: standing.phase === 'rolled-back' ? now : null,
+    firstAt: traffic.firstAt ?? (mayHaveHadTraffic ? now : null),
+    wayBackDoneAt: status.phase === 'rolled-back' ? now : null,
   };
 };
 
-const withSteps = (rollout: Rollout, { phase, step }: ControllerStatus, now: Ms): Rollout => {
+const syncStepsWithController = (rollout: Rollout, { phase, step }: ControllerStatus, now: Ms): Rollout => {
   switch (phase) {
     case 'unnoticed':
       return rollout;
     case 'starting':
-      return rollout.step < 0 ? rollout : anew(rollout);
+      return rollout.step < 0 ? rollout : resetStepsAndMetrics(rollout);
     case 'stuck':
       return recorded(rollout, now, 'running');
     case 'stepping':
-      return recorded(atStep(step < rollout.step ? anew(rollout) : rollout, step, now), now, 'running');
+      return recorded(
+        advanceToStep(step < rollout.step ? resetStepsAndMetrics(rollout) : rollout, step, now),
+        now,
+        'running',
+      );
     case 'promoting':
     case 'promoted':
-      return upTo(rollout, rollout.plan.steps.length, now);
+      return closeStepsBefore(rollout, rollout.plan.steps.length, now);
     default:
-      return recorded(rollout, now, isVerdict(rollout) ? 'failed' : 'aborted');
+      return recorded(rollout, now, isObservedFailure(rollout) ? 'failed' : 'aborted');
   }
 };
 
-const isVerdict = ({ reason, followed }: Rollout): boolean =>
+const isObservedFailure = ({ reason, followed }: Rollout): boolean =>
   followed?.wasWatched === true && !['cancelled', 'aborted-by-user', 'superseded'].includes(reason?.code ?? '');
 
-/** Engines begin again when configuration or steps change: what was counted is of other pods. */
-const anew = (rollout: Rollout): Rollout => ({
+/**
+ * Controllers restart a release when its configuration or steps change. The metrics collected so far then belong to
+ * other pods.
+ */
+const resetStepsAndMetrics = (rollout: Rollout): Rollout => ({
   ...rollout,
   step: -1,
   steps: [],
   metrics: rollout.plan.metrics.map((spec) => newMetric(spec.name, boundsOf(spec, rollout.plan.judgement))),
 });
 
-const recordAt = ({ plan }: Rollout, index: number, startedAt: Ms): StepRecord => ({
+const createStepRecord = ({ plan }: Rollout, index: number, startedAt: Ms): StepRecord => ({
   weight: plan.steps[index]?.weight ?? 0,
   intervalMs: plan.steps[index]?.intervalMs ?? 0,
   startedAt,
@@ -126,38 +137,47 @@ const recordAt = ({ plan }: Rollout, index: number, startedAt: Ms): StepRecord =
   metrics: [],
 });
 
-/** Closes the steps before this one. One that nobody saw was passed only if there was the time for it. */
-const upTo = (rollout: Rollout, index: number, now: Ms): Rollout => {
-  const closed = recorded(rollout, now, rollout.skipsSteps ? 'skipped' : 'passed');
-  const from = closed.steps.length;
-  const unseen = rollout.plan.steps.slice(from, index).map(({ intervalMs }, offset): StepRecord => {
-    const wasFollowed = rollout.followed?.wasWatched === true || from > 0;
-    const isSkipped = rollout.skipsSteps || (wasFollowed && intervalMs > now - rollout.lookedAt);
-    return { ...recordAt(rollout, from + offset, now), endedAt: now, verdict: isSkipped ? 'skipped' : 'passed' };
-  });
-  return { ...closed, steps: [...closed.steps, ...unseen], step: index - 1 };
+/**
+ * Closes the steps before `index`. A step that no poll observed counts as passed only if there was enough time for it
+ * to run.
+ */
+const closeStepsBefore = (rollout: Rollout, index: number, now: Ms): Rollout => {
+  const withClosedStep = recorded(rollout, now, rollout.skipsSteps ? 'skipped' : 'passed');
+  const firstUnobservedIndex = withClosedStep.steps.length;
+  const unobservedSteps = rollout.plan.steps
+    .slice(firstUnobservedIndex, index)
+    .map(({ intervalMs }, offset): StepRecord => {
+      const wasFollowed = rollout.followed?.wasWatched === true || firstUnobservedIndex > 0;
+      const isSkipped = rollout.skipsSteps || (wasFollowed && intervalMs > now - rollout.lookedAt);
+      return {
+        ...createStepRecord(rollout, firstUnobservedIndex + offset, now),
+        endedAt: now,
+        verdict: isSkipped ? 'skipped' : 'passed',
+      };
+    });
+  return { ...withClosedStep, steps: [...withClosedStep.steps, ...unobservedSteps], step: index - 1 };
 };
 
-const atStep = (rollout: Rollout, step: number, now: Ms): Rollout => {
+const advanceToStep = (rollout: Rollout, step: number, now: Ms): Rollout => {
   if (step === rollout.step) return rollout;
-  const before = upTo(rollout, step, now);
-  // The weight came at some time since the last poll, and its first failures count.
+  const withClosedSteps = closeStepsBefore(rollout, step, now);
+  // The weight changed at some time after the last poll, so the step starts there to include its first failures.
   const since = rollout.followed?.wasWatched === true ? rollout.lookedAt : now;
   return {
-    ...before,
+    ...withClosedSteps,
     step,
     stage: newStage('bake', since, now),
-    steps: [...before.steps, recordAt(rollout, step, since)],
-    // The controller does not wait for data: its lack is timed across steps.
-    metrics: before.metrics.map((one) => ({
-      ...newStep(one, now),
-      noDataSince: one.noDataSince,
-      noDataWhy: one.noDataWhy,
+    steps: [...withClosedSteps.steps, createStepRecord(rollout, step, since)],
+    // The controller does not wait for metric data, so a period without data is timed across steps.
+    metrics: withClosedSteps.metrics.map((metric) => ({
+      ...newStep(metric, now),
+      noDataSince: metric.noDataSince,
+      noDataWhy: metric.noDataWhy,
     })),
   };
 };
 
-const asMetric = ({ name, verdict, value, explanation }: ControllerCheck): StepMetric => ({
+const toStepMetric = ({ name, verdict, value, explanation }: ControllerCheck): StepMetric => ({
   name,
   verdict,
   canary: value,
@@ -169,24 +189,26 @@ const asMetric = ({ name, verdict, value, explanation }: ControllerCheck): StepM
   explanation,
 });
 
-/** Brings the step that runs up to date, with our metrics and the controller's checks. */
+/** Updates the record of the running step with the action's own metrics and the controller's checks. */
 export const recorded = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict']): Rollout => {
-  const open = rollout.steps.at(-1);
-  if (open === undefined || open.endedAt !== null) return rollout;
+  const openStep = rollout.steps.at(-1);
+  if (openStep === undefined || openStep.endedAt !== null) return rollout;
   const { wasWatched = false, standing } = rollout.followed ?? {};
-  const fresh = refreshRecord(rollout, now, verdict).steps.at(-1) ?? open;
+  const refreshedStep = refreshRecord(rollout, now, verdict).steps.at(-1) ?? openStep;
   // An earlier job's measurements are kept until this job has its own.
-  const ours = fresh.metrics.map((one, index) =>
-    rollout.metrics[index]?.sampledAt === null ? (open.metrics.find(({ name }) => name === one.name) ?? one) : one,
+  const actionMetrics = refreshedStep.metrics.map((metric, index) =>
+    rollout.metrics[index]?.sampledAt === null
+      ? (openStep.metrics.find(({ name }) => name === metric.name) ?? metric)
+      : metric,
   );
-  const metrics = [...ours, ...(standing?.checks ?? []).map(asMetric)];
+  const metrics = [...actionMetrics, ...(standing?.checks ?? []).map(toStepMetric)];
   const record =
     wasWatched || verdict === 'running'
-      ? { ...fresh, heldMs: now - (fresh.verifiedAt ?? now), metrics }
-      : { ...open, verdict, endedAt: now, verifiedAt: null };
+      ? { ...refreshedStep, heldMs: now - (refreshedStep.verifiedAt ?? now), metrics }
+      : { ...openStep, verdict, endedAt: now, verifiedAt: null };
   return { ...rollout, steps: [...rollout.steps.slice(0, -1), record] };
 };
 
-/** Changes that are reported immediately. */
+/** Returns a key for the parts of a release's status whose changes are reported immediately. */
 export const turnOf = ({ followed, step, asked, reason }: Rollout): string =>
   JSON.stringify([followed?.standing.phase, step, followed?.standing.wait, asked.length, reason?.code]);

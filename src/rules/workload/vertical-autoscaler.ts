@@ -10,18 +10,24 @@ const VERTICAL_POD_AUTOSCALER: ResourceKind = {
   plural: 'verticalpodautoscalers',
 };
 
-const autoscalers = ({ target }: Situation): ListRef => listRef(VERTICAL_POD_AUTOSCALER, target.namespace);
+const getVpaListRef = ({ target }: Situation): ListRef => listRef(VERTICAL_POD_AUTOSCALER, target.namespace);
 
-/** What it does to pods by its mode; `Auto` is the default. null: nothing, it only recommends. */
-const effectOf = (mode: string): string | null => {
+/**
+ * Describes how a VerticalPodAutoscaler in this `updateMode` affects the rollout. Returns null for `Off`, which only
+ * makes recommendations.
+ */
+const describeVpaEffect = (mode: string): string | null => {
   if (mode === 'Off') return null;
-  const uneven = 'only stable gets its resource recommendations, so the two versions may differ in CPU and memory';
-  return mode === 'Initial' ? uneven : `it may restart stable's pods at any time, and ${uneven}`;
+  const resourceMismatchText =
+    'only stable gets its resource recommendations, so the two versions may differ in CPU and memory';
+  return mode === 'Initial'
+    ? resourceMismatchText
+    : `it may restart stable's pods at any time, and ${resourceMismatchText}`;
 };
 
 export const verticalAutoscaler: ClusterRule = {
   name: 'vertical-autoscaler',
-  reads: (situation) => [autoscalers(situation)],
+  reads: (context) => [getVpaListRef(context)],
   permissions: [
     {
       group: 'autoscaling.k8s.io',
@@ -31,15 +37,15 @@ export const verticalAutoscaler: ClusterRule = {
       why: "detect a VerticalPodAutoscaler that restarts stable's pods",
     },
   ],
-  find: (situation, cache) =>
-    listIn(cache, autoscalers(situation)).flatMap((object) => {
+  find: (context, cache) =>
+    listIn(cache, getVpaListRef(context)).flatMap((object) => {
       const { targetRef, updatePolicy } = fieldsOf(object['spec']);
       const { kind, name } = fieldsOf(targetRef);
-      if (kind !== 'Deployment' || name !== situation.target.deployment) return [];
+      if (kind !== 'Deployment' || name !== context.target.deployment) return [];
       const mode = textOf(fieldsOf(updatePolicy)['updateMode']) ?? 'Auto';
-      const effect = effectOf(mode);
+      const effect = describeVpaEffect(mode);
       if (effect === null) return [];
-      const where = `VerticalPodAutoscaler ${situation.target.namespace}/${plain(object.metadata.name)}`;
+      const where = `VerticalPodAutoscaler ${context.target.namespace}/${plain(object.metadata.name)}`;
       const message = `${where} targets stable (updateMode ${plain(mode)}): ${effect}.`;
       const advice = 'Set updateMode: Off during the release.';
       return [finding('vpa-on-stable', where, message, advice)];

@@ -17,12 +17,19 @@ import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
 import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
 
-const CLAIM: ResourceKind = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', plural: 'persistentvolumeclaims' };
+const PERSISTENT_VOLUME_CLAIM: ResourceKind = {
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  plural: 'persistentvolumeclaims',
+};
 
-const claims = ({ namespace }: Target): ListRef => listRef(CLAIM, namespace);
+const getPvcListRef = ({ namespace }: Target): ListRef => listRef(PERSISTENT_VOLUME_CLAIM, namespace);
 
-/** Claims that the new version's pods mount by name; generic ephemeral volumes have one of their own for each pod. */
-const claimNames = (cache: ObjectCache, target: Target): readonly string[] => {
+/**
+ * Lists the PersistentVolumeClaims that the new version's pods mount by name. Generic ephemeral volumes are skipped,
+ * because each pod gets its own claim.
+ */
+const listMountedClaimNames = (cache: ObjectCache, target: Target): readonly string[] => {
   const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return [];
   const { template } = withNewTemplate(stable, target);
@@ -30,44 +37,47 @@ const claimNames = (cache: ObjectCache, target: Target): readonly string[] => {
   return [...new Set(volumes.flatMap((volume) => textOf(volume.persistentVolumeClaim?.claimName) ?? []))];
 };
 
-type Mode = 'shared' | 'one-node' | 'one-pod';
+type VolumeSharing = 'shared' | 'one-node' | 'one-pod';
 
-/** What is bound may do less than what was asked for. */
-const modeOf = (claim: KubeObject): Mode => {
+/**
+ * The access modes in a claim's status take precedence over its spec, because the bound volume may differ from the
+ * request.
+ */
+const classifyClaimAccessMode = (claim: KubeObject): VolumeSharing => {
   const { spec, status } = asKind('PersistentVolumeClaim', claim);
   const modes = status?.accessModes?.length ? status.accessModes : (spec?.accessModes ?? []);
   if (modes.includes('ReadWriteMany') || modes.includes('ReadOnlyMany')) return 'shared';
   return modes.includes('ReadWriteOnce') ? 'one-node' : modes.includes('ReadWriteOncePod') ? 'one-pod' : 'shared';
 };
 
-const SHARE = 'Use a ReadWriteMany volume, or keep that state outside the pods.';
+const SHARED_VOLUME_ADVICE = 'Use a ReadWriteMany volume, or keep that state outside the pods.';
 
-const find = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const listed = listIn(cache, claims(target));
-  if (!cache.lists.has(refKey(claims(target)))) return [];
-  return claimNames(cache, target).flatMap((name) => {
-    const claim = listed.find(({ metadata }) => metadata.name === name);
+const checkVolumeClaims = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const claims = listIn(cache, getPvcListRef(target));
+  if (!cache.lists.has(refKey(getPvcListRef(target)))) return [];
+  return listMountedClaimNames(cache, target).flatMap((name) => {
+    const claim = claims.find(({ metadata }) => metadata.name === name);
     const where = `PersistentVolumeClaim ${target.namespace}/${plain(name)}`;
     const allow = `PersistentVolumeClaim/${plain(name)}`;
     if (claim === undefined) {
       const message = `${where} does not exist, so the new version's pods would stay Pending.`;
       return [finding('pvc-missing', where, message, 'Create it first.', { allow })];
     }
-    const mode = modeOf(claim);
+    const mode = classifyClaimAccessMode(claim);
     if (mode === 'one-pod') {
       const message = `${where} is ReadWriteOncePod, so a canary pod cannot start while stable uses it.`;
-      return [finding('pvc-read-write-once-pod', where, message, SHARE)];
+      return [finding('pvc-read-write-once-pod', where, message, SHARED_VOLUME_ADVICE)];
     }
     const message = `${where} is ReadWriteOnce. A canary pod on another node would not start, and on the same node both versions would write to the volume.`;
-    return mode === 'shared' ? [] : [finding('pvc-read-write-once', where, message, SHARE, { allow })];
+    return mode === 'shared' ? [] : [finding('pvc-read-write-once', where, message, SHARED_VOLUME_ADVICE, { allow })];
   });
 };
 
-/** Volumes that two versions cannot have at the same time. */
+/** Detects volumes that stable and the canary cannot mount at the same time. */
 export const volumes: ClusterRule = {
   name: 'volumes',
   withoutRoute: true,
-  reads: ({ target }, cache) => (claimNames(cache, target).length > 0 ? [claims(target)] : []),
+  reads: ({ target }, cache) => (listMountedClaimNames(cache, target).length > 0 ? [getPvcListRef(target)] : []),
   permissions: [
     {
       group: '',
@@ -77,5 +87,5 @@ export const volumes: ClusterRule = {
       why: "check that both versions can mount stable's volumes",
     },
   ],
-  find: ({ target }, cache) => find(cache, target),
+  find: ({ target }, cache) => checkVolumeClaims(cache, target),
 };

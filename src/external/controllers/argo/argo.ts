@@ -1,4 +1,4 @@
-// Commands as in argoproj/argo-rollouts 1.9, pkg/kubectl-argo-rollouts/cmd.
+// The adapter for Argo Rollouts. Its commands mirror argoproj/argo-rollouts 1.9, pkg/kubectl-argo-rollouts/cmd.
 
 import { finding } from '../../../findings/finding.ts';
 import { addAt, jsonPatch, type Operation, removeAt, testOf, valueAt } from '../../../kube/objects/json-patch.ts';
@@ -27,39 +27,51 @@ import {
   waitsForPerson,
 } from './status.ts';
 
-/** For the revision that was read, and no later one. */
+/**
+ * Builds a patch of the Rollout's status. It tests `currentPodHash` first, so that it cannot affect a later revision.
+ */
 export const statusPatch = ({ ref, object }: ControllerSnapshot, ...operations: readonly Operation[]): Request => ({
   ...jsonPatch(ref, [testOf('/status/currentPodHash', currentHash(object)), ...operations]),
   subresource: 'status',
 });
 
-/** Unlike `kubectl argo rollouts promote` it never cuts a timed pause or a running analysis short. */
-const resume = (snapshot: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
+/**
+ * Builds the requests that resume a Rollout. Unlike `kubectl argo rollouts promote`, this never skips a timed pause or
+ * a running analysis.
+ */
+const buildResumeRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
   const { object } = snapshot;
   if (!waitsForPerson(object))
     return isSet(object, '/spec/paused')
       ? ok(switched(snapshot, 'paused', false))
       : problem('the release is not paused');
   const isInconclusive = textAt(object, '/status/canary/currentStepAnalysisRunStatus/status') === 'Inconclusive';
-  const onward = [addAt('/status/controllerPause', false), addAt('/status/currentStepIndex', indexOf(object) + 1)];
-  const cleared = statusPatch(snapshot, removeAt('/status/pauseConditions'), ...(isInconclusive ? onward : []));
-  return ok([cleared, ...switched(snapshot, 'paused', false)]);
+  const advanceOperations = [
+    addAt('/status/controllerPause', false),
+    addAt('/status/currentStepIndex', indexOf(object) + 1),
+  ];
+  const unpausePatch = statusPatch(
+    snapshot,
+    removeAt('/status/pauseConditions'),
+    ...(isInconclusive ? advanceOperations : []),
+  );
+  return ok([unpausePatch, ...switched(snapshot, 'paused', false)]);
 };
 
-const steer =
-  (dialect: Dialect): ExternalController['steer'] =>
+const createCommandRequestBuilder =
+  (variant: Dialect): ExternalController['steer'] =>
   (snapshot, command) => {
     const { object } = snapshot;
-    if (command === 'resume') return resume(snapshot);
-    const stableHash = dialect.stableHash(object);
-    // The controller clears `abort` while `promoteFull` is set, and within the rollback window (rollout/canary.go).
+    if (command === 'resume') return buildResumeRequests(snapshot);
+    const stableHash = variant.stableHash(object);
+    // Argo Rollouts clears `abort` while `promoteFull` is set, and within the rollback window (rollout/canary.go).
     if (
       isSet(object, '/status/promoteFull') ||
       isWithinWindow(snapshot, stableHash) ||
       stableHash === currentHash(object)
     )
       return problem(
-        `${dialect.title} is already promoting it and cannot be stopped. When it has finished, release the previous image`,
+        `${variant.title} is already promoting it and cannot be stopped. When it has finished, release the previous image`,
       );
     if (command === 'pause') return ok(switched(snapshot, 'paused', true));
     const field = command === 'abort' ? '/status/abort' : '/status/promoteFull';
@@ -69,7 +81,7 @@ const steer =
     ]);
   };
 
-const workloadObstacles: ExternalController['obstacles'] = (snapshot) => {
+const checkWorkloadRef: ExternalController['obstacles'] = (snapshot) => {
   const kind = textAt(snapshot.object, '/spec/workloadRef/kind');
   if (kind === '') return [];
   if (kind !== 'Deployment')
@@ -94,52 +106,55 @@ const workloadObstacles: ExternalController['obstacles'] = (snapshot) => {
   ];
 };
 
-const obstacles =
-  (dialect: Dialect): ExternalController['obstacles'] =>
+const createRolloutReadinessCheck =
+  (variant: Dialect): ExternalController['obstacles'] =>
   (snapshot) => {
-    const invalid = invalidSpec(snapshot.object);
-    if (invalid !== null)
+    const invalidSpecMessage = invalidSpec(snapshot.object);
+    if (invalidSpecMessage !== null)
       return [
         finding(
           'argo-invalid-spec',
           refText(snapshot.ref),
-          `${dialect.title} reports an invalid spec: ${invalid}`,
+          `${variant.title} reports an invalid spec: ${invalidSpecMessage}`,
           'Fix the Rollout, then re-run the job',
         ),
       ];
-    if (currentHash(snapshot.object) !== '') return workloadObstacles(snapshot);
+    if (currentHash(snapshot.object) !== '') return checkWorkloadRef(snapshot);
     return [
       finding(
         'controller-not-ready',
         refText(snapshot.ref),
-        `${dialect.title} has not reconciled Rollout ${snapshot.ref.name} yet`,
+        `${variant.title} has not reconciled Rollout ${snapshot.ref.name} yet`,
         'Check that the controller is running, then re-run the job',
       ),
     ];
   };
 
-/** Ping and pong swap at each promotion. An ALB prefers them to the fixed pair (rollout/trafficrouting/service_helper.go). */
-const servicesOf = (rollout: KubeObject): readonly string[] => {
-  const under = (base: string, ...keys: readonly string[]): readonly string[] =>
+/**
+ * Returns the names of the stable and canary Services. Ping and pong Services swap roles at each promotion, and an ALB
+ * prefers them to the fixed pair (rollout/trafficrouting/service_helper.go).
+ */
+const getStableAndCanaryServices = (rollout: KubeObject): readonly string[] => {
+  const readServiceNames = (base: string, ...keys: readonly string[]): readonly string[] =>
     keys.map((key) => textAt(rollout, `${base}/${key}`));
-  if (isBlueGreen(rollout)) return under(BLUE_GREEN, 'activeService', 'previewService');
-  const fixed = under(CANARY, 'stableService', 'canaryService');
-  const pingPong = under(`${CANARY}/pingPong`, 'pingService', 'pongService');
+  if (isBlueGreen(rollout)) return readServiceNames(BLUE_GREEN, 'activeService', 'previewService');
+  const fixedServices = readServiceNames(CANARY, 'stableService', 'canaryService');
+  const pingPong = readServiceNames(`${CANARY}/pingPong`, 'pingService', 'pongService');
   const isAlb = valueAt(rollout, `${CANARY}/trafficRouting/alb`) !== undefined;
-  if (pingPong.join('') === '' || (!isAlb && fixed.join('') !== '')) return fixed;
+  if (pingPong.join('') === '' || (!isAlb && fixedServices.join('') !== '')) return fixedServices;
   return textAt(rollout, '/status/canary/stablePingPong') === 'ping' ? pingPong : pingPong.toReversed();
 };
 
-const armOf = (snapshot: ControllerSnapshot, hash: string, service = ''): ControllerArm => ({
+const buildControllerVersion = (snapshot: ControllerSnapshot, hash: string, service = ''): ControllerArm => ({
   owner: replicaSetOf(snapshot, hash),
   deployment: snapshot.ref.name,
   service: service || null,
 });
 
-const GATEWAY_API = 'plugins/argoproj-labs~1gatewayAPI';
+const GATEWAY_API_PLUGIN_PATH = 'plugins/argoproj-labs~1gatewayAPI';
 
-const ROUTES: readonly string[] = [
-  ...['httpRoute', 'httpRoutes', 'grpcRoute', 'grpcRoutes'].map((key) => `${GATEWAY_API}/${key}`),
+const ROUTE_FIELD_PATHS: readonly string[] = [
+  ...['httpRoute', 'httpRoutes', 'grpcRoute', 'grpcRoutes'].map((key) => `${GATEWAY_API_PLUGIN_PATH}/${key}`),
   'istio/virtualService',
   'istio/virtualServices',
   'nginx/stableIngress',
@@ -150,14 +165,17 @@ const ROUTES: readonly string[] = [
   'apisix/route',
 ];
 
-/** A field has a name or an object with one; of a list, the first counts. */
-const routeOf = (rollout: KubeObject): string | undefined =>
-  ROUTES.flatMap((path) => valueAt(rollout, `${CANARY}/trafficRouting/${path}`) ?? [])
+/**
+ * Returns the name of the first route in `trafficRouting`. Each field holds a name, an object with a name, or a list of
+ * those.
+ */
+const findRolloutRouteName = (rollout: KubeObject): string | undefined =>
+  ROUTE_FIELD_PATHS.flatMap((path) => valueAt(rollout, `${CANARY}/trafficRouting/${path}`) ?? [])
     .map((route) => textOf(route) ?? textOf(fieldsOf(route)['name']) ?? '')
     .find((name) => name !== '');
 
-export const rolloutController = (dialect: Dialect): ExternalController => ({
-  title: dialect.title,
+export const rolloutController = (variant: Dialect): ExternalController => ({
+  title: variant.title,
   kind: { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', plural: 'rollouts' },
   permissions: [
     {
@@ -187,21 +205,29 @@ export const rolloutController = (dialect: Dialect): ExternalController => ({
   holder: holderOf,
   reads: replicaSetsOf,
   details: (snapshot) => [runsOf(snapshot)],
-  obstacles: obstacles(dialect),
+  obstacles: createRolloutReadinessCheck(variant),
   steps: ({ object }) => stepsOf(object),
   paceMs: () => 5_000,
   arms: (snapshot) => ({
-    stable: armOf(snapshot, dialect.stableHash(snapshot.object), servicesOf(snapshot.object)[0]),
-    canary: armOf(snapshot, currentHash(snapshot.object), servicesOf(snapshot.object)[1]),
+    stable: buildControllerVersion(
+      snapshot,
+      variant.stableHash(snapshot.object),
+      getStableAndCanaryServices(snapshot.object)[0],
+    ),
+    canary: buildControllerVersion(
+      snapshot,
+      currentHash(snapshot.object),
+      getStableAndCanaryServices(snapshot.object)[1],
+    ),
   }),
-  route: ({ ref, object }) => routeOf(object) ?? ref.name,
+  route: ({ ref, object }) => findRolloutRouteName(object) ?? ref.name,
   // A version that is stable already has nothing left to replace.
   baseline: ({ object }) => ({
-    replaces: dialect.stableHash(object) === currentHash(object) ? '' : dialect.stableHash(object),
+    replaces: variant.stableHash(object) === currentHash(object) ? '' : variant.stableHash(object),
   }),
-  markFor: (snapshot, images, id) => markFor(snapshot, dialect.stableHash(snapshot.object), images, id),
-  read: (snapshot, revision) => statusOfRelease(snapshot, revision, dialect),
-  steer: steer(dialect),
+  markFor: (snapshot, images, id) => markFor(snapshot, variant.stableHash(snapshot.object), images, id),
+  read: (snapshot, revision) => statusOfRelease(snapshot, revision, variant),
+  steer: createCommandRequestBuilder(variant),
   undo: (snapshot, command) => (command === 'pause' ? switched(snapshot, 'paused', false) : []),
 });
 

@@ -1,5 +1,6 @@
-// Fields: devtron-labs/devtron 2.2, manifests/yamls/rollout.yaml (its image is rollout:v0.6.2). Commands: those of the
-// version that it was forked from, argoproj/argo-rollouts 0.6.0, pkg/kubectl-argo-rollouts/cmd and rollout/canary.go.
+// The adapter for Devtron's fork of Argo Rollouts. Its fields follow devtron-labs/devtron 2.2,
+// manifests/yamls/rollout.yaml (image rollout:v0.6.2). Its commands follow the upstream version, argoproj/argo-rollouts
+// 0.6.0, pkg/kubectl-argo-rollouts/cmd and rollout/canary.go.
 
 import { addAt, removeAt, valueAt } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject, Request } from '../../../kube/objects/objects.ts';
@@ -10,50 +11,62 @@ import { countAt, switched, textAt } from '../shared.ts';
 import { rolloutController, statusPatch } from './argo.ts';
 import { CANARY, currentHash, isBlueGreen, pausesOf, writtenSteps } from './status.ts';
 
-const title = "Devtron's rollout controller";
+const DEVTRON_TITLE = "Devtron's rollout controller";
 
-const isCanary = (rollout: KubeObject): boolean => valueAt(rollout, CANARY) !== undefined;
+const usesCanaryStrategy = (rollout: KubeObject): boolean => valueAt(rollout, CANARY) !== undefined;
 
-const stableHash = (rollout: KubeObject): string => {
-  if (isCanary(rollout)) return textAt(rollout, '/status/canary/stableRS');
+const getStablePodHash = (rollout: KubeObject): string => {
+  if (usesCanaryStrategy(rollout)) return textAt(rollout, '/status/canary/stableRS');
   return textAt(rollout, isBlueGreen(rollout) ? '/status/blueGreen/activeSelector' : '/status/recreate/currentRS');
 };
 
-/** It has no phase. Blue-green keeps the old pods for a while. */
-const isSettled = (rollout: KubeObject): boolean => {
-  const updated = countAt(rollout, '/status/updatedReplicas');
-  const hasOld = !isBlueGreen(rollout) && countAt(rollout, '/status/replicas') > updated;
+/**
+ * Devtron's Rollout has no `status.phase`, so replica counts show when it has settled. Old pods are ignored for
+ * blue-green, which keeps them for a while.
+ */
+const isRolloutSettled = (rollout: KubeObject): boolean => {
+  const updatedReplicas = countAt(rollout, '/status/updatedReplicas');
+  const hasOldPods = !isBlueGreen(rollout) && countAt(rollout, '/status/replicas') > updatedReplicas;
   return (
-    updated >= deploymentOf(rollout).replicas && countAt(rollout, '/status/availableReplicas') >= updated && !hasOld
+    updatedReplicas >= deploymentOf(rollout).replicas &&
+    countAt(rollout, '/status/availableReplicas') >= updatedReplicas &&
+    !hasOldPods
   );
 };
 
-const base = rolloutController({ title, stableHash, isSettled });
+const baseController = rolloutController({
+  title: DEVTRON_TITLE,
+  stableHash: getStablePodHash,
+  isSettled: isRolloutSettled,
+});
 
-/** Its definition has no status subresource. */
-const onObject = ({ subresource: _subresource, ...request }: Request): Request => request;
+/** Devtron's Rollout CRD has no status subresource, so status patches go to the object itself. */
+const withoutStatusSubresource = ({ subresource: _subresource, ...request }: Request): Request => request;
 
-const steer: ExternalController['steer'] = (snapshot, command) => {
+const buildDevtronCommandRequests: ExternalController['steer'] = (snapshot, command) => {
   const { object } = snapshot;
-  const usual = base.steer(snapshot, command);
-  if (!usual.ok) return usual;
-  if (!isCanary(object) && (command === 'abort' || command === 'promote'))
+  const baseRequests = baseController.steer(snapshot, command);
+  if (!baseRequests.ok) return baseRequests;
+  if (!usesCanaryStrategy(object) && (command === 'abort' || command === 'promote'))
     return problem(
-      `${title} supports \`${command}\` only with the canary strategy. Use \`resume\`, or release the previous image`,
+      `${DEVTRON_TITLE} supports \`${command}\` only with the canary strategy. Use \`resume\`, or release the previous image`,
     );
-  if (command !== 'promote') return ok(usual.value.map(onObject));
-  // Nor has it `promoteFull`.
-  const past = addAt('/status/currentStepIndex', writtenSteps(object).length);
-  const unpaused = pausesOf(object).length === 0 ? [] : [removeAt('/status/pauseConditions')];
-  return ok([onObject(statusPatch(snapshot, past, ...unpaused)), ...switched(snapshot, 'paused', false)]);
+  if (command !== 'promote') return ok(baseRequests.value.map(withoutStatusSubresource));
+  // Devtron's controller has no `promoteFull`, so a promotion moves the step index past the last step.
+  const skipStepsOperation = addAt('/status/currentStepIndex', writtenSteps(object).length);
+  const unpauseOperations = pausesOf(object).length === 0 ? [] : [removeAt('/status/pauseConditions')];
+  return ok([
+    withoutStatusSubresource(statusPatch(snapshot, skipStepsOperation, ...unpauseOperations)),
+    ...switched(snapshot, 'paused', false),
+  ]);
 };
 
 export const devtron: ExternalController = {
-  ...base,
-  permissions: base.permissions.filter(({ resource }) => resource !== 'rollouts/status'),
+  ...baseController,
+  permissions: baseController.permissions.filter(({ resource }) => resource !== 'rollouts/status'),
   owns: (rollout) =>
     currentHash(rollout) !== '' &&
     textAt(rollout, '/status/phase') === '' &&
     textAt(rollout, '/status/stableRS') === '',
-  steer,
+  steer: buildDevtronCommandRequests,
 };

@@ -27,137 +27,172 @@ import { selectorText } from '../../../workloads/deployment/read/selectors.ts';
 import { deploymentOf, items, plain, selectorOf } from '../../../workloads/deployment/read/shape.ts';
 import { carries, countAt, goDuration, isSet, markIn, quoted, reasonOf, superseded, textAt } from '../shared.ts';
 
-// Facts: argoproj/argo-rollouts 1.9, utils/rollout/rolloututil.go and rollout/canary.go.
+// Reads a release's status from an Argo Rollout. The logic follows argoproj/argo-rollouts 1.9,
+// utils/rollout/rolloututil.go and rollout/canary.go.
 
-/** What differs between the controllers of a Rollout. */
+/** The behaviour that differs between Argo Rollouts and Devtron's fork of it. */
 export interface Dialect {
   readonly title: string;
   stableHash(rollout: KubeObject): string;
-  /** Whether nothing is left to do for a version that has become stable. */
+  /** True if the controller has finished all work on a version that has become stable. */
   isSettled(rollout: KubeObject): boolean;
 }
 
 export const pausesOf = (rollout: KubeObject): readonly string[] =>
   items(valueAt(rollout, '/status/pauseConditions')).map(({ reason }) => textOf(reason) ?? '');
 
-/** A pause with a duration is a step that is held, and nobody is waited for. */
+/**
+ * True if the Rollout is paused until a person promotes it. A pause with a duration ends by itself, so it does not
+ * count.
+ */
 export const waitsForPerson = (rollout: KubeObject): boolean =>
   pausesOf(rollout).some((reason) => {
-    if (reason === 'CanaryPauseStep') return needsPerson(writtenSteps(rollout)[indexOf(rollout)] ?? {});
+    if (reason === 'CanaryPauseStep') return isIndefinitePauseStep(writtenSteps(rollout)[indexOf(rollout)] ?? {});
     return reason !== 'BlueGreenPause' || stepsOf(rollout)[0]?.approval === true;
   });
 
-const readyOf = (replicaSet: KubeObject | null): number =>
+const countReadyReplicas = (replicaSet: KubeObject | null): number =>
   replicaSet === null ? 0 : deploymentOf(replicaSet).status.ready;
 
 /** `weights.additional` lists an experiment's templates only while they get traffic (rollout/trafficrouting.go). */
-const experimentWeight = (rollout: KubeObject): number => {
+const getExperimentCanaryWeight = (rollout: KubeObject): number => {
   if (items(valueAt(rollout, '/status/canary/weights/additional')).length === 0) return 0;
-  const step = writtenSteps(rollout).findLast((one, index) => index <= indexOf(rollout) && 'experiment' in one);
+  const step = writtenSteps(rollout).findLast(
+    (candidate, index) => index <= indexOf(rollout) && 'experiment' in candidate,
+  );
   return items(fieldsOf(step?.['experiment'])['templates'])
     .filter(({ specRef }) => specRef === 'canary')
     .reduce((sum, { weight }) => sum + (countOf(weight) ?? 0), 0);
 };
 
-/** The status has the desired weight. Routers that can verify it, such as an ALB, say when it is not in force yet. */
-const isUnverified = (rollout: KubeObject): boolean => valueAt(rollout, '/status/canary/weights/verified') === false;
+/**
+ * The Rollout's status shows the desired weight. Routers that can verify it, such as an ALB, set `verified: false`
+ * until it takes effect.
+ */
+const isWeightUnverified = (rollout: KubeObject): boolean =>
+  valueAt(rollout, '/status/canary/weights/verified') === false;
 
-const weightOf = (rollout: KubeObject, canary: KubeObject | null, stable: KubeObject | null): BasisPoints => {
+const computeCanaryWeight = (
+  rollout: KubeObject,
+  canary: KubeObject | null,
+  stable: KubeObject | null,
+): BasisPoints => {
   if (isBlueGreen(rollout))
     return textAt(rollout, '/status/blueGreen/activeSelector') === currentHash(rollout) ? ALL_TRAFFIC : 0;
   if (isFields(valueAt(rollout, `${CANARY}/trafficRouting`)))
-    return shareOf(rollout, countAt(rollout, '/status/canary/weights/canary/weight') + experimentWeight(rollout));
-  return Math.round((ALL_TRAFFIC * readyOf(canary)) / Math.max(1, readyOf(canary) + readyOf(stable)));
-};
-
-export const invalidSpec = (rollout: KubeObject): string | null => {
-  const invalid = conditionOf(rollout['status'], 'InvalidSpec');
-  return invalid === null ? null : quoted(textOf(invalid['message']) ?? '');
-};
-
-const lateness = (rollout: KubeObject, title: string): Reason | null => {
-  const { reason, message } = conditionOf(rollout['status'], 'Progressing') ?? {};
-  const isLate = reason === 'ProgressDeadlineExceeded' && pausesOf(rollout).length === 0;
-  return isLate ? reasonOf('canary-not-ready', `${title}: ${quoted(textOf(message) ?? '')}`) : null;
-};
-
-const UNVERIFIED = 'the load balancer has not confirmed the weight yet';
-
-const doingOf = (rollout: KubeObject): string | null => {
-  if (pausesOf(rollout).some((reason) => reason.startsWith('Inconclusive'))) return 'the analysis is inconclusive';
-  if (isUnverified(rollout)) return UNVERIFIED;
-  const step = writtenSteps(rollout)[indexOf(rollout)] ?? {};
-  const kind = ['analysis', 'experiment', 'plugin'].find((one) => one in step);
-  return kind === undefined ? null : `its ${kind} is running`;
-};
-
-const stepping = (rollout: KubeObject, base: ControllerStatus, canary: KubeObject | null): ControllerStatus => {
-  const isPastSteps = !isBlueGreen(rollout) && indexOf(rollout) >= writtenSteps(rollout).length;
-  if (isPastSteps || isSet(rollout, '/status/promoteFull')) return { ...base, phase: 'promoting' };
-  const inPreview = readyOf(canary) > 0 ? 0 : -1;
-  const step = isBlueGreen(rollout) ? (base.weight === 0 ? inPreview : 1) : stepInForce(rollout);
-  const wait = waitsForPerson(rollout) ? 'approval' : null;
-  return { ...base, phase: step < 0 ? 'starting' : 'stepping', step, wait, doing: doingOf(rollout) };
-};
-
-const aborted = (snapshot: ControllerSnapshot, base: ControllerStatus, title: string): ControllerStatus => {
-  const reason = abortReason(snapshot, title);
-  if (isUnverified(snapshot.object)) return { ...base, phase: 'returning', weight: null, doing: UNVERIFIED, reason };
-  return { ...base, phase: base.weight === 0 ? 'rolled-back' : 'returning', reason };
-};
-
-/** Until the controller has seen the latest spec, `Healthy` may be about a template with other configuration. */
-const isStale = (snapshot: ControllerSnapshot): boolean => {
-  const isOwn = holderOf(snapshot) === snapshot.ref;
-  const observed = textAt(snapshot.object, isOwn ? '/status/observedGeneration' : '/status/workloadObservedGeneration');
-  return (
-    /^\d+$/.test(observed) && Number(observed) < (objectIn(snapshot.seen, holderOf(snapshot))?.metadata.generation ?? 0)
+    return toWeightBasisPoints(
+      rollout,
+      countAt(rollout, '/status/canary/weights/canary/weight') + getExperimentCanaryWeight(rollout),
+    );
+  return Math.round(
+    (ALL_TRAFFIC * countReadyReplicas(canary)) / Math.max(1, countReadyReplicas(canary) + countReadyReplicas(stable)),
   );
 };
 
-const unpaused = (snapshot: ControllerSnapshot, revision: Revision, dialect: Dialect): ControllerStatus => {
+export const invalidSpec = (rollout: KubeObject): string | null => {
+  const condition = conditionOf(rollout['status'], 'InvalidSpec');
+  return condition === null ? null : quoted(textOf(condition['message']) ?? '');
+};
+
+const findProgressDeadlineFailure = (rollout: KubeObject, title: string): Reason | null => {
+  const { reason, message } = conditionOf(rollout['status'], 'Progressing') ?? {};
+  const isDeadlineExceeded = reason === 'ProgressDeadlineExceeded' && pausesOf(rollout).length === 0;
+  return isDeadlineExceeded ? reasonOf('canary-not-ready', `${title}: ${quoted(textOf(message) ?? '')}`) : null;
+};
+
+const WEIGHT_UNVERIFIED_TEXT = 'the load balancer has not confirmed the weight yet';
+
+const describeRolloutActivity = (rollout: KubeObject): string | null => {
+  if (pausesOf(rollout).some((reason) => reason.startsWith('Inconclusive'))) return 'the analysis is inconclusive';
+  if (isWeightUnverified(rollout)) return WEIGHT_UNVERIFIED_TEXT;
+  const step = writtenSteps(rollout)[indexOf(rollout)] ?? {};
+  const kind = ['analysis', 'experiment', 'plugin'].find((stepKind) => stepKind in step);
+  return kind === undefined ? null : `its ${kind} is running`;
+};
+
+const buildInProgressStatus = (
+  rollout: KubeObject,
+  base: ControllerStatus,
+  canary: KubeObject | null,
+): ControllerStatus => {
+  const isPastSteps = !isBlueGreen(rollout) && indexOf(rollout) >= writtenSteps(rollout).length;
+  if (isPastSteps || isSet(rollout, '/status/promoteFull')) return { ...base, phase: 'promoting' };
+  const previewStep = countReadyReplicas(canary) > 0 ? 0 : -1;
+  const step = isBlueGreen(rollout) ? (base.weight === 0 ? previewStep : 1) : findActiveStepIndex(rollout);
+  const wait = waitsForPerson(rollout) ? 'approval' : null;
+  return { ...base, phase: step < 0 ? 'starting' : 'stepping', step, wait, doing: describeRolloutActivity(rollout) };
+};
+
+const buildAbortedStatus = (snapshot: ControllerSnapshot, base: ControllerStatus, title: string): ControllerStatus => {
+  const reason = explainRolloutAbort(snapshot, title);
+  if (isWeightUnverified(snapshot.object))
+    return { ...base, phase: 'returning', weight: null, doing: WEIGHT_UNVERIFIED_TEXT, reason };
+  return { ...base, phase: base.weight === 0 ? 'rolled-back' : 'returning', reason };
+};
+
+/** Until the controller has observed the latest spec, the `Healthy` phase may refer to an older pod template. */
+const isObservedGenerationStale = (snapshot: ControllerSnapshot): boolean => {
+  const hasOwnTemplate = holderOf(snapshot) === snapshot.ref;
+  const observedGeneration = textAt(
+    snapshot.object,
+    hasOwnTemplate ? '/status/observedGeneration' : '/status/workloadObservedGeneration',
+  );
+  return (
+    /^\d+$/.test(observedGeneration) &&
+    Number(observedGeneration) < (objectIn(snapshot.seen, holderOf(snapshot))?.metadata.generation ?? 0)
+  );
+};
+
+const readStatusIgnoringPause = (
+  snapshot: ControllerSnapshot,
+  revision: Revision,
+  variant: Dialect,
+): ControllerStatus => {
   const { object } = snapshot;
-  const holder = objectIn(snapshot.seen, holderOf(snapshot));
+  const templateObject = objectIn(snapshot.seen, holderOf(snapshot));
   const [canary, stable] = [
     replicaSetOf(snapshot, currentHash(object)),
-    replicaSetOf(snapshot, dialect.stableHash(object)),
+    replicaSetOf(snapshot, variant.stableHash(object)),
   ];
   // Stable's images do not prove a promotion: a release that changes only configuration has the same ones.
-  if (!carries(holder, revision))
-    return carries(stable, revision) && dialect.stableHash(object) !== revision.baseline['replaces']
+  if (!carries(templateObject, revision))
+    return carries(stable, revision) && variant.stableHash(object) !== revision.baseline['replaces']
       ? { ...UNNOTICED, phase: 'promoted', weight: null }
-      : superseded(holder, stable, revision);
-  const invalid = invalidSpec(object);
-  if (invalid !== null)
+      : superseded(templateObject, stable, revision);
+  const invalidSpecMessage = invalidSpec(object);
+  if (invalidSpecMessage !== null)
     return {
       ...UNNOTICED,
       phase: 'stuck',
       weight: null,
-      reason: reasonOf('engine-failed', `${dialect.title}: ${invalid}`),
+      reason: reasonOf('engine-failed', `${variant.title}: ${invalidSpecMessage}`),
     };
-  // Until the current hash is that of this template, every field speaks of the release before.
+  // Until `currentPodHash` belongs to this pod template, every status field describes the previous release.
   if (!carries(canary, revision)) return UNNOTICED;
-  const weight = canary === stable ? null : weightOf(object, canary, stable);
-  const base: ControllerStatus = { ...UNNOTICED, weight, checks: checksOf(snapshot) };
-  const isFast = isWithinWindow(snapshot, dialect.stableHash(object));
-  if (canary !== stable && isSet(object, '/status/abort') && !isFast) return aborted(snapshot, base, dialect.title);
-  const late = lateness(object, dialect.title);
-  if (late !== null) return { ...base, phase: 'stuck', reason: late };
-  if (canary === stable && dialect.isSettled(object))
-    return isStale(snapshot) ? UNNOTICED : { ...base, phase: 'promoted' };
-  return canary === stable || isFast ? { ...base, phase: 'promoting' } : stepping(object, base, canary);
+  const weight = canary === stable ? null : computeCanaryWeight(object, canary, stable);
+  const base: ControllerStatus = { ...UNNOTICED, weight, checks: listAnalysisRunChecks(snapshot) };
+  const isFastRollback = isWithinWindow(snapshot, variant.stableHash(object));
+  if (canary !== stable && isSet(object, '/status/abort') && !isFastRollback)
+    return buildAbortedStatus(snapshot, base, variant.title);
+  const deadlineFailure = findProgressDeadlineFailure(object, variant.title);
+  if (deadlineFailure !== null) return { ...base, phase: 'stuck', reason: deadlineFailure };
+  if (canary === stable && variant.isSettled(object))
+    return isObservedGenerationStale(snapshot) ? UNNOTICED : { ...base, phase: 'promoted' };
+  return canary === stable || isFastRollback
+    ? { ...base, phase: 'promoting' }
+    : buildInProgressStatus(object, base, canary);
 };
 
 export const statusOfRelease = (
   snapshot: ControllerSnapshot,
   revision: Revision,
-  dialect: Dialect,
+  variant: Dialect,
 ): ControllerStatus => {
-  const standing = unpaused(snapshot, revision, dialect);
-  return isSet(snapshot.object, '/spec/paused') ? { ...standing, wait: 'paused' } : standing;
+  const status = readStatusIgnoringPause(snapshot, revision, variant);
+  return isSet(snapshot.object, '/spec/paused') ? { ...status, wait: 'paused' } : status;
 };
 
-// Facts: argoproj/argo-rollouts 1.9, rollout/canary.go and utils/replicaset/canary.go.
+// The step logic below follows argoproj/argo-rollouts 1.9, rollout/canary.go and utils/replicaset/canary.go.
 
 export const CANARY = '/spec/strategy/canary';
 export const BLUE_GREEN = '/spec/strategy/blueGreen';
@@ -166,22 +201,22 @@ export const isBlueGreen = (rollout: KubeObject): boolean => isFields(valueAt(ro
 export const writtenSteps = (rollout: KubeObject): readonly Fields[] => items(valueAt(rollout, `${CANARY}/steps`));
 export const indexOf = (rollout: KubeObject): number => countAt(rollout, '/status/currentStepIndex');
 
-const shareOf = (rollout: KubeObject, weight: number): BasisPoints => {
-  const whole = countAt(rollout, `${CANARY}/trafficRouting/maxTrafficWeight`) || 100;
-  return Math.min(ALL_TRAFFIC, Math.round((weight * ALL_TRAFFIC) / whole));
+const toWeightBasisPoints = (rollout: KubeObject, weight: number): BasisPoints => {
+  const maxWeight = countAt(rollout, `${CANARY}/trafficRouting/maxTrafficWeight`) || 100;
+  return Math.min(ALL_TRAFFIC, Math.round((weight * ALL_TRAFFIC) / maxWeight));
 };
 
-/** A bare number is seconds. */
-const pauseMs = ({ pause }: Fields): Ms =>
+/** A pause duration without a unit is in seconds. */
+const getPauseDurationMs = ({ pause }: Fields): Ms =>
   goDuration(String(fieldsOf(pause)['duration'] ?? '').replace(/^\d+$/, '$&s')) ?? 0;
 
-const needsPerson = ({ pause }: Fields): boolean => isFields(pause) && pause['duration'] == null;
+const isIndefinitePauseStep = ({ pause }: Fields): boolean => isFields(pause) && pause['duration'] == null;
 
-/** Where one of our steps begins: at each `setWeight`, and at what comes before the first. */
-const startsOf = (steps: readonly Fields[]): readonly number[] =>
+/** Lists the indexes of the Argo steps that start a reported step: the first one, and each `setWeight`. */
+const listStepStartIndexes = (steps: readonly Fields[]): readonly number[] =>
   steps.flatMap(({ setWeight }, index) => (index === 0 || setWeight !== undefined ? [index] : []));
 
-const blueGreenSteps = (rollout: KubeObject): readonly ControllerStep[] => [
+const buildBlueGreenSteps = (rollout: KubeObject): readonly ControllerStep[] => [
   {
     weight: 0,
     intervalMs: countAt(rollout, `${BLUE_GREEN}/autoPromotionSeconds`) * 1_000,
@@ -190,29 +225,30 @@ const blueGreenSteps = (rollout: KubeObject): readonly ControllerStep[] => [
   { weight: ALL_TRAFFIC, intervalMs: 0, approval: false },
 ];
 
-/** A weight with the pauses and analyses that follow it is one step. */
+/** Groups each `setWeight` with the pauses and analyses that follow it into one step. */
 export const stepsOf = (rollout: KubeObject): readonly ControllerStep[] => {
-  if (isBlueGreen(rollout)) return blueGreenSteps(rollout);
+  if (isBlueGreen(rollout)) return buildBlueGreenSteps(rollout);
   const steps = writtenSteps(rollout);
-  return startsOf(steps).map((start, index, starts) => {
-    const own = steps.slice(start, starts[index + 1]);
+  return listStepStartIndexes(steps).map((start, index, starts) => {
+    const groupedSteps = steps.slice(start, starts[index + 1]);
     return {
-      weight: shareOf(rollout, countOf(own[0]?.['setWeight']) ?? 0),
-      intervalMs: own.reduce((sum, step) => sum + pauseMs(step), 0),
-      approval: own.some(needsPerson),
+      weight: toWeightBasisPoints(rollout, countOf(groupedSteps[0]?.['setWeight']) ?? 0),
+      intervalMs: groupedSteps.reduce((sum, step) => sum + getPauseDurationMs(step), 0),
+      approval: groupedSteps.some(isIndefinitePauseStep),
     };
   });
 };
 
-/** While the index is at a `setWeight`, its pods are starting and the previous weight still applies. */
-const stepInForce = (rollout: KubeObject): number => {
-  const [steps, at] = [writtenSteps(rollout), indexOf(rollout)];
-  return startsOf(steps).findLastIndex(
-    (start) => start < at || (start === at && steps[at]?.['setWeight'] === undefined),
+/** While `currentStepIndex` points to a `setWeight`, its pods are still starting and the previous weight applies. */
+const findActiveStepIndex = (rollout: KubeObject): number => {
+  const [steps, stepIndex] = [writtenSteps(rollout), indexOf(rollout)];
+  return listStepStartIndexes(steps).findLastIndex(
+    (start) => start < stepIndex || (start === stepIndex && steps[stepIndex]?.['setWeight'] === undefined),
   );
 };
 
-// Facts: argoproj/argo-rollouts 1.10.0-rc1, rollout/sync.go (`isRollbackWithinWindow`) and rollout/canary.go.
+// The ReplicaSet and rollback window logic below follows argoproj/argo-rollouts 1.10.0-rc1, rollout/sync.go
+// (`isRollbackWithinWindow`) and rollout/canary.go.
 
 export const currentHash = (rollout: KubeObject): string => textAt(rollout, '/status/currentPodHash');
 
@@ -221,7 +257,10 @@ export const holderOf = ({ ref, object }: ControllerSnapshot): ObjectRef => {
   return name === '' ? ref : objectRef(DEPLOYMENT, ref.namespace, name);
 };
 
-/** With `workloadRef` the selector may be the Deployment's; [] until that was read. */
+/**
+ * Returns the list request for the Rollout's ReplicaSets. With `workloadRef`, the selector may come from the
+ * Deployment, so the result is empty until that is read.
+ */
 export const replicaSetsOf = (snapshot: ControllerSnapshot): readonly ListRef[] => {
   const selector =
     valueAt(snapshot.object, '/spec/selector') ??
@@ -229,27 +268,35 @@ export const replicaSetsOf = (snapshot: ControllerSnapshot): readonly ListRef[] 
   return isFields(selector) ? [listRef(REPLICA_SET, snapshot.ref.namespace, selectorText(selectorOf(selector)))] : [];
 };
 
-const hashOf = ({ metadata }: KubeObject): string | undefined => metadata.labels?.[HASH];
-const createdAt = (replicaSet: KubeObject | null): number => Date.parse(replicaSet?.metadata.creationTimestamp ?? '');
+const getPodTemplateHash = ({ metadata }: KubeObject): string | undefined => metadata.labels?.[POD_TEMPLATE_HASH_LABEL];
+const getCreationTime = (replicaSet: KubeObject | null): number =>
+  Date.parse(replicaSet?.metadata.creationTimestamp ?? '');
 
-const ownedBy = (snapshot: ControllerSnapshot): readonly KubeObject[] =>
+const listOwnedReplicaSets = (snapshot: ControllerSnapshot): readonly KubeObject[] =>
   replicaSetsOf(snapshot)
     .flatMap((list) => listIn(snapshot.seen, list))
-    .filter((one) => controllerUid(one) === snapshot.object.metadata.uid);
+    .filter((replicaSet) => controllerUid(replicaSet) === snapshot.object.metadata.uid);
 
 export const replicaSetOf = (snapshot: ControllerSnapshot, hash: string): KubeObject | null =>
-  ownedBy(snapshot).find((one) => hashOf(one) === hash) ?? null;
+  listOwnedReplicaSets(snapshot).find((replicaSet) => getPodTemplateHash(replicaSet) === hash) ?? null;
 
-/** Within `rollbackWindow` the controller skips all steps and analyses, and clears `status.abort`. */
+/** Within `rollbackWindow`, Argo Rollouts skips all steps and analyses, and clears `status.abort`. */
 export const isWithinWindow = (snapshot: ControllerSnapshot, stableHash: string): boolean => {
-  const [from, to] = [replicaSetOf(snapshot, currentHash(snapshot.object)), replicaSetOf(snapshot, stableHash)];
-  const between = ownedBy(snapshot).filter((one) => createdAt(from) < createdAt(one) && createdAt(one) < createdAt(to));
-  return createdAt(from) < createdAt(to) && between.length < countAt(snapshot.object, '/spec/rollbackWindow/revisions');
+  const [current, stable] = [replicaSetOf(snapshot, currentHash(snapshot.object)), replicaSetOf(snapshot, stableHash)];
+  const replicaSetsBetween = listOwnedReplicaSets(snapshot).filter(
+    (replicaSet) =>
+      getCreationTime(current) < getCreationTime(replicaSet) && getCreationTime(replicaSet) < getCreationTime(stable),
+  );
+  return (
+    getCreationTime(current) < getCreationTime(stable) &&
+    replicaSetsBetween.length < countAt(snapshot.object, '/spec/rollbackWindow/revisions')
+  );
 };
 
 /**
- * A fast rollback needs the earlier ReplicaSet, and so its annotation. The controller would fast-track one that failed
- * just the same, and does not record which ones were stable: each new annotation ends in the hash of the one it replaces.
+ * Reuses the revision annotation of a formerly stable ReplicaSet with these images, because a fast rollback needs an
+ * identical template. Argo Rollouts would fast-track a failed ReplicaSet too, and does not record which were stable.
+ * Each new annotation therefore ends in the hash of the stable ReplicaSet that it replaces.
  */
 export const markFor = (
   snapshot: ControllerSnapshot,
@@ -257,44 +304,52 @@ export const markFor = (
   images: Revision['images'],
   id: string,
 ): string | null => {
-  const all = ownedBy(snapshot);
-  const live = [replicaSetOf(snapshot, stableHash), objectIn(snapshot.seen, holderOf(snapshot))];
-  const [earlier] = all
-    .filter((one) => all.some((later) => markIn(later)?.endsWith(`.${hashOf(one)}`)))
-    .filter((one) => carries(one, { images, mark: null }))
-    .filter((one) => !live.some((now) => carries(now, { images, mark: markIn(one) })))
-    .sort((one, other) => createdAt(other) - createdAt(one));
-  return earlier === undefined ? `${id}.${stableHash}` : markIn(earlier);
+  const replicaSets = listOwnedReplicaSets(snapshot);
+  const liveObjects = [replicaSetOf(snapshot, stableHash), objectIn(snapshot.seen, holderOf(snapshot))];
+  const [formerStable] = replicaSets
+    .filter((replicaSet) => replicaSets.some((later) => markIn(later)?.endsWith(`.${getPodTemplateHash(replicaSet)}`)))
+    .filter((replicaSet) => carries(replicaSet, { images, mark: null }))
+    .filter(
+      (replicaSet) => !liveObjects.some((liveObject) => carries(liveObject, { images, mark: markIn(replicaSet) })),
+    )
+    .sort((a, b) => getCreationTime(b) - getCreationTime(a));
+  return formerStable === undefined ? `${id}.${stableHash}` : markIn(formerStable);
 };
 
-// Facts: argoproj/argo-rollouts 1.9.1, analysis/analysis.go and rollout/sync.go.
+// The AnalysisRun logic below follows argoproj/argo-rollouts 1.9.1, analysis/analysis.go and rollout/sync.go.
 
-const HASH = 'rollouts-pod-template-hash';
+const POD_TEMPLATE_HASH_LABEL = 'rollouts-pod-template-hash';
 
 export const runsOf = ({ ref, object }: ControllerSnapshot): ListRef =>
   listRef(
     { apiVersion: ref.apiVersion, kind: 'AnalysisRun', plural: 'analysisruns' },
     ref.namespace,
-    `${HASH}=${textAt(object, '/status/currentPodHash')}`,
+    `${POD_TEMPLATE_HASH_LABEL}=${textAt(object, '/status/currentPodHash')}`,
   );
 
-/** A run that was cut off reads Successful, whatever it measured. */
-const verdictOf = ({ phase, dryRun, successful }: Fields): ControllerCheck['verdict'] => {
+/**
+ * A terminated AnalysisRun reports Successful regardless of its measurements, so a pass requires a successful
+ * measurement.
+ */
+const toMetricResultVerdict = ({ phase, dryRun, successful }: Fields): ControllerCheck['verdict'] => {
   if (dryRun === true) return 'ignored';
   if (phase === 'Failed' || phase === 'Error') return 'failed';
   if (phase === 'Inconclusive') return 'held';
   return (countOf(successful) ?? 0) > 0 ? 'pass' : 'pending';
 };
 
-/** `[0.98]` or `0.98`. Anything else may be the whole answer of a server, and is not shown. */
-const numberIn = (value: unknown): number | null => {
+/**
+ * Parses a measurement such as `[0.98]` or `0.98`. Other values are not shown, because they may contain a server's
+ * whole response.
+ */
+const parseMeasurementValue = (value: unknown): number | null => {
   const number = Number(/^\[?(-?[\d.]+(?:e[-+]?\d+)?)\]?$/.exec(textOf(value) ?? '')?.[1]);
   return Number.isFinite(number) ? number : null;
 };
 
-const checkOf = (run: KubeObject, result: Fields): ControllerCheck => {
+const toControllerCheck = (run: KubeObject, result: Fields): ControllerCheck => {
   const spec = items(valueAt(run, '/spec/metrics')).find(({ name }) => name === result['name']) ?? {};
-  const value = numberIn(items(result['measurements']).at(-1)?.['value']);
+  const value = parseMeasurementValue(items(result['measurements']).at(-1)?.['value']);
   const counts = ['successful', 'failed', 'inconclusive', 'error'].flatMap((kind) =>
     countOf(result[kind]) ? [`${countOf(result[kind])} ${kind}`] : [],
   );
@@ -307,31 +362,38 @@ const checkOf = (run: KubeObject, result: Fields): ControllerCheck => {
   ];
   return {
     name: plain(textOf(result['name']) ?? ''),
-    verdict: verdictOf(result),
+    verdict: toMetricResultVerdict(result),
     value,
     explanation: parts.join('; '),
   };
 };
 
-/** Of each metric, what the newest run that has it says. */
-const checksOf = (snapshot: ControllerSnapshot): readonly ControllerCheck[] => {
+/** Returns each metric's result from the newest AnalysisRun that has it. */
+const listAnalysisRunChecks = (snapshot: ControllerSnapshot): readonly ControllerCheck[] => {
   const checks = listIn(snapshot.seen, runsOf(snapshot))
     .filter((run) => controllerUid(run) === snapshot.object.metadata.uid)
-    .sort((one, other) => (one.metadata.creationTimestamp ?? '').localeCompare(other.metadata.creationTimestamp ?? ''))
-    .flatMap((run) => items(valueAt(run, '/status/metricResults')).map((result) => checkOf(run, result)));
+    .sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''))
+    .flatMap((run) => items(valueAt(run, '/status/metricResults')).map((result) => toControllerCheck(run, result)));
   return [...new Map(checks.map((check) => [check.name, check])).values()];
 };
 
-/** The message ends in the cause; without one, and without a failed run, a person did it. */
-const abortReason = (snapshot: ControllerSnapshot, title: string): Reason => {
+/**
+ * Argo Rollouts appends the cause of an abort to its Progressing message. Without a cause or a failed AnalysisRun, a
+ * user aborted the release.
+ */
+const explainRolloutAbort = (snapshot: ControllerSnapshot, title: string): Reason => {
   const message = textOf(conditionOf(snapshot.object['status'], 'Progressing')?.['message']) ?? '';
   const cause = quoted(/^Rollout aborted update to revision \d+: (.+)/s.exec(message)?.[1] ?? '');
-  const failed = checksOf(snapshot).find(({ verdict }) => verdict === 'failed');
+  const failedCheck = listAnalysisRunChecks(snapshot).find(({ verdict }) => verdict === 'failed');
   if (cause === '')
-    return failed === undefined
+    return failedCheck === undefined
       ? reasonOf('aborted-by-user', `Aborted by a user in ${title}`)
-      : reasonOf('metric-failed', `${title} reports that ${failed.name} failed (${failed.explanation})`, failed.name);
-  const [ofMetric, metric = null] = /Metric "(.+?)" assessed Failed.*/.exec(cause) ?? [];
-  if (ofMetric !== undefined) return reasonOf('metric-failed', `${title}: ${ofMetric}`, metric);
+      : reasonOf(
+          'metric-failed',
+          `${title} reports that ${failedCheck.name} failed (${failedCheck.explanation})`,
+          failedCheck.name,
+        );
+  const [metricMessage, metric = null] = /Metric "(.+?)" assessed Failed.*/.exec(cause) ?? [];
+  if (metricMessage !== undefined) return reasonOf('metric-failed', `${title}: ${metricMessage}`, metric);
   return reasonOf(cause.includes('timed out progressing') ? 'canary-not-ready' : 'engine-failed', `${title}: ${cause}`);
 };

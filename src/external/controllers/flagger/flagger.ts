@@ -28,344 +28,413 @@ import { ALL_TRAFFIC, type BasisPoints, type Ms, ok, problem } from '../../../ut
 import { deploymentOf, isRolledOut, items, plain } from '../../../workloads/deployment/read/shape.ts';
 import { carries, countAt, goDuration, isSet, quoted, reasonOf, superseded, switched, textAt } from '../shared.ts';
 
-// Facts: fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go and deployment_controller.go.
+// The adapter for Flagger. Its behaviour follows fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go
+// and deployment_controller.go.
 
-// Facts: fluxcd/flagger 1.44, pkg/apis/flagger/v1beta1/canary.go and pkg/controller/scheduler*.go.
+// The analysis settings below follow fluxcd/flagger 1.44, pkg/apis/flagger/v1beta1/canary.go and
+// pkg/controller/scheduler*.go.
 
-const analysisOf = (canary: KubeObject): Fields =>
+const getAnalysisSpec = (canary: KubeObject): Fields =>
   fieldsOf(valueAt(canary, '/spec/analysis') ?? valueAt(canary, '/spec/canaryAnalysis'));
 
-const isSkipped = (canary: KubeObject): boolean =>
-  isSet(canary, '/spec/skipAnalysis') || Object.keys(analysisOf(canary)).length === 0;
+const isAnalysisSkipped = (canary: KubeObject): boolean =>
+  isSet(canary, '/spec/skipAnalysis') || Object.keys(getAnalysisSpec(canary)).length === 0;
 
-const intervalOf = (canary: KubeObject): Ms =>
-  Math.max(10_000, goDuration(textOf(analysisOf(canary)['interval']) ?? '') ?? 60_000);
+const getAnalysisIntervalMs = (canary: KubeObject): Ms =>
+  Math.max(10_000, goDuration(textOf(getAnalysisSpec(canary)['interval']) ?? '') ?? 60_000);
 
-const thresholdOf = (canary: KubeObject): number => countOf(analysisOf(canary)['threshold']) || 1;
+const getFailedChecksThreshold = (canary: KubeObject): number => countOf(getAnalysisSpec(canary)['threshold']) || 1;
 
-/** The controller's `-mesh-provider` flag is not in the Canary. It shows as iterations that the spec does not ask for. */
-const isRouterless = (canary: KubeObject): boolean =>
+/**
+ * Flagger's `-mesh-provider=kubernetes` flag is not visible in the Canary. It is inferred if the status counts
+ * iterations that the spec does not request.
+ */
+const usesKubernetesProvider = (canary: KubeObject): boolean =>
   textAt(canary, '/spec/provider') === 'kubernetes' ||
-  (!countOf(analysisOf(canary)['iterations']) &&
+  (!countOf(getAnalysisSpec(canary)['iterations']) &&
     countAt(canary, '/status/iterations') > 0 &&
     countAt(canary, '/status/canaryWeight') === 0);
 
-/** Above 0 it is blue-green or an A/B test. Without a router Flagger makes ten of them by itself. */
-const iterationsOf = (canary: KubeObject): number =>
-  countOf(analysisOf(canary)['iterations']) || (isRouterless(canary) ? 10 : 0);
+/** An iteration count above 0 means blue-green or an A/B test. Without a router, Flagger defaults to 10 iterations. */
+const getIterationCount = (canary: KubeObject): number =>
+  countOf(getAnalysisSpec(canary)['iterations']) || (usesKubernetesProvider(canary) ? 10 : 0);
 
-/** Blue-green switches after its last iteration, if there is a router. null: only the controller's flag says so. */
-const switchedWeight = (canary: KubeObject): BasisPoints | null => {
-  if (isRouterless(canary)) return 0;
+/**
+ * Returns the canary's weight after the last blue-green iteration: all traffic with a router, and 0 without. Returns
+ * null if only Flagger's command-line flag determines the provider.
+ */
+const getWeightAfterIterations = (canary: KubeObject): BasisPoints | null => {
+  if (usesKubernetesProvider(canary)) return 0;
   return textAt(canary, '/spec/provider') === '' ? null : ALL_TRAFFIC;
 };
 
-const hooksOf = (canary: KubeObject, ...types: readonly string[]): readonly string[] =>
-  items(analysisOf(canary)['webhooks'])
+const listWebhookNames = (canary: KubeObject, ...types: readonly string[]): readonly string[] =>
+  items(getAnalysisSpec(canary)['webhooks'])
     .filter(({ type }) => types.includes(textOf(type) || 'rollout'))
     .map(({ name }) => plain(textOf(name) ?? ''));
 
-/** `stepWeight` goes before `stepWeights`, whose last one goes before `maxWeight`; the last step may pass the maximum. */
-const weightsOf = (analysis: Fields): readonly number[] => {
-  const listed = listOf(analysis['stepWeights']).flatMap((one) => countOf(one) ?? []);
+/**
+ * `stepWeight` takes precedence over `stepWeights`, and the last entry of `stepWeights` over `maxWeight`. The last step
+ * may exceed the maximum.
+ */
+const listStepWeights = (analysis: Fields): readonly number[] => {
+  const stepWeights = listOf(analysis['stepWeights']).flatMap((weight) => countOf(weight) ?? []);
   const step = countOf(analysis['stepWeight']) ?? 0;
-  const most = Math.min(100, listed.at(-1) ?? (countOf(analysis['maxWeight']) || 100));
-  return step === 0 ? listed.slice(0, 100) : Array.from({ length: Math.ceil(most / step) }, (_, at) => (at + 1) * step);
+  const maxWeight = Math.min(100, stepWeights.at(-1) ?? (countOf(analysis['maxWeight']) || 100));
+  return step === 0
+    ? stepWeights.slice(0, 100)
+    : Array.from({ length: Math.ceil(maxWeight / step) }, (_, index) => (index + 1) * step);
 };
 
-/** Why Flagger would stay at one weight forever: it only advances or promotes while `nextStepWeight` is above 0. */
-const stallOf = (canary: KubeObject): string | null => {
-  const analysis = analysisOf(canary);
-  if (iterationsOf(canary) > 0 || countOf(analysis['stepWeight'])) return null;
-  const weights = [0, ...weightsOf(analysis)];
+/**
+ * Explains why Flagger would stay at one weight forever, or returns null. Flagger only advances or promotes while
+ * `nextStepWeight` is above 0.
+ */
+const explainStalledWeights = (canary: KubeObject): string | null => {
+  const analysis = getAnalysisSpec(canary);
+  if (getIterationCount(canary) > 0 || countOf(analysis['stepWeight'])) return null;
+  const weights = [0, ...listStepWeights(analysis)];
   if (weights.length === 1) return 'its analysis has no `stepWeight`, `stepWeights` or `iterations`';
-  const last = weights.find((weight, index) => weight >= 100 || (weights[index + 1] ?? 100) <= weight) ?? 100;
-  return last >= 100 ? null : `its \`stepWeights\` do not increase after ${last}`;
+  const lastWeight = weights.find((weight, index) => weight >= 100 || (weights[index + 1] ?? 100) <= weight) ?? 100;
+  return lastWeight >= 100 ? null : `its \`stepWeights\` do not increase after ${lastWeight}`;
 };
 
-const stepsOf = (canary: KubeObject): readonly ControllerStep[] => {
-  const iterations = iterationsOf(canary);
-  const weights = iterations > 0 ? [0] : weightsOf(analysisOf(canary));
+const buildFlaggerSteps = (canary: KubeObject): readonly ControllerStep[] => {
+  const iterations = getIterationCount(canary);
+  const weights = iterations > 0 ? [0] : listStepWeights(getAnalysisSpec(canary));
   return weights.map((weight, index) => ({
     weight: Math.min(100, weight) * 100,
-    intervalMs: intervalOf(canary) * Math.max(1, iterations),
+    intervalMs: getAnalysisIntervalMs(canary) * Math.max(1, iterations),
     approval:
-      hooksOf(canary, 'confirm-traffic-increase', index === weights.length - 1 ? 'confirm-promotion' : '').length > 0,
+      listWebhookNames(canary, 'confirm-traffic-increase', index === weights.length - 1 ? 'confirm-promotion' : '')
+        .length > 0,
   }));
 };
 
-const eventsOf = ({ ref, object }: ControllerSnapshot): ListRef => ({
+const getWarningEventListRef = ({ ref, object }: ControllerSnapshot): ListRef => ({
   ...listRef({ apiVersion: 'v1', kind: 'Event', plural: 'events' }, ref.namespace),
   fieldSelector: `involvedObject.uid=${object.metadata.uid ?? ''},type=Warning`,
 });
 
-/** These follow every rollback, whatever its cause. */
-const NO_CAUSE = /^(?:Canary failed!|Rolling back \S+ failed checks threshold|Post-rollout hook)/;
+/** Flagger emits these Events after every rollback, so they do not reveal its cause. */
+const GENERIC_ROLLBACK_EVENT = /^(?:Canary failed!|Rolling back \S+ failed checks threshold|Post-rollout hook)/;
 
-/** Its last complaint since a time of its own clock. Only Events say why, and they get lost: nothing is decided by them. */
-const complaintSince = (snapshot: ControllerSnapshot, since: Ms): string | null => {
-  const last = listIn(snapshot.seen, eventsOf(snapshot))
+/**
+ * Returns Flagger's latest warning Event since a time on the cluster's clock. Only Events explain a failure, but they
+ * can be lost, so they are used for reporting only.
+ */
+const findLatestWarningSince = (snapshot: ControllerSnapshot, since: Ms): string | null => {
+  const latestEvent = listIn(snapshot.seen, getWarningEventListRef(snapshot))
     .map((event) => asKind('Event', event))
     .map(({ lastTimestamp, message = '' }) => ({
       at: Date.parse(lastTimestamp ?? ''),
       text: message.replace('(combined from similar events): ', ''),
     }))
-    .filter(({ at, text }) => at >= since && !NO_CAUSE.test(text))
-    .sort((one, other) => one.at - other.at)
+    .filter(({ at, text }) => at >= since && !GENERIC_ROLLBACK_EVENT.test(text))
+    .sort((a, b) => a.at - b.at)
     .at(-1);
-  return last === undefined ? null : quoted(last.text.replace(/^(?:Halt (?:\S+ )?advancement|Rolling back \S+) /, ''));
+  return latestEvent === undefined
+    ? null
+    : quoted(latestEvent.text.replace(/^(?:Halt (?:\S+ )?advancement|Rolling back \S+) /, ''));
 };
 
-const SPOKEN: readonly (readonly [name: string, words: string])[] = [
+const BUILT_IN_METRIC_PHRASES: readonly (readonly [name: string, words: string])[] = [
   ['request-success-rate', 'success rate'],
   ['request-duration', 'request duration'],
 ];
 
-const isBeyond = (complaint: string, name: string): boolean => {
-  const words = SPOKEN.find(([one]) => one === name)?.[1] ?? name;
-  return complaint.startsWith(`${words} `) && /^\S+ [<>] \S+$/.test(complaint.slice(words.length + 1));
+const isThresholdWarningForMetric = (warning: string, name: string): boolean => {
+  const words = BUILT_IN_METRIC_PHRASES.find(([metricName]) => metricName === name)?.[1] ?? name;
+  return warning.startsWith(`${words} `) && /^\S+ [<>] \S+$/.test(warning.slice(words.length + 1));
 };
 
-const isAbout = (complaint: string, name: string): boolean =>
-  isBeyond(complaint, name) || complaint.includes(`check ${name} failed`);
+const isWarningAboutCheck = (warning: string, name: string): boolean =>
+  isThresholdWarningForMetric(warning, name) || warning.includes(`check ${name} failed`);
 
-const limitText = ({ name, threshold, thresholdRange }: Fields): string => {
+const formatMetricThresholds = ({ name, threshold, thresholdRange }: Fields): string => {
   const { min, max } = fieldsOf(thresholdRange ?? { [name === 'request-success-rate' ? 'min' : 'max']: threshold });
   const limits = [typeof min === 'number' && `min ${min}`, typeof max === 'number' && `max ${max}`];
-  return limits.filter((one) => one !== false).join(', ');
+  return limits.filter((limit) => limit !== false).join(', ');
 };
 
-/** Flagger tells no values. That a step followed is all that says that they held. */
-const checksOf = (
+/**
+ * Lists the Canary's metrics and webhooks as checks. Flagger reports no measured values, so advancing to the next step
+ * is the only sign that they passed.
+ */
+const listFlaggerChecks = (
   canary: KubeObject,
   verdict: ControllerCheck['verdict'],
-  complaint: string | null = null,
+  warning: string | null = null,
 ): readonly ControllerCheck[] =>
   [
-    ...items(analysisOf(canary)['metrics']).map((one) => [plain(textOf(one['name']) ?? ''), limitText(one)] as const),
-    ...hooksOf(canary, 'pre-rollout', 'rollout').map((name) => [name, 'a webhook'] as const),
+    ...items(getAnalysisSpec(canary)['metrics']).map(
+      (metric) => [plain(textOf(metric['name']) ?? ''), formatMetricThresholds(metric)] as const,
+    ),
+    ...listWebhookNames(canary, 'pre-rollout', 'rollout').map((name) => [name, 'a webhook'] as const),
   ].map(([name, explanation]) =>
-    complaint !== null && isAbout(complaint, name)
-      ? { name, verdict: 'failed', value: null, explanation: complaint }
+    warning !== null && isWarningAboutCheck(warning, name)
+      ? { name, verdict: 'failed', value: null, explanation: warning }
       : { name, verdict, value: null, explanation },
   );
 
-const failureOf = ({ object }: ControllerSnapshot, complaint: string | null): Reason => {
-  if (complaint === null)
+const explainFlaggerRollback = ({ object }: ControllerSnapshot, warning: string | null): Reason => {
+  if (warning === null)
     return reasonOf(
       'engine-failed',
       'Flagger rolled the release back, and no readable Event gives the reason. Check the Flagger logs',
     );
-  const text = `Flagger: ${complaint}`;
-  const metric = checksOf(object, 'pending').find(({ name }) => isBeyond(complaint, name));
+  const text = `Flagger: ${warning}`;
+  const metric = listFlaggerChecks(object, 'pending').find(({ name }) => isThresholdWarningForMetric(warning, name));
   if (metric !== undefined) return reasonOf('metric-failed', text, metric.name);
-  if (complaint.startsWith('manual webhook')) return reasonOf('aborted-by-user', text);
+  if (warning.startsWith('manual webhook')) return reasonOf('aborted-by-user', text);
   return reasonOf(
-    /^canary \w+ \S+ not ready|^progress deadline/.test(complaint) ? 'canary-not-ready' : 'engine-failed',
+    /^canary \w+ \S+ not ready|^progress deadline/.test(warning) ? 'canary-not-ready' : 'engine-failed',
     text,
   );
 };
 
-// Which revision a Canary's status describes.
-// Facts: fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go, spec.go and util.go.
+// The functions below determine which revision a Canary's status describes. They follow fluxcd/flagger 1.44,
+// pkg/controller/scheduler.go, pkg/canary/status.go, spec.go and util.go.
 
-const targetOf = ({ ref, object }: ControllerSnapshot, suffix = ''): ObjectRef =>
+const getTargetDeploymentRef = ({ ref, object }: ControllerSnapshot, suffix = ''): ObjectRef =>
   objectRef(DEPLOYMENT, ref.namespace, `${textAt(object, '/spec/targetRef/name')}${suffix}`);
-const primaryOf = (snapshot: ControllerSnapshot): ObjectRef => targetOf(snapshot, '-primary');
-const phaseOf = ({ object }: ControllerSnapshot): string => textAt(object, '/status/phase');
+const getPrimaryDeploymentRef = (snapshot: ControllerSnapshot): ObjectRef =>
+  getTargetDeploymentRef(snapshot, '-primary');
+const getCanaryPhase = ({ object }: ControllerSnapshot): string => textAt(object, '/status/phase');
 
-const isPromoting = (snapshot: ControllerSnapshot): boolean => ['Promoting', 'Finalising'].includes(phaseOf(snapshot));
+const isPromotionInProgress = (snapshot: ControllerSnapshot): boolean =>
+  ['Promoting', 'Finalising'].includes(getCanaryPhase(snapshot));
 
-/** Flagger gives the primary's pods a new id at each promotion, and at no other time. */
-const promotionId = (snapshot: ControllerSnapshot): string =>
+/** Flagger gives the primary's pod template a new `flagger-id` at each promotion, and at no other time. */
+const getPromotionId = (snapshot: ControllerSnapshot): string =>
   textOf(
-    valueAt(objectIn(snapshot.seen, primaryOf(snapshot)) ?? {}, '/spec/template/metadata/annotations/flagger-id'),
+    valueAt(
+      objectIn(snapshot.seen, getPrimaryDeploymentRef(snapshot)) ?? {},
+      '/spec/template/metadata/annotations/flagger-id',
+    ),
   ) ?? '';
 
-/** The hash cannot be computed outside of Go, only compared. `tick` goes on while the phase is Failed; `turn` does not. */
-const baseline = (snapshot: ControllerSnapshot): Readonly<Record<'hash' | 'turn' | 'tick' | 'promotion', string>> => ({
+/**
+ * Reads the status values by which a later poll detects a new revision. Flagger's spec hash can only be compared, not
+ * computed outside Go. `tick` keeps advancing while the phase is Failed, but `turn` does not.
+ */
+const readStatusBaseline = (
+  snapshot: ControllerSnapshot,
+): Readonly<Record<'hash' | 'turn' | 'tick' | 'promotion', string>> => ({
   hash: textAt(snapshot.object, '/status/lastAppliedSpec'),
   turn: textOf(conditionOf(snapshot.object['status'], 'Promoted')?.['lastUpdateTime']) ?? '',
   tick: textAt(snapshot.object, '/status/lastTransitionTime'),
-  // A promotion that is under way has written its id already, and still counts as one since the baseline.
-  promotion: isPromoting(snapshot) ? 'in progress' : promotionId(snapshot),
+  // A promotion in progress has already written its id, but must still count as a promotion after the baseline.
+  promotion: isPromotionInProgress(snapshot) ? 'in progress' : getPromotionId(snapshot),
 });
 
 /** The primary's images do not prove a promotion: a release that changes only configuration has the same ones. */
-const hasPromoted = (snapshot: ControllerSnapshot, { baseline: then }: Revision): boolean =>
-  promotionId(snapshot) !== then['promotion'];
+const hasPromotedSinceBaseline = (snapshot: ControllerSnapshot, { baseline: initial }: Revision): boolean =>
+  getPromotionId(snapshot) !== initial['promotion'];
 
-/** The tick that finds a new revision after a failed one writes the new hash while the phase is still Failed. */
-const hasFailed = (snapshot: ControllerSnapshot, { baseline: then, wasThere }: Revision): boolean => {
-  const now = baseline(snapshot);
-  const isNewHash = now.hash !== then['hash'];
-  if (phaseOf(snapshot) !== 'Failed') return false;
-  return now.turn === then['turn'] ? wasThere && !isNewHash && now.tick !== then['tick'] : isNewHash || wasThere;
+/** When Flagger detects a new revision after a failed one, it writes the new hash while the phase is still Failed. */
+const hasRevisionFailed = (snapshot: ControllerSnapshot, { baseline: initial, wasThere }: Revision): boolean => {
+  const current = readStatusBaseline(snapshot);
+  const isNewHash = current.hash !== initial['hash'];
+  if (getCanaryPhase(snapshot) !== 'Failed') return false;
+  return current.turn === initial['turn']
+    ? wasThere && !isNewHash && current.tick !== initial['tick']
+    : isNewHash || wasThere;
 };
 
 /**
- * The phase stays Failed when the template is reverted to the promoted one. A failed change of a tracked ConfigMap or
- * Secret leaves the same hashes, but there nobody has written the template since the failure.
+ * Flagger's phase stays Failed if the pod template is reverted to the promoted one. A failed change to a tracked
+ * ConfigMap or Secret leaves the same hashes, but in that case the template was not written after the failure.
  */
-const isReverted = (snapshot: ControllerSnapshot, { baseline: then, wasThere }: Revision): boolean => {
-  const { hash, turn } = baseline(snapshot);
-  if (hash !== textAt(snapshot.object, '/status/lastPromotedSpec') || (wasThere && turn !== then['turn'])) return false;
+const isTemplateReverted = (snapshot: ControllerSnapshot, { baseline: initial, wasThere }: Revision): boolean => {
+  const { hash, turn } = readStatusBaseline(snapshot);
+  if (hash !== textAt(snapshot.object, '/status/lastPromotedSpec') || (wasThere && turn !== initial['turn']))
+    return false;
   if (Object.keys(fieldsOf(valueAt(snapshot.object, '/status/trackedConfigs'))).length === 0) return true;
-  const target = objectIn(snapshot.seen, targetOf(snapshot));
+  const target = objectIn(snapshot.seen, getTargetDeploymentRef(snapshot));
   const writers = target === null ? [] : entriesOf(target);
   return writers.some(({ at, owns }) => at >= Date.parse(turn) && owns(pathOf('spec.template')));
 };
 
 /**
- * The primary's pod spec is a copy of the target's, with `-primary` after the names of ConfigMaps, Secrets and the app
- * (pkg/canary/deployment_controller.go). A webhook may change either, so a difference is only a reason to wait.
+ * The primary's pod spec is a copy of the target's, with `-primary` appended to the names of ConfigMaps, Secrets and
+ * the app (pkg/canary/deployment_controller.go). A webhook may change either spec, so a difference is only a reason to
+ * wait.
  */
-const mayHaveMissed = (snapshot: ControllerSnapshot): boolean => {
-  const [target, primary] = [targetOf(snapshot), primaryOf(snapshot)].map((ref) =>
+const mayHaveUndetectedChange = (snapshot: ControllerSnapshot): boolean => {
+  const [target, primary] = [getTargetDeploymentRef(snapshot), getPrimaryDeploymentRef(snapshot)].map((ref) =>
     canonical(valueAt(objectIn(snapshot.seen, ref) ?? {}, '/spec/template/spec') ?? null).replaceAll('-primary"', '"'),
   );
   return target !== primary;
 };
 
-const serviceOf = (snapshot: ControllerSnapshot): string =>
-  textAt(snapshot.object, '/spec/service/name') || targetOf(snapshot).name;
+const getApexServiceName = (snapshot: ControllerSnapshot): string =>
+  textAt(snapshot.object, '/spec/service/name') || getTargetDeploymentRef(snapshot).name;
 
-const ANALYSING: readonly string[] = ['Progressing', 'WaitingPromotion'];
-const GATES: Readonly<Record<string, string>> = { Waiting: 'confirm-rollout', WaitingPromotion: 'confirm-promotion' };
-
-/** A promotion has failed, and the canary serves everybody. */
-const hasHalted = (snapshot: ControllerSnapshot): boolean =>
-  phaseOf(snapshot) === 'Failed' && countAt(snapshot.object, '/status/canaryWeight') === 100;
-
-const failed = (snapshot: ControllerSnapshot): ControllerStatus => {
-  // The check that was one too many failed at the tick before.
-  const complaint = complaintSince(snapshot, Date.parse(baseline(snapshot).turn) - 1.5 * intervalOf(snapshot.object));
-  const checks = checksOf(snapshot.object, 'pending', complaint);
-  return { ...UNNOTICED, phase: 'rolled-back', reason: failureOf(snapshot, complaint), checks };
+const ANALYSIS_PHASES: readonly string[] = ['Progressing', 'WaitingPromotion'];
+const GATE_WEBHOOK_BY_PHASE: Readonly<Record<string, string>> = {
+  Waiting: 'confirm-rollout',
+  WaitingPromotion: 'confirm-promotion',
 };
 
-/** With `skipAnalysis` it says Succeeded before the primary has rolled. */
-const promotion = (snapshot: ControllerSnapshot, isNext: boolean): ControllerStatus => {
-  const primary = objectIn(snapshot.seen, primaryOf(snapshot));
+/** True if a promotion has failed and the canary has all traffic. */
+const hasPromotionFailed = (snapshot: ControllerSnapshot): boolean =>
+  getCanaryPhase(snapshot) === 'Failed' && countAt(snapshot.object, '/status/canaryWeight') === 100;
+
+const buildRolledBackStatus = (snapshot: ControllerSnapshot): ControllerStatus => {
+  // The last failed check happened one interval before the rollback, so the search for Events starts earlier.
+  const warning = findLatestWarningSince(
+    snapshot,
+    Date.parse(readStatusBaseline(snapshot).turn) - 1.5 * getAnalysisIntervalMs(snapshot.object),
+  );
+  const checks = listFlaggerChecks(snapshot.object, 'pending', warning);
+  return { ...UNNOTICED, phase: 'rolled-back', reason: explainFlaggerRollback(snapshot, warning), checks };
+};
+
+/** With `skipAnalysis`, Flagger reports Succeeded before the primary has rolled out, so the primary is checked too. */
+const buildPromotionStatus = (snapshot: ControllerSnapshot, hasNewerTemplate: boolean): ControllerStatus => {
+  const primary = objectIn(snapshot.seen, getPrimaryDeploymentRef(snapshot));
   const base = {
     ...UNNOTICED,
     weight: null,
-    checks: checksOf(snapshot.object, isSkipped(snapshot.object) ? 'ignored' : 'pass'),
+    checks: listFlaggerChecks(snapshot.object, isAnalysisSkipped(snapshot.object) ? 'ignored' : 'pass'),
   };
-  const isDone = primary !== null && isRolledOut(deploymentOf(primary));
-  const isLate = conditionOf(primary?.['status'], 'Progressing')?.['reason'] === 'ProgressDeadlineExceeded';
-  const isOnCanary = hasHalted(snapshot);
-  if (isOnCanary || (isLate && !isDone && phaseOf(snapshot) === 'Succeeded')) {
-    const text = `${primaryOf(snapshot).name} did not become ready${isOnCanary ? ', and Flagger has shifted all traffic to the canary' : ''}`;
+  const isPrimaryRolledOut = primary !== null && isRolledOut(deploymentOf(primary));
+  const isDeadlineExceeded = conditionOf(primary?.['status'], 'Progressing')?.['reason'] === 'ProgressDeadlineExceeded';
+  const isTrafficOnCanary = hasPromotionFailed(snapshot);
+  if (isTrafficOnCanary || (isDeadlineExceeded && !isPrimaryRolledOut && getCanaryPhase(snapshot) === 'Succeeded')) {
+    const text = `${getPrimaryDeploymentRef(snapshot).name} did not become ready${isTrafficOnCanary ? ', and Flagger has shifted all traffic to the canary' : ''}`;
     return {
       ...base,
       phase: 'stuck',
-      weight: isOnCanary ? ALL_TRAFFIC : null,
+      weight: isTrafficOnCanary ? ALL_TRAFFIC : null,
       reason: reasonOf('promote-failed', text),
     };
   }
-  const isOver = isDone && (isNext || !isPromoting(snapshot));
-  return { ...base, phase: isOver ? 'promoted' : 'promoting' };
+  const isFinished = isPrimaryRolledOut && (hasNewerTemplate || !isPromotionInProgress(snapshot));
+  return { ...base, phase: isFinished ? 'promoted' : 'promoting' };
 };
 
-const gateOf = (snapshot: ControllerSnapshot): string | null => {
-  const type = Object.hasOwn(GATES, phaseOf(snapshot)) ? GATES[phaseOf(snapshot)] : undefined;
-  return type === undefined ? null : `its ${type} webhook (${hooksOf(snapshot.object, type).join(', ')})`;
+const describePendingGate = (snapshot: ControllerSnapshot): string | null => {
+  const type = Object.hasOwn(GATE_WEBHOOK_BY_PHASE, getCanaryPhase(snapshot))
+    ? GATE_WEBHOOK_BY_PHASE[getCanaryPhase(snapshot)]
+    : undefined;
+  return type === undefined ? null : `its ${type} webhook (${listWebhookNames(snapshot.object, type).join(', ')})`;
 };
 
-/** In WaitingPromotion `canaryWeight` reads 0, while users stay where they were. */
-const stepOf = (snapshot: ControllerSnapshot): number => {
-  const steps = stepsOf(snapshot.object);
-  if (phaseOf(snapshot) === 'WaitingPromotion') return steps.length - 1;
-  if (iterationsOf(snapshot.object) > 0) return countAt(snapshot.object, '/status/iterations') > 0 ? 0 : -1;
+/** In the WaitingPromotion phase, `canaryWeight` is 0 although traffic stays at the last step's weight. */
+const findActiveStepIndex = (snapshot: ControllerSnapshot): number => {
+  const steps = buildFlaggerSteps(snapshot.object);
+  if (getCanaryPhase(snapshot) === 'WaitingPromotion') return steps.length - 1;
+  if (getIterationCount(snapshot.object) > 0) return countAt(snapshot.object, '/status/iterations') > 0 ? 0 : -1;
   return steps.findLastIndex(({ weight }) => weight <= countAt(snapshot.object, '/status/canaryWeight') * 100);
 };
 
-const analysing = (snapshot: ControllerSnapshot): ControllerStatus => {
+const buildAnalysisStatus = (snapshot: ControllerSnapshot): ControllerStatus => {
   const { object } = snapshot;
-  const step = stepOf(snapshot);
-  const [failures, done] = [countAt(object, '/status/failedChecks'), countAt(object, '/status/iterations')];
-  const complaint = complaintSince(snapshot, Date.parse(baseline(snapshot).tick) - 1_000);
-  const iterations = iterationsOf(object);
-  const doing = [
-    gateOf(snapshot) ?? (iterations > 0 && done > 0 ? `iteration ${Math.min(done, iterations)}/${iterations}` : null),
-    failures > 0 ? `${failures}/${thresholdOf(object)} failed checks` : null,
-    gateOf(snapshot) === null ? complaint : null,
-  ].filter((one) => one !== null);
+  const step = findActiveStepIndex(snapshot);
+  const [failures, completedIterations] = [
+    countAt(object, '/status/failedChecks'),
+    countAt(object, '/status/iterations'),
+  ];
+  const warning = findLatestWarningSince(snapshot, Date.parse(readStatusBaseline(snapshot).tick) - 1_000);
+  const iterations = getIterationCount(object);
+  const activities = [
+    describePendingGate(snapshot) ??
+      (iterations > 0 && completedIterations > 0
+        ? `iteration ${Math.min(completedIterations, iterations)}/${iterations}`
+        : null),
+    failures > 0 ? `${failures}/${getFailedChecksThreshold(object)} failed checks` : null,
+    describePendingGate(snapshot) === null ? warning : null,
+  ].filter((part) => part !== null);
   return {
     phase: step < 0 ? 'starting' : 'stepping',
     step,
     weight:
-      iterations > 0 && done > iterations
-        ? switchedWeight(object)
-        : countAt(object, '/status/canaryWeight') * 100 || (stepsOf(object)[step]?.weight ?? 0),
-    wait: gateOf(snapshot) === null ? null : 'approval',
-    doing: doing.join('; ') || null,
+      iterations > 0 && completedIterations > iterations
+        ? getWeightAfterIterations(object)
+        : countAt(object, '/status/canaryWeight') * 100 || (buildFlaggerSteps(object)[step]?.weight ?? 0),
+    wait: describePendingGate(snapshot) === null ? null : 'approval',
+    doing: activities.join('; ') || null,
     reason: null,
-    checks: checksOf(object, step > 0 || done > 1 ? 'pass' : 'pending', complaint),
+    checks: listFlaggerChecks(object, step > 0 || completedIterations > 1 ? 'pass' : 'pending', warning),
   };
 };
 
-const statusOfRelease = (snapshot: ControllerSnapshot, revision: Revision): ControllerStatus => {
-  const [target, primary] = [objectIn(snapshot.seen, targetOf(snapshot)), objectIn(snapshot.seen, primaryOf(snapshot))];
-  const phase = phaseOf(snapshot);
-  // After the template was set back it says Succeeded too: only the primary tells what was promoted.
-  const isPromoted = carries(primary, revision) && hasPromoted(snapshot, revision);
-  if (!carries(target, revision)) return isPromoted ? promotion(snapshot, true) : superseded(target, primary, revision);
-  if (isPromoted) return promotion(snapshot, false);
-  if (phase === 'Waiting') return { ...UNNOTICED, phase: 'starting', wait: 'approval', doing: gateOf(snapshot) };
-  if (ANALYSING.includes(phase))
-    return revision.wasThere || baseline(snapshot).hash !== revision.baseline['hash'] ? analysing(snapshot) : UNNOTICED;
-  const isRolledBack = phase === 'Failed' && !hasHalted(snapshot) && !isReverted(snapshot, revision);
-  if (carries(primary, revision) && !isRolledBack) return promotion(snapshot, false);
-  return hasFailed(snapshot, revision) ? failed(snapshot) : UNNOTICED;
+const readFlaggerReleaseStatus = (snapshot: ControllerSnapshot, revision: Revision): ControllerStatus => {
+  const [target, primary] = [
+    objectIn(snapshot.seen, getTargetDeploymentRef(snapshot)),
+    objectIn(snapshot.seen, getPrimaryDeploymentRef(snapshot)),
+  ];
+  const phase = getCanaryPhase(snapshot);
+  // Flagger also reports Succeeded after the template is reverted, so only the primary shows which version was
+  // promoted.
+  const isPromoted = carries(primary, revision) && hasPromotedSinceBaseline(snapshot, revision);
+  if (!carries(target, revision))
+    return isPromoted ? buildPromotionStatus(snapshot, true) : superseded(target, primary, revision);
+  if (isPromoted) return buildPromotionStatus(snapshot, false);
+  if (phase === 'Waiting')
+    return { ...UNNOTICED, phase: 'starting', wait: 'approval', doing: describePendingGate(snapshot) };
+  if (ANALYSIS_PHASES.includes(phase))
+    return revision.wasThere || readStatusBaseline(snapshot).hash !== revision.baseline['hash']
+      ? buildAnalysisStatus(snapshot)
+      : UNNOTICED;
+  const isRolledBack = phase === 'Failed' && !hasPromotionFailed(snapshot) && !isTemplateReverted(snapshot, revision);
+  if (carries(primary, revision) && !isRolledBack) return buildPromotionStatus(snapshot, false);
+  return hasRevisionFailed(snapshot, revision) ? buildRolledBackStatus(snapshot) : UNNOTICED;
 };
 
-/** There is no abort: a count of failed checks at the threshold is one at the next tick. */
-const abort = (snapshot: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
+/** Flagger has no abort command. Setting `failedChecks` to the threshold makes it roll back at its next interval. */
+const buildAbortRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
   const { ref, object } = snapshot;
-  if (isPromoting(snapshot) || isSkipped(object))
+  if (isPromotionInProgress(snapshot) || isAnalysisSkipped(object))
     return problem('Flagger cannot abort a promotion. When it has finished, release the previous image');
-  if (!ANALYSING.includes(phaseOf(snapshot)))
+  if (!ANALYSIS_PHASES.includes(getCanaryPhase(snapshot)))
     return problem('Flagger cannot abort before its analysis has started. The canary has no traffic yet');
-  const count = jsonPatch(ref, [
-    testOf('/status/lastAppliedSpec', baseline(snapshot).hash),
-    addAt('/status/failedChecks', thresholdOf(object)),
+  const failedChecksPatch = jsonPatch(ref, [
+    testOf('/status/lastAppliedSpec', readStatusBaseline(snapshot).hash),
+    addAt('/status/failedChecks', getFailedChecksThreshold(object)),
   ]);
-  const isCounted = countAt(object, '/status/failedChecks') >= thresholdOf(object);
+  const isThresholdReached = countAt(object, '/status/failedChecks') >= getFailedChecksThreshold(object);
   return ok([
-    ...(isCounted ? [] : [{ ...count, subresource: 'status' } as const]),
+    ...(isThresholdReached ? [] : [{ ...failedChecksPatch, subresource: 'status' } as const]),
     ...switched(snapshot, 'suspend', false),
   ]);
 };
 
-const steer: ExternalController['steer'] = (snapshot, command) => {
-  const gate = gateOf(snapshot);
-  const closed = problem(`Flagger is waiting for ${gate}, which only the webhook's server can approve`);
-  if (command === 'abort') return abort(snapshot);
+const buildFlaggerCommandRequests: ExternalController['steer'] = (snapshot, command) => {
+  const gate = describePendingGate(snapshot);
+  const gateProblem = problem(`Flagger is waiting for ${gate}, which only the webhook's server can approve`);
+  if (command === 'abort') return buildAbortRequests(snapshot);
   if (command === 'resume') {
     if (isSet(snapshot.object, '/spec/suspend')) return ok(switched(snapshot, 'suspend', false));
-    return gate === null ? problem('the release is not paused') : closed;
+    return gate === null ? problem('the release is not paused') : gateProblem;
   }
-  if (isPromoting(snapshot) || isSkipped(snapshot.object)) return problem('Flagger is already promoting it');
+  if (isPromotionInProgress(snapshot) || isAnalysisSkipped(snapshot.object))
+    return problem('Flagger is already promoting it');
   if (command === 'pause') return ok(switched(snapshot, 'suspend', true));
-  if (phaseOf(snapshot) === 'Waiting') return closed;
+  if (getCanaryPhase(snapshot) === 'Waiting') return gateProblem;
   return ok([...switched(snapshot, 'skipAnalysis', true), ...switched(snapshot, 'suspend', false)]);
 };
 
-/** Without `spec.provider` it is not certain: a controller with the kubernetes provider ignores the weights. */
-const stallFindings: ExternalController['obstacles'] = (snapshot) => {
-  const stall = stallOf(snapshot.object);
-  if (stall === null) return [];
-  const message = `The release would never finish, because ${stall}`;
+/**
+ * Without `spec.provider`, stalled weights are only a warning, because Flagger ignores the weights if it runs with the
+ * kubernetes provider.
+ */
+const checkAnalysisCanFinish: ExternalController['obstacles'] = (snapshot) => {
+  const stallReason = explainStalledWeights(snapshot.object);
+  if (stallReason === null) return [];
+  const message = `The release would never finish, because ${stallReason}`;
   const advice = 'Set `stepWeight`, increasing `stepWeights` or `iterations` in `spec.analysis`';
   if (textAt(snapshot.object, '/spec/provider') !== '')
     return [finding('flagger-never-finishes', refText(snapshot.ref), message, advice)];
-  const unless = `The release would never finish unless Flagger runs with \`-mesh-provider=kubernetes\`, because ${stall}`;
-  return [finding('flagger-never-finishes', refText(snapshot.ref), unless, advice, { severity: 'warning' })];
+  const conditionalMessage = `The release would never finish unless Flagger runs with \`-mesh-provider=kubernetes\`, because ${stallReason}`;
+  return [
+    finding('flagger-never-finishes', refText(snapshot.ref), conditionalMessage, advice, { severity: 'warning' }),
+  ];
 };
 
-const obstacles: ExternalController['obstacles'] = (snapshot) => {
+const checkCanaryReadyForRelease: ExternalController['obstacles'] = (snapshot) => {
   const kind = textAt(snapshot.object, '/spec/targetRef/kind');
   if (kind !== 'Deployment')
     return [
@@ -376,32 +445,33 @@ const obstacles: ExternalController['obstacles'] = (snapshot) => {
         'Release it without this action',
       ),
     ];
-  if (/^(?:|Initializing|Terminat.*)$/.test(phaseOf(snapshot)))
+  if (/^(?:|Initializing|Terminat.*)$/.test(getCanaryPhase(snapshot)))
     return [
       finding(
         'controller-not-ready',
         refText(snapshot.ref),
-        `Flagger does not manage ${targetOf(snapshot).name} yet (phase ${plain(phaseOf(snapshot)) || 'none'}), so a new image would reach all users at once`,
+        `Flagger does not manage ${getTargetDeploymentRef(snapshot).name} yet (phase ${plain(getCanaryPhase(snapshot)) || 'none'}), so a new image would reach all users at once`,
         'Re-run the job when the phase is Initialized',
       ),
     ];
-  const halted = 'After a failed promotion the canary has all traffic, so a new image would reach all users at once';
-  if (hasHalted(snapshot))
+  const failedPromotionMessage =
+    'After a failed promotion the canary has all traffic, so a new image would reach all users at once';
+  if (hasPromotionFailed(snapshot))
     return [
       finding(
         'flagger-failed-promotion',
         refText(snapshot.ref),
-        halted,
-        `Fix ${primaryOf(snapshot).name}, and set the next image manually`,
+        failedPromotionMessage,
+        `Fix ${getPrimaryDeploymentRef(snapshot).name}, and set the next image manually`,
       ),
     ];
-  const skipped = finding(
+  const skipAnalysisFinding = finding(
     'flagger-skip-analysis',
     refText(snapshot.ref),
     'Flagger skips its analysis and promotes any version that becomes ready',
     'Remove `spec.skipAnalysis` to get a canary analysis',
   );
-  return isSkipped(snapshot.object) ? [skipped] : stallFindings(snapshot);
+  return isAnalysisSkipped(snapshot.object) ? [skipAnalysisFinding] : checkAnalysisCanFinish(snapshot);
 };
 
 export const flagger: ExternalController = {
@@ -417,38 +487,39 @@ export const flagger: ExternalController = {
     { group: 'flagger.app', resource: 'canaries/status', verbs: ['patch'], why: 'abort the release' },
     { group: '', resource: 'events', verbs: [], optional: ['list'], why: 'report why a check failed' },
   ],
-  // It would go on with the old pods, and remember the hash of the version that was given up as promoted.
+  // If stable's template is restored, Flagger continues the release with the old pods, and records the abandoned
+  // version's hash as promoted.
   returnsToStable: false,
-  // The canary's pods would get the next image while they have users, and nothing is checked.
+  // During a promotion the canary's pods have traffic, so they would serve the next image without any analysis.
   startsWhilePromoting: false,
   owns: () => true,
-  holder: (snapshot) => targetOf(snapshot),
-  reads: (snapshot) => [primaryOf(snapshot)],
-  details: (snapshot) => [eventsOf(snapshot)],
-  obstacles,
-  steps: ({ object }) => stepsOf(object),
-  paceMs: ({ object }) => intervalOf(object),
+  holder: (snapshot) => getTargetDeploymentRef(snapshot),
+  reads: (snapshot) => [getPrimaryDeploymentRef(snapshot)],
+  details: (snapshot) => [getWarningEventListRef(snapshot)],
+  obstacles: checkCanaryReadyForRelease,
+  steps: ({ object }) => buildFlaggerSteps(object),
+  paceMs: ({ object }) => getAnalysisIntervalMs(object),
   arms: (snapshot) => ({
     stable: {
-      owner: objectIn(snapshot.seen, primaryOf(snapshot)),
-      deployment: primaryOf(snapshot).name,
-      service: `${serviceOf(snapshot)}-primary`,
+      owner: objectIn(snapshot.seen, getPrimaryDeploymentRef(snapshot)),
+      deployment: getPrimaryDeploymentRef(snapshot).name,
+      service: `${getApexServiceName(snapshot)}-primary`,
     },
     canary: {
-      owner: objectIn(snapshot.seen, targetOf(snapshot)),
-      deployment: targetOf(snapshot).name,
-      service: `${serviceOf(snapshot)}-canary`,
+      owner: objectIn(snapshot.seen, getTargetDeploymentRef(snapshot)),
+      deployment: getTargetDeploymentRef(snapshot).name,
+      service: `${getApexServiceName(snapshot)}-canary`,
     },
   }),
-  route: (snapshot) => textAt(snapshot.object, '/spec/ingressRef/name') || serviceOf(snapshot),
-  baseline,
-  mayHaveMissed,
+  route: (snapshot) => textAt(snapshot.object, '/spec/ingressRef/name') || getApexServiceName(snapshot),
+  baseline: readStatusBaseline,
+  mayHaveMissed: mayHaveUndetectedChange,
   markFor: (_snapshot, _images, id) => id,
   read: (snapshot, revision) => {
-    const standing = statusOfRelease(snapshot, revision);
-    return isSet(snapshot.object, '/spec/suspend') ? { ...standing, wait: 'paused' } : standing;
+    const status = readFlaggerReleaseStatus(snapshot, revision);
+    return isSet(snapshot.object, '/spec/suspend') ? { ...status, wait: 'paused' } : status;
   },
-  steer,
+  steer: buildFlaggerCommandRequests,
   undo: (snapshot, command) =>
     command === 'pause' || command === 'promote'
       ? switched(snapshot, command === 'pause' ? 'suspend' : 'skipAnalysis', false)
