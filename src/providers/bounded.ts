@@ -1,19 +1,19 @@
-/** The same function with at most `limit` calls under way; further ones wait in order. */
+/** Wraps an async function so that at most `limit` calls run at once. Further calls wait in order. */
 export const bounded = <Arguments extends readonly unknown[], Value>(
-  act: (...args: Arguments) => Promise<Value>,
+  task: (...args: Arguments) => Promise<Value>,
   limit: number,
 ): ((...args: Arguments) => Promise<Value>) => {
-  let running = 0;
-  const waiting: (() => void)[] = [];
+  let runningCount = 0;
+  const waitQueue: (() => void)[] = [];
   return async (...args) => {
-    if (running >= limit) await new Promise<void>((resolve) => waiting.push(resolve));
-    else running += 1;
+    if (runningCount >= limit) await new Promise<void>((resolve) => waitQueue.push(resolve));
+    else runningCount += 1;
     try {
-      return await act(...args);
+      return await task(...args);
     } finally {
       // The slot is handed over directly, so that a new caller cannot jump the queue.
-      const next = waiting.shift();
-      if (next === undefined) running -= 1;
+      const next = waitQueue.shift();
+      if (next === undefined) runningCount -= 1;
       else next();
     }
   };

@@ -8,15 +8,15 @@ import type { MetricDiscovery } from './scrape/check.ts';
 import { ROUND_EVERY_MS } from './scrape/check.ts';
 import { isOfCounters, needsPrometheus, type PodSource } from './scrape/index.ts';
 
-// One provider over scraped pods and Prometheus.
+// Combines direct pod scrapes and Prometheus into one metrics provider.
 
-/** The provider for each metric name. */
-type Chosen = Map<string, MetricsProvider>;
+/** The metrics provider that was chosen for each metric name. */
+type ProviderByMetric = Map<string, MetricsProvider>;
 
 /**
- * Prefers counters from the app's pods, then the router's pods, then Prometheus. The choice is made in pre-flight, or
- * at the first sample of a resumed rollout, and is final because points from two providers cannot be mixed. Expressions
- * and history always come from Prometheus.
+ * Takes each counter from the app's pods if they have it, then from the router's pods, then from Prometheus. The choice
+ * is made in pre-flight, or at the first sample of a resumed rollout. It is final, because points from two providers
+ * cannot be mixed. Expressions and history always come from Prometheus.
  */
 export const sourceOfSeveral = (
   pods: readonly PodSource[],
@@ -24,29 +24,30 @@ export const sourceOfSeveral = (
   clock: Pick<Clock, 'now'>,
 ): MetricsProvider => {
   const throttled = prometheus === null ? null : throttle(prometheus, clock);
-  const all: readonly MetricsProvider[] = throttled === null ? pods : [...pods, throttled];
-  const chosen: Chosen = new Map();
+  const providers: readonly MetricsProvider[] = throttled === null ? pods : [...pods, throttled];
+  const providerByMetric: ProviderByMetric = new Map();
   return {
-    check: (queries, signal) => checkAll(pods, throttled, chosen, queries, signal),
+    check: (queries, signal) => checkAllProviders(pods, throttled, providerByMetric, queries, signal),
     sample: async (queries, from, to, signal) => {
-      const ask = (source: MetricsProvider, some: readonly BoundQuery[]) => source.sample(some, from, to, signal);
-      const found = await decide(
-        all,
-        chosen,
-        queries.filter((query) => isOfCounters(query) && !chosen.has(query.metric)),
-        ask,
+      const runQueries = (source: MetricsProvider, batch: readonly BoundQuery[]) =>
+        source.sample(batch, from, to, signal);
+      const sampleByQuery = await chooseProvidersBySampling(
+        providers,
+        providerByMetric,
+        queries.filter((query) => isOfCounters(query) && !providerByMetric.has(query.metric)),
+        runQueries,
       );
-      const rest = queries.filter((query) => !found.has(query));
-      const sourceFor = (query: BoundQuery): MetricsProvider | undefined =>
-        isOfCounters(query) ? chosen.get(query.metric) : (throttled ?? pods[0]);
+      const remainingQueries = queries.filter((query) => !sampleByQuery.has(query));
+      const getProvider = (query: BoundQuery): MetricsProvider | undefined =>
+        isOfCounters(query) ? providerByMetric.get(query.metric) : (throttled ?? pods[0]);
       await Promise.all(
-        all.map(async (source) => {
-          const mine = rest.filter((query) => sourceFor(query) === source);
-          const samples = mine.length === 0 ? [] : await ask(source, mine);
-          for (const [index, query] of mine.entries()) found.set(query, samples[index]);
+        providers.map(async (source) => {
+          const providerQueries = remainingQueries.filter((query) => getProvider(query) === source);
+          const samples = providerQueries.length === 0 ? [] : await runQueries(source, providerQueries);
+          for (const [index, query] of providerQueries.entries()) sampleByQuery.set(query, samples[index]);
         }),
       );
-      return queries.flatMap((query) => found.get(query) ?? []);
+      return queries.flatMap((query) => sampleByQuery.get(query) ?? []);
     },
     history: async (queries, from, to, signal) =>
       (await (throttled ?? pods[0])?.history(queries, from, to, signal)) ?? [],
@@ -55,165 +56,189 @@ export const sourceOfSeveral = (
 
 type RunQuery = (source: MetricsProvider, queries: readonly BoundQuery[]) => Promise<readonly Sample[]>;
 
-const hasData = (sample: Sample | undefined): boolean => sample?.kind === 'counters' || sample?.kind === 'buckets';
+const hasCounterData = (sample: Sample | undefined): boolean =>
+  sample?.kind === 'counters' || sample?.kind === 'buckets';
 
-/** Each source is asked in turn for what no earlier one has of stable. What nobody has stays open, with the first one's answer. */
-const decide = async (
-  all: readonly MetricsProvider[],
-  chosen: Chosen,
-  open: readonly BoundQuery[],
-  ask: RunQuery,
+/**
+ * Queries the providers in order, and assigns each metric to the first provider that has data for stable. If none has,
+ * the metric stays unassigned and the first provider's sample is returned.
+ */
+const chooseProvidersBySampling = async (
+  providers: readonly MetricsProvider[],
+  providerByMetric: ProviderByMetric,
+  undecidedQueries: readonly BoundQuery[],
+  runQueries: RunQuery,
 ): Promise<Map<BoundQuery, Sample | undefined>> => {
-  const found = new Map<BoundQuery, Sample | undefined>();
-  for (const source of all) {
-    const asked = open.filter(({ metric }) => !chosen.has(metric));
-    const samples = asked.length === 0 ? [] : await ask(source, asked);
-    const ofMetric = (name: string) =>
-      asked.flatMap((query, index) => (query.metric === name ? [{ query, sample: samples[index] }] : []));
-    for (const name of new Set(asked.map(({ metric }) => metric))) {
-      const answers = ofMetric(name);
-      // The canary's answers decide only if there is no query for stable.
-      const telling = answers.filter(({ query }) => query.arm === 'stable');
-      const has = (telling.length === 0 ? answers : telling).some(({ sample }) => hasData(sample));
-      if (has) chosen.set(name, source);
-      for (const { query, sample } of answers) if (has || !found.has(query)) found.set(query, sample);
+  const sampleByQuery = new Map<BoundQuery, Sample | undefined>();
+  for (const source of providers) {
+    const batch = undecidedQueries.filter(({ metric }) => !providerByMetric.has(metric));
+    const samples = batch.length === 0 ? [] : await runQueries(source, batch);
+    const listMetricResults = (name: string) =>
+      batch.flatMap((query, index) => (query.metric === name ? [{ query, sample: samples[index] }] : []));
+    for (const name of new Set(batch.map(({ metric }) => metric))) {
+      const results = listMetricResults(name);
+      // The canary's samples decide the choice of provider only if there is no query for stable.
+      const stableResults = results.filter(({ query }) => query.arm === 'stable');
+      const hasMetric = (stableResults.length === 0 ? results : stableResults).some(({ sample }) =>
+        hasCounterData(sample),
+      );
+      if (hasMetric) providerByMetric.set(name, source);
+      for (const { query, sample } of results)
+        if (hasMetric || !sampleByQuery.has(query)) sampleByQuery.set(query, sample);
     }
   }
-  return found;
+  return sampleByQuery;
 };
 
-interface Discovered {
+interface PodDiscoveryResult {
   readonly findings: readonly Finding[];
   readonly notices: readonly Finding[];
-  /** Queries that no provider has answered so far. */
+  /** The queries that no pod source can serve. */
   readonly open: readonly BoundQuery[];
+  /** The findings that explain why the pod sources cannot serve a metric, by metric name. */
   readonly missing: ReadonlyMap<string, readonly Finding[]>;
-  /** Open metrics that the pods do expose, but that are usable only with `allow`. */
-  readonly allowable: ReadonlyMap<string, Answering>;
+  /** Unassigned metrics that the pods do expose, but that are usable only with `allow`. */
+  readonly allowable: ReadonlyMap<string, FallbackPodSource>;
   readonly intervalMs: Ms | null;
 }
 
-interface Answering {
+interface FallbackPodSource {
   readonly source: PodSource;
   readonly intervalMs: Ms;
 }
 
 /** Tries each pod source for the remaining counters, then Prometheus for the rest and for expressions. */
-const checkAll = async (
+const checkAllProviders = async (
   pods: readonly PodSource[],
   prometheus: MetricsProvider | null,
-  chosen: Chosen,
+  providerByMetric: ProviderByMetric,
   queries: readonly BoundQuery[],
   signal: AbortSignal,
 ): Promise<SourceCheck> => {
-  // Forget earlier choices, because a preset tries several metrics under one name.
-  for (const { metric } of queries) chosen.delete(metric);
-  const asked = await discoverAll(pods, chosen, queries, signal);
-  const { open, missing, allowable } = asked;
-  const rest = prometheus === null || open.length === 0 ? null : await prometheus.check(open, signal);
-  const unanswered = rest === null ? open : open.filter(({ metric }) => isWrong(rest, metric));
-  const answered =
-    prometheus === null ? [] : open.filter((query) => isOfCounters(query) && !unanswered.includes(query));
-  for (const { metric } of answered) if (prometheus !== null) chosen.set(metric, prometheus);
-  const accepted = [...allowable].filter(([name]) => unanswered.some(({ metric }) => metric === name));
-  for (const [name, { source }] of accepted) chosen.set(name, source);
-  const intervalMs = slowest([asked.intervalMs, ...accepted.map(([, one]) => one.intervalMs)]);
+  // Earlier choices of provider are forgotten, because a preset tries several queries under one metric name.
+  for (const { metric } of queries) providerByMetric.delete(metric);
+  const podDiscovery = await discoverMetricsOnPods(pods, providerByMetric, queries, signal);
+  const { open, missing, allowable } = podDiscovery;
+  const prometheusCheck = prometheus === null || open.length === 0 ? null : await prometheus.check(open, signal);
+  const failedQueries =
+    prometheusCheck === null ? open : open.filter(({ metric }) => hasErrorForMetric(prometheusCheck, metric));
+  const prometheusQueries =
+    prometheus === null ? [] : open.filter((query) => isOfCounters(query) && !failedQueries.includes(query));
+  for (const { metric } of prometheusQueries) if (prometheus !== null) providerByMetric.set(metric, prometheus);
+  const acceptedFallbacks = [...allowable].filter(([name]) => failedQueries.some(({ metric }) => metric === name));
+  for (const [name, { source }] of acceptedFallbacks) providerByMetric.set(name, source);
+  const intervalMs = findLongestInterval([
+    podDiscovery.intervalMs,
+    ...acceptedFallbacks.map(([, fallback]) => fallback.intervalMs),
+  ]);
   return {
     findings: [
-      ...asked.findings,
-      ...(rest?.findings ?? []),
-      ...unanswered.flatMap(({ metric }) => missing.get(metric) ?? []),
-      ...answered.map(slower),
+      ...podDiscovery.findings,
+      ...(prometheusCheck?.findings ?? []),
+      ...failedQueries.flatMap(({ metric }) => missing.get(metric) ?? []),
+      ...prometheusQueries.map(buildScrapeFallbackFinding),
     ],
-    notices: [...asked.notices, ...(rest?.notices ?? [])],
-    scrapeIntervalMs: slowest([intervalMs, rest?.scrapeIntervalMs ?? null]),
+    notices: [...podDiscovery.notices, ...(prometheusCheck?.notices ?? [])],
+    scrapeIntervalMs: findLongestInterval([intervalMs, prometheusCheck?.scrapeIntervalMs ?? null]),
     ...(intervalMs === null ? {} : { counterIntervalMs: intervalMs }),
-    paceMs: intervalMs === null && rest !== null ? rest.paceMs : ROUND_EVERY_MS,
+    paceMs: intervalMs === null && prometheusCheck !== null ? prometheusCheck.paceMs : ROUND_EVERY_MS,
   };
 };
 
-const slowest = (intervals: readonly (Ms | null)[]): Ms | null =>
-  intervals.reduce((most, one) => (most === null || (one !== null && one > most) ? one : most), null);
+const findLongestInterval = (intervals: readonly (Ms | null)[]): Ms | null =>
+  intervals.reduce(
+    (longest, interval) => (longest === null || (interval !== null && interval > longest) ? interval : longest),
+    null,
+  );
 
-const discoverAll = async (
+const discoverMetricsOnPods = async (
   pods: readonly PodSource[],
-  chosen: Chosen,
+  providerByMetric: ProviderByMetric,
   queries: readonly BoundQuery[],
   signal: AbortSignal,
-): Promise<Discovered> => {
+): Promise<PodDiscoveryResult> => {
   const findings: Finding[] = [];
   const notices: Finding[] = [];
   const missing = new Map<string, readonly Finding[]>();
-  const allowable = new Map<string, Answering>();
+  const allowable = new Map<string, FallbackPodSource>();
   const intervals: Ms[] = [];
   for (const source of pods) {
-    const asked = queries.filter((query) => isOfCounters(query) && !chosen.has(query.metric));
-    if (asked.length === 0) break;
-    const discovery = await source.discover(asked, signal);
+    const batch = queries.filter((query) => isOfCounters(query) && !providerByMetric.has(query.metric));
+    if (batch.length === 0) break;
+    const discovery = await source.discover(batch, signal);
     const intervalMs = discovery.scrapeIntervalMs ?? ROUND_EVERY_MS;
     findings.push(...discovery.about);
     // If these pods lack the label that identifies failures, a later source may have it.
-    const isUsable = ({ has, findings: its }: MetricDiscovery): boolean =>
-      has && !its.some(({ severity }) => severity === 'error');
-    for (const one of discovery.metrics) {
-      if (!isUsable(one)) {
-        missing.set(one.metric, [...(missing.get(one.metric) ?? []), ...one.findings]);
-        if (one.has && !allowable.has(one.metric)) allowable.set(one.metric, { source, intervalMs });
+    const isUsable = ({ has, findings: metricFindings }: MetricDiscovery): boolean =>
+      has && !metricFindings.some(({ severity }) => severity === 'error');
+    for (const metricDiscovery of discovery.metrics) {
+      if (!isUsable(metricDiscovery)) {
+        missing.set(metricDiscovery.metric, [
+          ...(missing.get(metricDiscovery.metric) ?? []),
+          ...metricDiscovery.findings,
+        ]);
+        if (metricDiscovery.has && !allowable.has(metricDiscovery.metric))
+          allowable.set(metricDiscovery.metric, { source, intervalMs });
       } else {
-        chosen.set(one.metric, source);
-        findings.push(...one.findings);
-        notices.push(...(one.notices ?? []));
+        providerByMetric.set(metricDiscovery.metric, source);
+        findings.push(...metricDiscovery.findings);
+        notices.push(...(metricDiscovery.notices ?? []));
       }
     }
     if (discovery.metrics.some(isUsable)) intervals.push(intervalMs);
   }
-  const open = queries.filter(({ metric }) => !chosen.has(metric));
+  const open = queries.filter(({ metric }) => !providerByMetric.has(metric));
   for (const query of open) if (!isOfCounters(query)) missing.set(query.metric, [needsPrometheus(query)]);
-  return { findings, notices, open, missing, allowable, intervalMs: slowest(intervals) };
+  return { findings, notices, open, missing, allowable, intervalMs: findLongestInterval(intervals) };
 };
 
-const isWrong = ({ findings }: SourceCheck, metric: string): boolean =>
+const hasErrorForMetric = ({ findings }: SourceCheck, metric: string): boolean =>
   findings.some(
     ({ severity, where }) => severity === 'error' && (where === whereOf({ metric }) || where === 'prometheus'),
   );
 
-const slower = ({ metric }: BoundQuery): Finding =>
+const buildScrapeFallbackFinding = ({ metric }: BoundQuery): Finding =>
   finding(
     'scrape-fallback',
     whereOf({ metric }),
     'The direct pod scrape does not provide this metric. It is read from Prometheus, which discovers new pods later.',
   );
 
-/** The same poll interval as Prometheus on its own. */
-const EVERY_MS: Ms = 5_000;
-/** Timers may come early. */
-const SLACK_MS: Ms = 250;
+/** Prometheus is polled at the same interval as when it is the only provider. */
+const PROMETHEUS_POLL_INTERVAL_MS: Ms = 5_000;
+/** A tolerance for timers that fire slightly early. */
+const TIMER_SLACK_MS: Ms = 250;
 
 /**
  * Caches Prometheus counter results while other sources are polled every second. Repeated points are not counted twice.
- * Expressions have their own interval.
+ * Expressions are not cached, because they have their own interval.
  */
 export const throttle = (source: MetricsProvider, clock: Pick<Clock, 'now'>): MetricsProvider => {
-  const known = new Map<
+  const cache = new Map<
     string,
     { readonly askedAt: Ms; readonly query: string; readonly sample: Sample | undefined }
   >();
-  const keyOf = ({ metric, arm }: BoundQuery): string => JSON.stringify([metric, arm]);
+  const toCacheKey = ({ metric, arm }: BoundQuery): string => JSON.stringify([metric, arm]);
   return {
     ...source,
     sample: async (queries, from, to, signal) => {
       const now = clock.now();
-      const isKnown = (query: BoundQuery): boolean => {
-        const last = known.get(keyOf(query));
-        const isSame = last?.query === JSON.stringify(query);
-        return isSame && now >= last.askedAt && now - last.askedAt < EVERY_MS - SLACK_MS;
+      const isCached = (query: BoundQuery): boolean => {
+        const cached = cache.get(toCacheKey(query));
+        const isSameQuery = cached?.query === JSON.stringify(query);
+        return (
+          isSameQuery && now >= cached.askedAt && now - cached.askedAt < PROMETHEUS_POLL_INTERVAL_MS - TIMER_SLACK_MS
+        );
       };
-      const asked = queries.filter((query) => !isKnown(query));
-      const samples = asked.length === 0 ? [] : await source.sample(asked, from, to, signal);
-      const fresh = new Map(asked.map((query, index) => [query, samples[index]]));
-      for (const [query, sample] of fresh)
-        if (query.kind !== 'measured') known.set(keyOf(query), { askedAt: now, query: JSON.stringify(query), sample });
-      return queries.flatMap((query) => (fresh.has(query) ? fresh.get(query) : known.get(keyOf(query))?.sample) ?? []);
+      const batch = queries.filter((query) => !isCached(query));
+      const samples = batch.length === 0 ? [] : await source.sample(batch, from, to, signal);
+      const freshSamples = new Map(batch.map((query, index) => [query, samples[index]]));
+      for (const [query, sample] of freshSamples)
+        if (query.kind !== 'measured')
+          cache.set(toCacheKey(query), { askedAt: now, query: JSON.stringify(query), sample });
+      return queries.flatMap(
+        (query) => (freshSamples.has(query) ? freshSamples.get(query) : cache.get(toCacheKey(query))?.sample) ?? [],
+      );
     },
   };
 };

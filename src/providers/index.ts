@@ -16,7 +16,7 @@ import { VENDORS } from './vendors/index.ts';
 import { createVendorProvider, withVendor } from './vendors/source.ts';
 import { LIST_BINDINGS } from './vendors/target-groups.ts';
 
-/** Metrics providers by input name, for tables and error messages. */
+/** Lists the metrics providers by input name, for documentation tables and error messages. */
 export const METRICS_PROVIDERS = [
   { name: 'prometheus', title: 'Prometheus and compatible APIs: Thanos, Mimir, VictoriaMetrics' },
   { name: 'scrape', title: "scrapes the application's pods every second: sees new pods immediately, has no history" },
@@ -26,33 +26,52 @@ export const METRICS_PROVIDERS = [
   },
 ] as const;
 
-/** Rights in the cluster that the sources need: none for a URL. Those without a namespace are in the rollout's. */
+/**
+ * Lists the RBAC permissions that the metrics providers need. A provider that is reached by URL needs none. A
+ * permission without a namespace applies to the rollout's namespace.
+ */
 export const sourcePermissions = ({ prometheus, scrape, scrapeRouter, store }: SourcesSpec): readonly Permission[] => [
-  ...(prometheus === null ? [] : ofAddress(prometheus, 'Prometheus')),
-  ...(store === undefined ? [] : ofAddress(store, 'the metrics provider')),
+  ...(prometheus === null ? [] : listServiceProxyPermissions(prometheus, 'Prometheus')),
+  ...(store === undefined ? [] : listServiceProxyPermissions(store, 'the metrics provider')),
   ...(store?.readsTargetGroups ? [LIST_BINDINGS] : []),
-  ...(scrape === null ? [] : [listPods(), proxyPods()]),
+  ...(scrape === null ? [] : [buildListPodsPermission(), buildPodProxyPermission()]),
   ...(scrapeRouter === null
     ? []
-    : [listPods, proxyPods, readService].map((permission) => ({ ...permission(), namespace: scrapeRouter.namespace }))),
+    : [buildListPodsPermission, buildPodProxyPermission, buildGetServicePermission].map((buildPermission) => ({
+        ...buildPermission(),
+        namespace: scrapeRouter.namespace,
+      }))),
 ];
 
-const ofAddress = ({ address }: PrometheusSpec, whom: string): readonly Permission[] =>
+const listServiceProxyPermissions = ({ address }: PrometheusSpec, providerTitle: string): readonly Permission[] =>
   address.kind === 'url'
     ? []
-    : [{ ...serviceProxyPermission(address, `query ${whom} through the API server`), namespace: address.namespace }];
+    : [
+        {
+          ...serviceProxyPermission(address, `query ${providerTitle} through the API server`),
+          namespace: address.namespace,
+        },
+      ];
 
-const listPods = (): Permission => ({ group: '', resource: 'pods', verbs: ['list'], why: 'find the pods to scrape' });
+const buildListPodsPermission = (): Permission => ({
+  group: '',
+  resource: 'pods',
+  verbs: ['list'],
+  why: 'find the pods to scrape',
+});
 
-const readService = (): Permission => ({
+const buildGetServicePermission = (): Permission => ({
   group: '',
   resource: 'services',
   verbs: ['get'],
   why: "find the router's pods",
 });
 
-/** Not needed if the runner can reach pod IPs, which only pre-flight can find out. */
-const proxyPods = (): Permission => ({
+/**
+ * `pods/proxy` is optional because it is not needed if the runner can reach pod IPs, which only pre-flight can
+ * determine.
+ */
+const buildPodProxyPermission = (): Permission => ({
   group: '',
   resource: 'pods/proxy',
   verbs: [],
@@ -60,13 +79,15 @@ const proxyPods = (): Permission => ({
   why: "scrape pods through the API server; this allows any GET on any port of the namespace's pods",
 });
 
-/** Plan notices for providers whose RBAC permissions are broader than their use. */
+/** Builds plan notices for providers that need a broader RBAC permission than they use. */
 export const sourceNotices = (sources: SourcesSpec, namespace: string): readonly Finding[] => [
-  ...(sources.scrape === null ? [] : [proxyPermissionWarning('scrape', namespace)]),
-  ...(sources.scrapeRouter === null ? [] : [proxyPermissionWarning('scrape-router', sources.scrapeRouter.namespace)]),
+  ...(sources.scrape === null ? [] : [buildProxyPermissionFinding('scrape', namespace)]),
+  ...(sources.scrapeRouter === null
+    ? []
+    : [buildProxyPermissionFinding('scrape-router', sources.scrapeRouter.namespace)]),
 ];
 
-const proxyPermissionWarning = (where: 'scrape' | 'scrape-router', namespace: string): Finding =>
+const buildProxyPermissionFinding = (where: 'scrape' | 'scrape-router', namespace: string): Finding =>
   finding(
     'scrape-proxy-permission',
     where,
@@ -81,28 +102,32 @@ export interface SourcesOptions {
   readonly clock: Pick<Clock, 'now'>;
 }
 
-/** Creates the rollout's metrics provider; null if none is configured. */
+/** Creates the rollout's metrics provider. Returns null if none is configured. */
 export const createSources = (sources: SourcesSpec, options: SourcesOptions): MetricsProvider | null =>
-  withVendor(ofPromql(sources, options), ofStore(sources, options));
+  withVendor(createPromqlProvider(sources, options), createConfiguredVendorProvider(sources, options));
 
-const ofStore = ({ store: spec }: SourcesSpec, options: SourcesOptions): MetricsProvider | null => {
+const createConfiguredVendorProvider = (
+  { store: spec }: SourcesSpec,
+  options: SourcesOptions,
+): MetricsProvider | null => {
   const vendor = VENDORS.find(({ name }) => name === spec?.name);
   if (spec === undefined || vendor === undefined) return null;
   const http = (spec.login && options.logIn?.(spec.login)) ?? options.http;
   return createVendorProvider({ ...options, http, vendor, spec });
 };
 
-const ofPromql = (
+const createPromqlProvider = (
   { prometheus, scrape, scrapeRouter }: SourcesSpec,
   options: SourcesOptions,
 ): MetricsProvider | null => {
-  const store = prometheus === null ? null : createPrometheus({ ...options, spec: prometheus });
-  // Together they keep to the limit.
+  const prometheusProvider = prometheus === null ? null : createPrometheus({ ...options, spec: prometheus });
+  // If both the app's pods and the router's pods are scraped, each scraper gets half of the bandwidth limit.
   const bytesPerSecond = scrape === null || scrapeRouter === null ? BYTES_PER_SECOND : BYTES_PER_SECOND / 2;
-  const pods = [
+  const podSources = [
     ...(scrape === null ? [] : [createScrape({ ...options, spec: scrape, bytesPerSecond })]),
     ...(scrapeRouter === null ? [] : [createRouterScrape({ ...options, spec: scrapeRouter, bytesPerSecond })]),
   ];
-  const source = pods.length === 0 ? store : sourceOfSeveral(pods, store, options.clock);
-  return source === null ? null : checkingLabels(source);
+  const provider =
+    podSources.length === 0 ? prometheusProvider : sourceOfSeveral(podSources, prometheusProvider, options.clock);
+  return provider === null ? null : checkingLabels(provider);
 };

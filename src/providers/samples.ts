@@ -1,17 +1,22 @@
-// Samples without a measurement.
+// Builds the samples that report missing data or an error instead of a measurement.
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
 
-type Subject = Pick<BoundQuery, 'metric' | 'arm'>;
+type SampleKey = Pick<BoundQuery, 'metric' | 'arm'>;
 type ErrorSample = Extract<Sample, { kind: 'error' }>;
 
 export type NoDataReason = Extract<Sample, { kind: 'no-data' }>['why'];
 
-export const noData = ({ metric, arm }: Subject, why: NoDataReason): Sample => ({ metric, arm, kind: 'no-data', why });
+export const noData = ({ metric, arm }: SampleKey, why: NoDataReason): Sample => ({
+  metric,
+  arm,
+  kind: 'no-data',
+  why,
+});
 
 export const errorSample = (
-  { metric, arm }: Subject,
+  { metric, arm }: SampleKey,
   { code, message, retryAfterMs = null }: Pick<ErrorSample, 'code' | 'message'> & Partial<ErrorSample>,
 ): Sample => ({ metric, arm, kind: 'error', code, message, retryAfterMs });
 
-export const invalidSample = (of: Subject, message: string): Sample =>
-  errorSample(of, { code: 'metric-invalid', message });
+export const invalidSample = (key: SampleKey, message: string): Sample =>
+  errorSample(key, { code: 'metric-invalid', message });

@@ -1,4 +1,4 @@
-// Requests and progress results that the stages of a workload share.
+// Helpers for building API requests and progress results, shared by all workload stages.
 
 import { type Guard, markPath } from '../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, testOf } from '../kube/objects/json-patch.ts';
@@ -20,7 +20,10 @@ export type Requests = Result<readonly Request[], string>;
 export const notOurs = (ref: ObjectRef): Requests =>
   problem(`${refText(ref)} is not locked by this run, so it was not changed.`);
 
-/** With preconditions from the read that showed our mark. */
+/**
+ * Deletes an object only if it carries this run's fencing token. The request's preconditions come from the read that
+ * showed the token.
+ */
 export const planRemoval = (
   cache: ObjectCache,
   ref: ObjectRef,
@@ -32,11 +35,13 @@ export const planRemoval = (
   return isHeld(object, guard) ? ok([deleteRequest(ref, object, propagationPolicy)]) : notOurs(ref);
 };
 
-/** All requests, or the first problem. */
-export const allOf = <Item>(planned: readonly Result<readonly Item[], string>[]): Result<readonly Item[], string> =>
-  planned.find((one) => !one.ok) ?? ok(planned.flatMap((one) => (one.ok ? one.value : [])));
+/** Concatenates the planned requests, or returns the first error. */
+export const allOf = <Item>(results: readonly Result<readonly Item[], string>[]): Result<readonly Item[], string> =>
+  results.find((result) => !result.ok) ?? ok(results.flatMap((result) => (result.ok ? result.value : [])));
 
-/** A patch that applies only to this very object, and only while it has this run's fencing token. */
+/**
+ * Builds a JSON patch that applies only to the object with this UID, and only while it has this run's fencing token.
+ */
 export const guarded = (object: KubeObject, ref: ObjectRef, guard: Guard, operations: readonly Operation[]): Request =>
   jsonPatch(ref, [
     testOf('/metadata/uid', object.metadata.uid ?? ''),
@@ -44,13 +49,15 @@ export const guarded = (object: KubeObject, ref: ObjectRef, guard: Guard, operat
     ...operations,
   ]);
 
-export const setImage = ({ list, index, name, image }: Container, to: string): readonly Operation[] => {
+export const setImage = ({ list, index, name, image }: Container, newImage: string): readonly Operation[] => {
   const path = `/spec/template/spec/${list}/${index}`;
-  return image === to ? [] : [testOf(`${path}/name`, name), testOf(`${path}/image`, image), addAt(`${path}/image`, to)];
+  return image === newImage
+    ? []
+    : [testOf(`${path}/name`, name), testOf(`${path}/image`, image), addAt(`${path}/image`, newImage)];
 };
 
-export const setReplicas = ({ replicas }: Deployment, to: number): readonly Operation[] =>
-  replicas === to ? [] : [testOf('/spec/replicas', replicas), addAt('/spec/replicas', to)];
+export const setReplicas = ({ replicas }: Deployment, newReplicas: number): readonly Operation[] =>
+  replicas === newReplicas ? [] : [testOf('/spec/replicas', replicas), addAt('/spec/replicas', newReplicas)];
 
 export const DONE: Progress = { kind: 'done' };
 export const pending = (waitingFor: string): Progress => ({ kind: 'pending', waitingFor });

@@ -20,120 +20,148 @@ import { type AwsKeys, signed } from './sigv4.ts';
 
 type RegionalAuth = AwsAuth & { readonly region: string };
 
-/** Requests and answers: botocore/data/sts/2011-06-15. */
-const VERSION = '2011-06-15';
+/** The AWS STS API version. Its requests and responses are defined in botocore/data/sts/2011-06-15. */
+const STS_API_VERSION = '2011-06-15';
 
-/** As in the README of aws-actions/configure-aws-credentials at 014a5f9. */
-const audienceOf = ({ audience, region }: RegionalAuth): string =>
+/** The default OIDC audiences follow the README of aws-actions/configure-aws-credentials at 014a5f9. */
+const getAwsOidcAudience = ({ audience, region }: RegionalAuth): string =>
   audience ?? (region.startsWith('cn-') ? 'sts.amazonaws.com.cn' : 'sts.amazonaws.com');
 
-const stsOf = (auth: RegionalAuth, deps: AuthDependencies): string =>
+const getStsEndpoint = (auth: RegionalAuth, deps: AuthDependencies): string =>
   auth.endpoint ??
   variable(deps, 'AWS_ENDPOINT_URL_STS') ??
   variable(deps, 'AWS_ENDPOINT_URL') ??
   `https://sts.${auth.region}.${awsDomains(auth.region)[0]}`;
 
-const signing = (auth: RegionalAuth, deps: AuthDependencies, keys: AwsKeys, lastsMs: Ms): Credentials => {
+const createSigV4Credentials = (
+  auth: RegionalAuth,
+  deps: AuthDependencies,
+  keys: AwsKeys,
+  lastsMs: Ms,
+): Credentials => {
   deps.mask([keys.id, keys.secret, keys.session ?? '']);
   return { authorize: (request, now) => signed(request, keys, auth, now), lastsMs };
 };
 
-/** With the job's OIDC token, unless another is given. */
-const assume = async (
+/** Assumes an IAM role with the job's OIDC token, unless another token is provided. */
+const assumeRoleWithWebIdentity = async (
   auth: RegionalAuth,
   deps: AuthDependencies,
   role: string,
-  given?: Result<string, string>,
+  providedToken?: Result<string, string>,
 ): Promise<Obtained> => {
-  const token = given ?? (await jobToken(deps, audienceOf(auth)));
+  const token = providedToken ?? (await jobToken(deps, getAwsOidcAudience(auth)));
   if (!token.ok) return token;
-  const request = formTo(stsOf(auth, deps), {
+  const request = formTo(getStsEndpoint(auth, deps), {
     Action: 'AssumeRoleWithWebIdentity',
-    Version: VERSION,
+    Version: STS_API_VERSION,
     RoleArn: role,
     RoleSessionName: `canary-rollout-${variable(deps, 'GITHUB_RUN_ID') ?? 'job'}`,
-    // Every role allows an hour.
+    // Every IAM role allows a session of at least one hour.
     DurationSeconds: String(HOUR_MS / 1000),
     WebIdentityToken: token.value,
   });
-  const answer = await fetchText(deps, request, trustAdvice('the role', token.value));
-  if (!answer.ok) return answer;
+  const response = await fetchText(deps, request, trustAdvice('the role', token.value));
+  if (!response.ok) return response;
   const [id, secret, session] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken'].map((name) =>
-    elementIn(answer.value, name),
+    elementIn(response.value, name),
   );
   return id && secret && session
-    ? ok(signing(auth, deps, { id, secret, session }, HOUR_MS))
+    ? ok(createSigV4Credentials(auth, deps, { id, secret, session }, HOUR_MS))
     : problem('STS returned no credentials');
 };
 
-/** The login action does not leave the role's name. A session's ARN has it, but for its path. */
-const roleOf = async (auth: RegionalAuth, deps: AuthDependencies, keys: AwsKeys): Promise<string | null> => {
-  const request = formTo(stsOf(auth, deps), { Action: 'GetCallerIdentity', Version: VERSION });
-  const answer = await fetchText(deps, signed(request, keys, { ...auth, service: 'sts' }, deps.clock.now()), '');
-  const arn = answer.ok ? elementIn(answer.value, 'Arn') : null;
+/**
+ * The AWS login action does not export the role's name, so it is derived from the session's ARN. That ARN lacks the
+ * role's path.
+ */
+const fetchAssumedRoleArn = async (
+  auth: RegionalAuth,
+  deps: AuthDependencies,
+  keys: AwsKeys,
+): Promise<string | null> => {
+  const request = formTo(getStsEndpoint(auth, deps), { Action: 'GetCallerIdentity', Version: STS_API_VERSION });
+  const response = await fetchText(deps, signed(request, keys, { ...auth, service: 'sts' }, deps.clock.now()), '');
+  const arn = response.ok ? elementIn(response.value, 'Arn') : null;
   const [, partition, account, name] = /^arn:([a-z-]+):sts::(\d+):assumed-role\/([^/]+)\//.exec(arn ?? '') ?? [];
   return name === undefined ? null : `arn:${partition}:iam::${account}:role/${name}`;
 };
 
-const naming = ({ input }: RegionalAuth): string =>
+const buildSetRoleAdvice = ({ input }: RegionalAuth): string =>
   `set \`${input}: aws role=ARN\` and give the job \`permissions: id-token: write\``;
 
-const endOf = (auth: RegionalAuth, deps: AuthDependencies, startedAt: Ms): NonNullable<Credentials['end']> => {
-  const stated = auth.expiresAt ?? Date.parse(variable(deps, 'AWS_CREDENTIAL_EXPIRATION') ?? '');
-  const advice = `${naming(auth)}, so that the credentials are refreshed`;
-  return Number.isNaN(stated)
+const estimateCredentialExpiry = (
+  auth: RegionalAuth,
+  deps: AuthDependencies,
+  startedAt: Ms,
+): NonNullable<Credentials['end']> => {
+  const statedExpiry = auth.expiresAt ?? Date.parse(variable(deps, 'AWS_CREDENTIAL_EXPIRATION') ?? '');
+  const advice = `${buildSetRoleAdvice(auth)}, so that the credentials are refreshed`;
+  return Number.isNaN(statedExpiry)
     ? { at: startedAt + HOUR_MS, isKnown: false, advice: `${advice}. Or set their expiry with \`expires=TIME\`` }
-    : { at: stated, isKnown: true, advice };
+    : { at: statedExpiry, isKnown: true, advice };
 };
 
-const withoutKeys = async (auth: RegionalAuth, deps: AuthDependencies): Promise<Obtained> => {
+const assumeRoleFromEnvironment = async (auth: RegionalAuth, deps: AuthDependencies): Promise<Obtained> => {
   const [role, file] = [variable(deps, 'AWS_ROLE_ARN'), variable(deps, 'AWS_WEB_IDENTITY_TOKEN_FILE')];
   if (role === null)
     return problem(
-      `the job has no AWS credentials, and instance metadata is never used. Run aws-actions/configure-aws-credentials first, or ${naming(auth)}`,
+      `the job has no AWS credentials, and instance metadata is never used. Run aws-actions/configure-aws-credentials first, or ${buildSetRoleAdvice(auth)}`,
     );
-  return assume(auth, deps, role, file === null ? undefined : fileToken(deps, file, 'AWS_WEB_IDENTITY_TOKEN_FILE'));
+  return assumeRoleWithWebIdentity(
+    auth,
+    deps,
+    role,
+    file === null ? undefined : fileToken(deps, file, 'AWS_WEB_IDENTITY_TOKEN_FILE'),
+  );
 };
 
-/** The role that is named; else that of the job's keys, where the job may take it again; else those keys. */
+/**
+ * Logs in with the configured IAM role. Without one, it re-assumes the role behind the job's AWS keys if the job is
+ * allowed to, and otherwise uses those keys as they are.
+ */
 export const awsAuth = (spec: AwsAuth, deps: AuthDependencies): (() => Promise<Obtained>) => {
   const region = spec.region ?? variable(deps, 'AWS_REGION') ?? variable(deps, 'AWS_DEFAULT_REGION') ?? '';
   const auth = { ...spec, region };
   const startedAt = deps.clock.now();
-  // Cached, because the credentials that revealed it expire.
+  // A discovered role is remembered, because the credentials that revealed it will expire.
   let { role } = spec;
   return async () => {
     if (!/^[a-z0-9-]+$/.test(region)) return problem('the region cannot be inferred from the URL. Add `region=REGION`');
-    if (!URL.canParse(stsOf(auth, deps))) return problem('AWS_ENDPOINT_URL_STS or AWS_ENDPOINT_URL is not a valid URL');
-    if (role !== null) return assume(auth, deps, role);
-    const keys = keysOfJob(deps);
-    if (keys === null) return withoutKeys(auth, deps);
-    const given = signing(auth, deps, keys, Number.POSITIVE_INFINITY);
-    if (keys.session === null) return ok(given);
-    const found = spec.expiresAt === null && jobTokenUrl(deps) !== null ? await roleOf(auth, deps, keys) : null;
-    const again = found === null ? null : await assume(auth, deps, found);
-    if (again?.ok !== true) return ok({ ...given, end: endOf(auth, deps, startedAt) });
-    role = found;
-    return again;
+    if (!URL.canParse(getStsEndpoint(auth, deps)))
+      return problem('AWS_ENDPOINT_URL_STS or AWS_ENDPOINT_URL is not a valid URL');
+    if (role !== null) return assumeRoleWithWebIdentity(auth, deps, role);
+    const keys = findJobAwsKeys(deps);
+    if (keys === null) return assumeRoleFromEnvironment(auth, deps);
+    const jobCredentials = createSigV4Credentials(auth, deps, keys, Number.POSITIVE_INFINITY);
+    if (keys.session === null) return ok(jobCredentials);
+    const sessionRole =
+      spec.expiresAt === null && jobTokenUrl(deps) !== null ? await fetchAssumedRoleArn(auth, deps, keys) : null;
+    const assumedCredentials = sessionRole === null ? null : await assumeRoleWithWebIdentity(auth, deps, sessionRole);
+    if (assumedCredentials?.ok !== true)
+      return ok({ ...jobCredentials, end: estimateCredentialExpiry(auth, deps, startedAt) });
+    role = sessionRole;
+    return assumedCredentials;
   };
 };
 
-const keysBy = (read: (name: string) => string | null): AwsKeys | null => {
-  const [id, secret] = [read('AWS_ACCESS_KEY_ID'), read('AWS_SECRET_ACCESS_KEY')];
-  return id === null || secret === null ? null : { id, secret, session: read('AWS_SESSION_TOKEN') };
+const readAwsKeys = (readSetting: (name: string) => string | null): AwsKeys | null => {
+  const [id, secret] = [readSetting('AWS_ACCESS_KEY_ID'), readSetting('AWS_SECRET_ACCESS_KEY')];
+  return id === null || secret === null ? null : { id, secret, session: readSetting('AWS_SESSION_TOKEN') };
 };
 
-/** Only one that the job names: a runner's own default profile is not the job's. */
-const ofProfile = (deps: AuthDependencies): AwsKeys | null => {
+/** Reads only the profile that `AWS_PROFILE` names, because a runner's default profile does not belong to the job. */
+const readKeysFromAwsProfile = (deps: AuthDependencies): AwsKeys | null => {
   const profile = variable(deps, 'AWS_PROFILE');
   if (profile === null) return null;
   const text = deps.readFile(variable(deps, 'AWS_SHARED_CREDENTIALS_FILE') ?? `${homeOf(deps)}/.aws/credentials`);
-  const section = text?.split(/^[ \t]*\[/m).find((one) => one.startsWith(`${profile}]`)) ?? '';
-  return keysBy((name) => new RegExp(`^[ \\t]*${name}[ \\t]*=[ \\t]*(\\S+)`, 'im').exec(section)?.[1] ?? null);
+  const section = text?.split(/^[ \t]*\[/m).find((candidate) => candidate.startsWith(`${profile}]`)) ?? '';
+  return readAwsKeys((name) => new RegExp(`^[ \\t]*${name}[ \\t]*=[ \\t]*(\\S+)`, 'im').exec(section)?.[1] ?? null);
 };
 
 /**
- * The credentials that aws-actions/configure-aws-credentials exports (at bcd4089: src/helpers.ts, and src/index.ts for
- * a profile).
+ * Reads the credentials that aws-actions/configure-aws-credentials exports (at bcd4089: src/helpers.ts, and
+ * src/index.ts for a profile).
  */
-const keysOfJob = (deps: AuthDependencies): AwsKeys | null => keysBy((name) => variable(deps, name)) ?? ofProfile(deps);
+const findJobAwsKeys = (deps: AuthDependencies): AwsKeys | null =>
+  readAwsKeys((name) => variable(deps, name)) ?? readKeysFromAwsProfile(deps);

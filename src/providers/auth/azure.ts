@@ -16,63 +16,66 @@ import {
   variable,
 } from './credentials.ts';
 
-// The request and the variables are those of azure-identity 1.27.1 for Python: _internal/aad_client_base.py, _constants.py.
+// The token request and the environment variables follow azure-identity 1.27.1 for Python: _internal/aad_client_base.py
+// and _constants.py.
 
-interface Identity {
+interface AzureIdentity {
   readonly clientId: string;
   readonly tenantId: string;
 }
 
-interface Proof {
+interface ClientCredential {
   readonly fields: Readonly<Record<string, string>>;
   readonly advice: string;
-  /** Neither the workflow nor azure/login named the audience. */
+  /** True if neither the workflow nor azure/login specified the OIDC audience. */
   readonly isDefaultAudience?: boolean;
 }
 
 /**
- * azure/login leaves no variable, only the files of the CLI (azure-cli-core 2.91.0: _profile.py, auth/identity.py). The CLI
- * is not asked: it keeps the one OIDC token that it was given, which ends after minutes.
+ * azure/login sets no environment variables, and leaves only the Azure CLI's files (azure-cli-core 2.91.0: _profile.py,
+ * auth/identity.py). The CLI itself is not called, because it reuses a single OIDC token that expires within minutes.
  */
-const ofCli = (deps: AuthDependencies, name: string): unknown =>
+const readAzureCliFile = (deps: AuthDependencies, name: string): unknown =>
   jsonIn(deps.readFile(`${variable(deps, 'AZURE_CONFIG_DIR') ?? `${homeOf(deps)}/.azure`}/${name}.json`));
 
-const accountOf = (deps: AuthDependencies): Fields =>
-  listOf(fieldsOf(ofCli(deps, 'azureProfile'))['subscriptions'])
+const findAzureCliAccount = (deps: AuthDependencies): Fields =>
+  listOf(fieldsOf(readAzureCliFile(deps, 'azureProfile'))['subscriptions'])
     .map(fieldsOf)
     .find(({ isDefault, user }) => {
       const { type, assignedIdentityInfo } = fieldsOf(user);
       return isDefault === true && type === 'servicePrincipal' && assignedIdentityInfo === undefined;
     }) ?? {};
 
-/** A login of the job comes before the variables, which a runner's pod has for an identity of its own. */
-const identityOf = (auth: AzureAuth, deps: AuthDependencies): Identity | null => {
-  const account = accountOf(deps);
+/**
+ * The job's azure/login takes precedence over environment variables, which may describe the runner pod's own identity.
+ */
+const resolveAzureIdentity = (auth: AzureAuth, deps: AuthDependencies): AzureIdentity | null => {
+  const account = findAzureCliAccount(deps);
   const clientId = auth.clientId ?? textOf(fieldsOf(account['user'])['name']) ?? variable(deps, 'AZURE_CLIENT_ID');
   const tenantId = auth.tenantId ?? textOf(account['tenantId']) ?? variable(deps, 'AZURE_TENANT_ID');
   return clientId === null || tenantId === null ? null : { clientId, tenantId };
 };
 
-const proofOf = async (
+const getAzureClientCredential = async (
   auth: AzureAuth,
   deps: AuthDependencies,
-  { clientId }: Identity,
-  usualAudience: string,
-): Promise<Result<Proof, string>> => {
-  const isOfVariables = (variable(deps, 'AZURE_CLIENT_ID') ?? clientId) === clientId;
-  const own = (name: string): string | null => (isOfVariables ? variable(deps, name) : null);
-  const entries = listOf(ofCli(deps, 'service_principal_entries')).map(fieldsOf);
-  const entry = entries.find((one) => one['client_id'] === clientId) ?? {};
-  const secret = own('AZURE_CLIENT_SECRET') ?? textOf(entry['client_secret']);
+  { clientId }: AzureIdentity,
+  defaultAudience: string,
+): Promise<Result<ClientCredential, string>> => {
+  const isClientFromEnvironment = (variable(deps, 'AZURE_CLIENT_ID') ?? clientId) === clientId;
+  const readClientVariable = (name: string): string | null => (isClientFromEnvironment ? variable(deps, name) : null);
+  const entries = listOf(readAzureCliFile(deps, 'service_principal_entries')).map(fieldsOf);
+  const entry = entries.find((candidate) => candidate['client_id'] === clientId) ?? {};
+  const secret = readClientVariable('AZURE_CLIENT_SECRET') ?? textOf(entry['client_secret']);
   if (secret !== null) {
     deps.mask([secret]);
     return ok({ fields: { client_secret: secret }, advice: 'check that the client secret has not expired' });
   }
-  const file = own('AZURE_FEDERATED_TOKEN_FILE');
-  const earlier = textOf(claimsOf(textOf(entry['client_assertion']) ?? '')['aud']);
+  const file = readClientVariable('AZURE_FEDERATED_TOKEN_FILE');
+  const loginAudience = textOf(claimsOf(textOf(entry['client_assertion']) ?? '')['aud']);
   const token =
     file === null
-      ? await jobToken(deps, auth.audience ?? earlier ?? usualAudience)
+      ? await jobToken(deps, auth.audience ?? loginAudience ?? defaultAudience)
       : fileToken(deps, file, 'AZURE_FEDERATED_TOKEN_FILE');
   if (!token.ok) return token;
   return ok({
@@ -81,55 +84,62 @@ const proofOf = async (
       client_assertion: token.value,
     },
     advice: trustAdvice('a federated credential of the client', token.value),
-    isDefaultAudience: file === null && (auth.audience ?? earlier) === null,
+    isDefaultAudience: file === null && (auth.audience ?? loginAudience) === null,
   });
 };
 
-const authorityOf = ({ endpoint, resource }: AzureAuth, deps: AuthDependencies): string => {
-  const named = endpoint ?? variable(deps, 'AZURE_AUTHORITY_HOST');
-  if (named !== null) return `${named.includes('://') ? '' : 'https://'}${named.replace(/\/+$/, '')}`;
+const getAzureAuthorityUrl = ({ endpoint, resource }: AzureAuth, deps: AuthDependencies): string => {
+  const configuredHost = endpoint ?? variable(deps, 'AZURE_AUTHORITY_HOST');
+  if (configuredHost !== null)
+    return `${configuredHost.includes('://') ? '' : 'https://'}${configuredHost.replace(/\/+$/, '')}`;
   if (resource.endsWith('.cn')) return 'https://login.chinacloudapi.cn';
   return `https://login.microsoftonline.${resource.endsWith('.us') ? 'us' : 'com'}`;
 };
 
-const PUBLIC_AUDIENCE = 'api://AzureADTokenExchange';
+const PUBLIC_CLOUD_AUDIENCE = 'api://AzureADTokenExchange';
 
-/** Each cloud has its own default: README of Azure/login at 833e823. */
-const audienceOf = (auth: AzureAuth, deps: AuthDependencies): string => {
-  const hosts = [URL.parse(authorityOf(auth, deps))?.hostname ?? '', URL.parse(auth.resource)?.hostname ?? ''];
-  if (hosts.some((host) => host.endsWith('.cn'))) return `${PUBLIC_AUDIENCE}China`;
-  return hosts.some((host) => host.endsWith('.us')) ? `${PUBLIC_AUDIENCE}USGov` : PUBLIC_AUDIENCE;
+/** Each Azure cloud has its own default OIDC audience (README of Azure/login at 833e823). */
+const getDefaultAzureAudience = (auth: AzureAuth, deps: AuthDependencies): string => {
+  const hosts = [URL.parse(getAzureAuthorityUrl(auth, deps))?.hostname ?? '', URL.parse(auth.resource)?.hostname ?? ''];
+  if (hosts.some((host) => host.endsWith('.cn'))) return `${PUBLIC_CLOUD_AUDIENCE}China`;
+  return hosts.some((host) => host.endsWith('.us')) ? `${PUBLIC_CLOUD_AUDIENCE}USGov` : PUBLIC_CLOUD_AUDIENCE;
 };
 
 export const azureAuth = async (auth: AzureAuth, deps: AuthDependencies): Promise<Obtained> => {
-  const identity = identityOf(auth, deps);
+  const identity = resolveAzureIdentity(auth, deps);
   if (identity === null)
     return problem(
       "the job has no Azure client and tenant ID, and the runner's managed identity is never used. Add `client-id=ID tenant-id=ID`, or run azure/login first",
     );
-  const audience = audienceOf(auth, deps);
-  const proof = await proofOf(auth, deps, identity, audience);
-  if (!proof.ok) return proof;
-  const got = await exchange(auth, deps, identity, proof.value);
-  if (got.ok || audience === PUBLIC_AUDIENCE || proof.value.isDefaultAudience !== true) return got;
-  // A federated credential may trust any audience, and azure/login asks for the public one in every cloud.
-  const other = await proofOf(auth, deps, identity, PUBLIC_AUDIENCE);
-  const again = other.ok ? await exchange(auth, deps, identity, other.value) : other;
-  return again.ok ? again : got;
+  const audience = getDefaultAzureAudience(auth, deps);
+  const credential = await getAzureClientCredential(auth, deps, identity, audience);
+  if (!credential.ok) return credential;
+  const result = await fetchAzureAccessToken(auth, deps, identity, credential.value);
+  if (result.ok || audience === PUBLIC_CLOUD_AUDIENCE || credential.value.isDefaultAudience !== true) return result;
+  // The login is retried with the public cloud's audience. A federated credential may trust any audience, and
+  // azure/login requests the public one in every cloud.
+  const publicCredential = await getAzureClientCredential(auth, deps, identity, PUBLIC_CLOUD_AUDIENCE);
+  const retryResult = publicCredential.ok
+    ? await fetchAzureAccessToken(auth, deps, identity, publicCredential.value)
+    : publicCredential;
+  return retryResult.ok ? retryResult : result;
 };
 
-const exchange = async (
+const fetchAzureAccessToken = async (
   auth: AzureAuth,
   deps: AuthDependencies,
-  identity: Identity,
-  proof: Proof,
+  identity: AzureIdentity,
+  credential: ClientCredential,
 ): Promise<Obtained> => {
-  const request = formTo(`${authorityOf(auth, deps)}/${encodeURIComponent(identity.tenantId)}/oauth2/v2.0/token`, {
-    grant_type: 'client_credentials',
-    client_id: identity.clientId,
-    scope: `${auth.resource.replace(/\/(?:\.default)?$/, '')}/.default`,
-    ...proof.fields,
-  });
-  const got = await fetchToken(deps, request, proof.advice);
-  return got.ok ? ok(bearer(got.value)) : got;
+  const request = formTo(
+    `${getAzureAuthorityUrl(auth, deps)}/${encodeURIComponent(identity.tenantId)}/oauth2/v2.0/token`,
+    {
+      grant_type: 'client_credentials',
+      client_id: identity.clientId,
+      scope: `${auth.resource.replace(/\/(?:\.default)?$/, '')}/.default`,
+      ...credential.fields,
+    },
+  );
+  const result = await fetchToken(deps, request, credential.advice);
+  return result.ok ? ok(bearer(result.value)) : result;
 };

@@ -6,14 +6,14 @@ import { fieldsOf, parseJson, textOf } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { wordsOf } from '../prometheus/error-text.ts';
 
-/** All that a login may use of the job. */
+/** Everything that a cloud login may use from the job's environment. */
 export interface AuthDependencies {
   readonly http: Http;
   readonly clock: Pick<Clock, 'now'>;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** null: it cannot be read. */
+  /** Returns null if the file cannot be read. */
   readonly readFile: (path: string) => string | null;
-  /** Each secret is masked before it is used. */
+  /** Registers secrets for masking in logs. Each secret is masked before it is used. */
   readonly mask: (secrets: readonly string[]) => void;
 }
 
@@ -26,19 +26,22 @@ export interface Request {
 
 export interface Credentials {
   readonly authorize: (request: Request, now: Ms) => Request;
-  /** From when they were asked for; Infinity: asking again gives the same. */
+  /**
+   * The credentials' lifetime, counted from when they were requested. Infinity if a new login would return the same
+   * credentials.
+   */
   readonly lastsMs: Ms;
   /** Set if the credentials expire and cannot be refreshed. */
   readonly end?: Omit<CredentialEnd, 'where' | 'from'>;
 }
 
-/** The problem is a clause that says what to do. */
+/** The result of a cloud login: the credentials, or an error message that includes the fix. */
 export type Obtained = Result<Credentials, string>;
 
-/** The default credential lifetime in all three clouds. */
+/** The default credential lifetime on AWS, Azure and Google Cloud. */
 export const HOUR_MS: Ms = 3_600_000;
 
-/** Login actions clear a variable by making it empty. */
+/** An empty environment variable counts as unset, because login actions clear a variable by making it empty. */
 export const variable = ({ environment }: AuthDependencies, name: string): string | null =>
   environment[name]?.trim() || null;
 
@@ -57,9 +60,9 @@ export const bearer = ({ token, lastsMs }: Token): Credentials => ({
 export const jsonIn = (text: string | null): unknown => parseJson(text?.trim() ?? '');
 
 const TIMEOUT_MS = 10_000;
-const LARGEST_BYTES = 1024 * 1024;
+const MAX_RESPONSE_BYTES = 1024 * 1024;
 
-/** The text of the first element of this name. */
+/** Returns the text of the first XML element with this name, or null if there is none. */
 export const elementIn = (xml: string, name: string): string | null =>
   new RegExp(`<${name}>([^<]+)</${name}>`).exec(xml)?.[1]?.trim() ?? null;
 
@@ -70,35 +73,41 @@ export const formTo = (url: string, fields: Readonly<Record<string, string>>): R
   body: new URLSearchParams(fields).toString(),
 });
 
-/** The body of a good answer. `advice` goes with a refusal. Asking twice for a token does no harm, so it is tried again. */
+/**
+ * Sends a login request and returns the body of an HTTP 200 response. `advice` is appended to errors 400 to 404. Failed
+ * requests are retried, because requesting a token twice is harmless.
+ */
 export const fetchText = async (
   { http }: AuthDependencies,
   { method, url, headers, body }: Request,
   advice: string,
 ): Promise<Result<string, string>> => {
-  // Several requests wait for one login: none of them may end it for the others.
+  // Several requests may be waiting for one login, so none of their abort signals may cancel it.
   const signal = new AbortController().signal;
-  const options = { headers, ca: null, timeoutMs: TIMEOUT_MS, signal, largestBytes: LARGEST_BYTES, retries: 2 };
-  const answer = await (method === 'GET' ? http.get(url, options) : http.send('POST', url, body, options));
-  if (answer.kind === 'unreachable') return problem(answer.message);
-  const { status } = answer;
-  if (status === 200) return ok(answer.body);
-  const stated = textOf(fieldsOf(jsonIn(answer.body))['error_description']) ?? elementIn(answer.body, 'Message');
-  const words = wordsOf(stated ?? answer.body);
-  const next = status >= 400 && status <= 404 ? `; ${advice}` : '';
-  return problem(`${new URL(url).host} returned HTTP ${status}${words === null ? '' : `: ${words}`}${next}`);
+  const options = { headers, ca: null, timeoutMs: TIMEOUT_MS, signal, largestBytes: MAX_RESPONSE_BYTES, retries: 2 };
+  const response = await (method === 'GET' ? http.get(url, options) : http.send('POST', url, body, options));
+  if (response.kind === 'unreachable') return problem(response.message);
+  const { status } = response;
+  if (status === 200) return ok(response.body);
+  const errorMessage =
+    textOf(fieldsOf(jsonIn(response.body))['error_description']) ?? elementIn(response.body, 'Message');
+  const errorText = wordsOf(errorMessage ?? response.body);
+  const adviceSuffix = status >= 400 && status <= 404 ? `; ${advice}` : '';
+  return problem(
+    `${new URL(url).host} returned HTTP ${status}${errorText === null ? '' : `: ${errorText}`}${adviceSuffix}`,
+  );
 };
 
-/** The token in `field` of a JSON answer, masked. */
+/** Fetches a JSON response, and returns the token in `field` after masking it. */
 export const fetchToken = async (
   deps: AuthDependencies,
   request: Request,
   advice: string,
   field = 'access_token',
 ): Promise<Result<Token, string>> => {
-  const answer = await fetchText(deps, request, advice);
-  if (!answer.ok) return answer;
-  const fields = fieldsOf(jsonIn(answer.value));
+  const response = await fetchText(deps, request, advice);
+  if (!response.ok) return response;
+  const fields = fieldsOf(jsonIn(response.value));
   const token = textOf(fields[field]) ?? '';
   if (!/^[!-~]+$/.test(token)) return problem(`${new URL(request.url).host} returned no token`);
   deps.mask([token]);
@@ -106,35 +115,45 @@ export const fetchToken = async (
   return ok({ token, lastsMs: seconds > 0 ? seconds * 1000 : HOUR_MS });
 };
 
-/** The job's OIDC token URL; null if the job lacks the permission. */
+/** Returns the URL for GitHub's OIDC token, or null if the job lacks the `id-token: write` permission. */
 export const jobTokenUrl = (deps: AuthDependencies): URL | null =>
   URL.parse(variable(deps, 'ACTIONS_ID_TOKEN_REQUEST_URL') ?? '');
 
-const PERMISSION = 'give the job `permissions: id-token: write`';
+const ID_TOKEN_PERMISSION_ADVICE = 'give the job `permissions: id-token: write`';
 
-/** A new one each time: it lasts for minutes. */
+/** Requests a new GitHub OIDC token on every call, because a token is valid for only a few minutes. */
 export const jobToken = async (deps: AuthDependencies, audience: string): Promise<Result<string, string>> => {
   const url = jobTokenUrl(deps);
-  const key = variable(deps, 'ACTIONS_ID_TOKEN_REQUEST_TOKEN');
-  if (url === null || key === null) return problem(`the job has no OIDC token; ${PERMISSION}`);
-  deps.mask([key]);
+  const requestToken = variable(deps, 'ACTIONS_ID_TOKEN_REQUEST_TOKEN');
+  if (url === null || requestToken === null) return problem(`the job has no OIDC token; ${ID_TOKEN_PERMISSION_ADVICE}`);
+  deps.mask([requestToken]);
   url.searchParams.set('audience', audience);
-  const request: Request = { method: 'GET', url: url.href, headers: [['Authorization', `Bearer ${key}`]], body: '' };
-  const answer = await fetchToken(deps, request, PERMISSION, 'value');
-  return answer.ok ? ok(answer.value.token) : answer;
+  const request: Request = {
+    method: 'GET',
+    url: url.href,
+    headers: [['Authorization', `Bearer ${requestToken}`]],
+    body: '',
+  };
+  const response = await fetchToken(deps, request, ID_TOKEN_PERMISSION_ADVICE, 'value');
+  return response.ok ? ok(response.value.token) : response;
 };
 
-/** The projected token of a runner pod. It is read each time, because the kubelet rotates it. */
-export const fileToken = (deps: AuthDependencies, path: string, namedBy: string): Result<string, string> => {
+/**
+ * Reads a runner pod's projected ServiceAccount token. The file is read on every call, because the kubelet rotates it.
+ */
+export const fileToken = (deps: AuthDependencies, path: string, settingName: string): Result<string, string> => {
   const token = deps.readFile(path)?.trim() ?? '';
   if (!/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token))
-    return problem(`the file in ${namedBy} is unreadable or does not contain an OIDC token`);
+    return problem(`the file in ${settingName} is unreadable or does not contain an OIDC token`);
   deps.mask([token]);
   return ok(token);
 };
 
-/** Most refusals come from a subject other than the one that was set up: an `environment` changes it. */
-export const trustAdvice = (who: string, token: string): string => {
+/**
+ * Most rejected OIDC logins have a different subject from the one that the cloud trusts. A job's `environment` changes
+ * the subject.
+ */
+export const trustAdvice = (trustingParty: string, token: string): string => {
   const { sub, aud } = claimsOf(token);
-  return `check that ${who} trusts the subject \`${wordsOf(String(sub))}\` with the audience \`${wordsOf(String(aud))}\``;
+  return `check that ${trustingParty} trusts the subject \`${wordsOf(String(sub))}\` with the audience \`${wordsOf(String(aud))}\``;
 };

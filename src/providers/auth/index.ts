@@ -12,128 +12,161 @@ import { type Renewing, renewing } from './renewing.ts';
 
 export interface Authenticators {
   readonly logIn: Authenticate;
-  /** For unauthenticated requests. */
+  /** The HTTP client for requests without a cloud login. It records the expiry of tokens in their headers. */
   readonly http: Http;
-  /** The expiry of every credential used so far. */
+  /** Returns the expiry of every credential used so far. */
   readonly credentialEnds: () => readonly CredentialEnd[];
 }
 
-/** So many secrets are hidden in pieces too; the others whole. */
-const NEWEST = 16;
-/** A shorter key, as emulators take it, may be a word of the data. */
-const SHORTEST = 16;
+/**
+ * Fragments are redacted for only this many of the newest secrets. Older secrets are redacted only where they appear
+ * whole.
+ */
+const MAX_FRAGMENT_REDACTED_SECRETS = 16;
+/** A shorter secret, such as an emulator's dummy key, could also be an ordinary word in the response data. */
+const MIN_REDACTED_SECRET_LENGTH = 16;
 
-const obtainerOf = (spec: AuthSpec, means: AuthDependencies): (() => Promise<Obtained>) => {
-  if (spec.cloud === 'aws') return awsAuth(spec, means);
-  return spec.cloud === 'google' ? () => googleAuth(spec, means) : () => azureAuth(spec, means);
+const createCloudLogin = (spec: AuthSpec, deps: AuthDependencies): (() => Promise<Obtained>) => {
+  if (spec.cloud === 'aws') return awsAuth(spec, deps);
+  return spec.cloud === 'google' ? () => googleAuth(spec, deps) : () => azureAuth(spec, deps);
 };
 
-export const createAuthenticators = (given: AuthDependencies): Authenticators => {
+export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators => {
   const secrets = new Set<string>();
-  const ends = new Map<string, CredentialEnd>();
-  const mask = (all: readonly string[]): void => {
-    const fresh = all.filter((one) => one !== '' && !secrets.has(one));
-    for (const one of fresh) secrets.add(one);
-    given.mask(fresh);
+  const expiries = new Map<string, CredentialEnd>();
+  const mask = (values: readonly string[]): void => {
+    const newSecrets = values.filter((secret) => secret !== '' && !secrets.has(secret));
+    for (const secret of newSecrets) secrets.add(secret);
+    baseDeps.mask(newSecrets);
   };
-  // Looking for pieces is dear: data may be megabytes, and a cloud that is down costs a new OIDC token every few seconds.
-  const whole = (text: string): string =>
-    [...secrets].reduce((rest, one) => (one.length < SHORTEST ? rest : rest.replaceAll(one, '***')), text);
-  const redact: Redact = { whole, pieces: (text) => redactor([...secrets].slice(-NEWEST))(whole(text)) };
-  const means = { ...given, mask };
+  // Searching for fragments of secrets is expensive. A response may be megabytes long, and during a cloud outage a new
+  // OIDC token is added every few seconds.
+  const redactWholeSecrets = (text: string): string =>
+    [...secrets].reduce(
+      (redactedText, secret) =>
+        secret.length < MIN_REDACTED_SECRET_LENGTH ? redactedText : redactedText.replaceAll(secret, '***'),
+      text,
+    );
+  const redact: Redactors = {
+    whole: redactWholeSecrets,
+    pieces: (text) => redactor([...secrets].slice(-MAX_FRAGMENT_REDACTED_SECRETS))(redactWholeSecrets(text)),
+  };
+  const deps = { ...baseDeps, mask };
   const logIn: Authenticate = (spec) => {
-    const obtain = obtainerOf(spec, means);
-    const noted = async (): Promise<Obtained> => {
-      const got = await obtain();
-      if (got.ok && got.value.end !== undefined)
-        ends.set(spec.input, { ...got.value.end, where: spec.input, from: 'login' });
-      return got;
+    const login = createCloudLogin(spec, deps);
+    const loginAndRecordExpiry = async (): Promise<Obtained> => {
+      const result = await login();
+      if (result.ok && result.value.end !== undefined)
+        expiries.set(spec.input, { ...result.value.end, where: spec.input, from: 'login' });
+      return result;
     };
-    return loggedIn(spec, means, renewing(noted, means.clock), redact);
+    return createAuthenticatedHttp(spec, deps, renewing(loginAndRecordExpiry, deps.clock), redact);
   };
   return {
     logIn,
-    http: noticingEnds(means, (end) => ends.set(end.where, end)),
-    credentialEnds: () => [...ends.values()],
+    http: withTokenExpiryTracking(deps, (expiry) => expiries.set(expiry.where, expiry)),
+    credentialEnds: () => [...expiries.values()],
   };
 };
 
-const ADVICE =
+const EXPIRING_TOKEN_ADVICE =
   'use a longer-lived token. On AWS, Google Cloud and Azure, replace the header with the cloud login input, which refreshes its credentials';
 
-/** Tells of each token in a header that ends: a JWT says when, and Google's access tokens are known by their first letters. */
-const noticingEnds = ({ http, clock }: AuthDependencies, tell: (end: CredentialEnd) => void): Http => {
+/**
+ * Reports the expiry of each token in an `Authorization` header. A JWT states its expiry, and a Google access token,
+ * recognised by its `ya29.` prefix, is assumed to last an hour.
+ */
+const withTokenExpiryTracking = (
+  { http, clock }: AuthDependencies,
+  onExpiry: (expiry: CredentialEnd) => void,
+): Http => {
   const startedAt = clock.now();
-  const notice = (url: string, options: HttpOptions): HttpOptions => {
+  const recordExpiry = (url: string, options: HttpOptions): HttpOptions => {
     const token = options.headers.find(([name]) => name.toLowerCase() === 'authorization')?.[1] ?? '';
-    const told = tokenExpiresAt(token);
-    const at = told ?? (/^bearer ya29\./i.test(token) ? startedAt + HOUR_MS : 0);
-    // An expired token is either rejected by the provider or irrelevant to it.
-    if (at > startedAt)
-      tell({ where: URL.parse(url)?.host ?? '', at, isKnown: told !== null, from: 'header', advice: ADVICE });
+    const jwtExpiry = tokenExpiresAt(token);
+    const expiresAt = jwtExpiry ?? (/^bearer ya29\./i.test(token) ? startedAt + HOUR_MS : 0);
+    // An already expired token is not reported, because the provider either rejects it or ignores it.
+    if (expiresAt > startedAt)
+      onExpiry({
+        where: URL.parse(url)?.host ?? '',
+        at: expiresAt,
+        isKnown: jwtExpiry !== null,
+        from: 'header',
+        advice: EXPIRING_TOKEN_ADVICE,
+      });
     return options;
   };
   return {
-    get: (url, options) => http.get(url, notice(url, options)),
-    send: (method, url, body, options) => http.send(method, url, body, notice(url, options)),
+    get: (url, options) => http.get(url, recordExpiry(url, options)),
+    send: (method, url, body, options) => http.send(method, url, body, recordExpiry(url, options)),
   };
 };
 
-type Redact = Readonly<Record<'whole' | 'pieces', (text: string) => string>>;
+type Redactors = Readonly<Record<'whole' | 'pieces', (text: string) => string>>;
 
-interface Call {
+interface HttpCall {
   readonly method: 'GET' | Parameters<Http['send']>[0];
   readonly url: string;
   readonly body: string;
   readonly options: HttpOptions;
 }
 
-/** On a timeout the login continues, so that the next caller can use it. */
-const awaited = (login: () => Promise<Obtained>, { signal, timeoutMs }: HttpOptions): Promise<Obtained> =>
+/** If the caller times out, the login continues in the background so that the next caller can use it. */
+const waitForLogin = (login: () => Promise<Obtained>, { signal, timeoutMs }: HttpOptions): Promise<Obtained> =>
   new Promise((resolve) => {
-    const end = (got: Obtained): void => {
+    const finish = (result: Obtained): void => {
       clearTimeout(timer);
-      signal.removeEventListener('abort', giveUp);
-      resolve(got);
+      signal.removeEventListener('abort', onAbort);
+      resolve(result);
     };
-    const giveUp = (): void => end(problem('the request was cancelled'));
+    const onAbort = (): void => finish(problem('the request was cancelled'));
     const timer = setTimeout(
-      () => end(problem(`timed out after ${timeoutMs / 1000}s waiting for credentials`)),
+      () => finish(problem(`timed out after ${timeoutMs / 1000}s waiting for credentials`)),
       timeoutMs,
     );
-    signal.addEventListener('abort', giveUp);
-    if (signal.aborted) giveUp();
-    else void login().then(end);
+    signal.addEventListener('abort', onAbort);
+    if (signal.aborted) onAbort();
+    else void login().then(finish);
   });
 
-/** Amazon's JSON protocols may say it with 400. */
-const isRefusal = (answer: HttpAnswer): boolean =>
-  answer.kind === 'answer' &&
-  (answer.status === 401 || answer.status === 403 || (answer.status === 400 && answer.body.includes('ExpiredToken')));
+/** AWS JSON APIs may report an expired token with HTTP 400 instead of 401 or 403. */
+const isAuthRejection = (response: HttpAnswer): boolean =>
+  response.kind === 'answer' &&
+  (response.status === 401 ||
+    response.status === 403 ||
+    (response.status === 400 && response.body.includes('ExpiredToken')));
 
-const loggedIn = (spec: AuthSpec, { http, clock }: AuthDependencies, credentials: Renewing, redact: Redact): Http => {
-  const send = ({ options, ...call }: Call, { authorize }: Credentials): Promise<HttpAnswer> => {
+const createAuthenticatedHttp = (
+  spec: AuthSpec,
+  { http, clock }: AuthDependencies,
+  credentials: Renewing,
+  redact: Redactors,
+): Http => {
+  const send = ({ options, ...call }: HttpCall, { authorize }: Credentials): Promise<HttpAnswer> => {
     const { url, headers } = authorize({ ...call, headers: options.headers }, clock.now());
-    const sent = { ...options, headers };
-    return call.method === 'GET' ? http.get(url, sent) : http.send(call.method, url, call.body, sent);
+    const authorizedOptions = { ...options, headers };
+    return call.method === 'GET'
+      ? http.get(url, authorizedOptions)
+      : http.send(call.method, url, call.body, authorizedOptions);
   };
-  const ask = async (call: Call): Promise<HttpAnswer> => {
+  const sendWithLogin = async (call: HttpCall): Promise<HttpAnswer> => {
     if (URL.parse(call.url)?.origin !== spec.origin)
       return { kind: 'unreachable', message: `the credentials of \`${spec.input}\` are sent only to ${spec.origin}` };
-    const first = await awaited(credentials.current, call.options);
-    if (!first.ok) return { kind: 'unreachable', message: `\`${spec.input}: ${spec.cloud}\` failed: ${first.problem}` };
-    const answer = await send(call, first.value);
-    if (!isRefusal(answer)) return answer;
-    const second = await awaited(() => credentials.instead(first.value), call.options);
-    return second.ok && second.value !== first.value ? send(call, second.value) : answer;
+    const login = await waitForLogin(credentials.current, call.options);
+    if (!login.ok) return { kind: 'unreachable', message: `\`${spec.input}: ${spec.cloud}\` failed: ${login.problem}` };
+    const response = await send(call, login.value);
+    if (!isAuthRejection(response)) return response;
+    const retryLogin = await waitForLogin(() => credentials.instead(login.value), call.options);
+    return retryLogin.ok && retryLogin.value !== login.value ? send(call, retryLogin.value) : response;
   };
-  // A refusal or a warning may quote the request, and goes into comments, which the runner does not mask.
-  const hidden = (answer: HttpAnswer): HttpAnswer => {
-    if (answer.kind === 'unreachable') return { ...answer, message: redact.pieces(answer.message) };
-    return { ...answer, body: redact[answer.status < 300 ? 'whole' : 'pieces'](answer.body) };
+  // An error or warning in a response may quote the request's credentials. It ends up in GitHub comments, which the
+  // runner does not mask.
+  const redactResponse = (response: HttpAnswer): HttpAnswer => {
+    if (response.kind === 'unreachable') return { ...response, message: redact.pieces(response.message) };
+    return { ...response, body: redact[response.status < 300 ? 'whole' : 'pieces'](response.body) };
   };
   return {
-    get: async (url, options) => hidden(await ask({ method: 'GET', url, body: '', options })),
-    send: async (method, url, body, options) => hidden(await ask({ method, url, body, options })),
+    get: async (url, options) => redactResponse(await sendWithLogin({ method: 'GET', url, body: '', options })),
+    send: async (method, url, body, options) => redactResponse(await sendWithLogin({ method, url, body, options })),
   };
 };

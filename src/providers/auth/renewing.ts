@@ -2,49 +2,49 @@ import type { Clock } from '../../ports/clock.ts';
 import { type Ms, ok } from '../../util/units.ts';
 import type { Credentials, Obtained } from './credentials.ts';
 
-/** After a login that failed. */
-const PAUSE_MS: Ms = 5_000;
-/** If a provider rejects credentials this fresh, it would reject new ones too. */
-const YOUNG_MS: Ms = 60_000;
-/** Refresh at half the lifetime, which leaves the other half for a token service outage. */
-const RENEWED_AT = 0.5;
-/** They must still hold when the request arrives. */
-const USED_UNTIL = 0.95;
+/** How long to wait after a failed login before trying again. */
+const LOGIN_RETRY_DELAY_MS: Ms = 5_000;
+/** If a provider rejects credentials younger than this, it would reject new ones too. */
+const MIN_AGE_FOR_REFRESH_MS: Ms = 60_000;
+/** Credentials are refreshed at half their lifetime, which leaves the other half to outlast a token service outage. */
+const REFRESH_AT_LIFETIME_FRACTION = 0.5;
+/** Credentials are not used up to their expiry, because they must still be valid when the request arrives. */
+const MAX_USED_LIFETIME_FRACTION = 0.95;
 
 export interface Renewing {
-  /** Waits for a login only while there are none that hold. */
+  /** Returns the cached credentials. Waits for a login only if there are no valid ones. */
   readonly current: () => Promise<Obtained>;
-  /** Replaces rejected credentials. Returns the same ones if a refresh would not help. */
-  readonly instead: (refused: Credentials) => Promise<Obtained>;
+  /** Replaces credentials that a provider rejected. Returns the cached ones if a new login would not help. */
+  readonly instead: (rejected: Credentials) => Promise<Obtained>;
 }
 
-/** Concurrent callers share one login. */
-export const renewing = (obtain: () => Promise<Obtained>, clock: Pick<Clock, 'now'>): Renewing => {
-  let held: { readonly credentials: Credentials; readonly since: Ms } | null = null;
-  let last: Promise<Obtained> | null = null;
-  let nextAt: Ms = 0;
+/** Caches credentials and refreshes them before they expire. Concurrent callers share one login. */
+export const renewing = (login: () => Promise<Obtained>, clock: Pick<Clock, 'now'>): Renewing => {
+  let cached: { readonly credentials: Credentials; readonly since: Ms } | null = null;
+  let lastLogin: Promise<Obtained> | null = null;
+  let nextLoginAt: Ms = 0;
   const renew = (): Promise<Obtained> => {
     const since = clock.now();
-    if (last !== null && since < nextAt) return last;
-    nextAt = Number.POSITIVE_INFINITY;
-    last = obtain().then((got) => {
-      if (got.ok) held = { credentials: got.value, since };
-      nextAt = got.ok ? 0 : clock.now() + PAUSE_MS;
-      return got;
+    if (lastLogin !== null && since < nextLoginAt) return lastLogin;
+    nextLoginAt = Number.POSITIVE_INFINITY;
+    lastLogin = login().then((result) => {
+      if (result.ok) cached = { credentials: result.value, since };
+      nextLoginAt = result.ok ? 0 : clock.now() + LOGIN_RETRY_DELAY_MS;
+      return result;
     });
-    return last;
+    return lastLogin;
   };
   return {
     current: async () => {
-      if (held === null) return renew();
-      const spent = (clock.now() - held.since) / held.credentials.lastsMs;
-      if (spent >= USED_UNTIL) return renew();
-      if (spent >= RENEWED_AT) void renew();
-      return ok(held.credentials);
+      if (cached === null) return renew();
+      const usedFraction = (clock.now() - cached.since) / cached.credentials.lastsMs;
+      if (usedFraction >= MAX_USED_LIFETIME_FRACTION) return renew();
+      if (usedFraction >= REFRESH_AT_LIFETIME_FRACTION) void renew();
+      return ok(cached.credentials);
     },
-    instead: async (refused) =>
-      held !== null && (held.credentials !== refused || clock.now() - held.since < YOUNG_MS)
-        ? ok(held.credentials)
+    instead: async (rejected) =>
+      cached !== null && (cached.credentials !== rejected || clock.now() - cached.since < MIN_AGE_FOR_REFRESH_MS)
+        ? ok(cached.credentials)
         : renew(),
   };
 };

@@ -13,54 +13,62 @@ export interface Scope {
   readonly service: string;
 }
 
-type Pair = readonly [name: string, value: string];
+type NameValuePair = readonly [name: string, value: string];
 
 const ALGORITHM = 'AWS4-HMAC-SHA256';
-/** Proxies on the way may change any other. */
-const SIGNED = /^(?:host|content-type|x-amz-.*)$/;
+/** Only these headers are signed, because proxies may change any other header. */
+const SIGNED_HEADER_NAME = /^(?:host|content-type|x-amz-.*)$/;
 
-const hash = (text: string): string => createHash('sha256').update(text).digest('hex');
-const hmac = (key: Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest();
+const computeSha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex');
+const computeHmacSha256 = (signingKey: Buffer, text: string): Buffer =>
+  createHmac('sha256', signingKey).update(text).digest();
 
-const encoded = (text: string): string =>
-  encodeURIComponent(text).replace(/[!'()*]/g, (mark) => `%${mark.charCodeAt(0).toString(16).toUpperCase()}`);
+const encodeRfc3986 = (text: string): string =>
+  encodeURIComponent(text).replace(/[!'()*]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
 
-const compare = (one: string, other: string): number => Number(one > other) - Number(one < other);
-const inOrder = (pairs: readonly Pair[]): readonly Pair[] =>
-  pairs.toSorted((one, other) => compare(one[0], other[0]) || compare(one[1], other[1]));
+const compareStrings = (a: string, b: string): number => Number(a > b) - Number(a < b);
+const sortNameValuePairs = (pairs: readonly NameValuePair[]): readonly NameValuePair[] =>
+  pairs.toSorted((a, b) => compareStrings(a[0], b[0]) || compareStrings(a[1], b[1]));
 
 /**
- * Signature Version 4 for every service but S3, as `SigV4Auth` in botocore/auth.py has it. The query is sent as it is
- * signed: a `+` could be read as a space or as itself.
+ * Signs a request with AWS Signature Version 4, as `SigV4Auth` in botocore/auth.py does for every service except S3.
+ * The query string is sent exactly as signed, because a server could read `+` as either a space or a plus.
  */
 export const signed = (request: Request, keys: AwsKeys, { region, service }: Scope, now: Ms): Request => {
   const url = new URL(request.url);
-  const pairs = inOrder([...url.searchParams].map(([name, value]): Pair => [encoded(name), encoded(value)]));
+  const pairs = sortNameValuePairs(
+    [...url.searchParams].map(([name, value]): NameValuePair => [encodeRfc3986(name), encodeRfc3986(value)]),
+  );
   const query = pairs.map((pair) => pair.join('=')).join('&');
   const time = new Date(now).toISOString().replace(/[-:]|\.\d+/g, '');
-  const headers: Pair[] = [...request.headers, ['X-Amz-Date', time]];
+  const headers: NameValuePair[] = [...request.headers, ['X-Amz-Date', time]];
   if (keys.session !== null) headers.push(['X-Amz-Security-Token', keys.session]);
-  // OpenSearch Serverless wants the hash as a header too.
-  if (service === 'aoss') headers.push(['X-Amz-Content-Sha256', hash(request.body)]);
-  const plain = headers.map(([name, value]): Pair => [name.toLowerCase(), value.trim().replace(/\s+/g, ' ')]);
-  const covered = inOrder([...new Map([['host', url.host], ...plain])].filter(([name]) => SIGNED.test(name)));
-  const names = covered.map(([name]) => name).join(';');
-  const path = url.pathname.split(/\/+/).map(encoded).join('/');
-  const canonical = [
+  // OpenSearch Serverless also requires the body's hash as a header.
+  if (service === 'aoss') headers.push(['X-Amz-Content-Sha256', computeSha256Hex(request.body)]);
+  const normalizedHeaders = headers.map(
+    ([name, value]): NameValuePair => [name.toLowerCase(), value.trim().replace(/\s+/g, ' ')],
+  );
+  const signedHeaders = sortNameValuePairs(
+    [...new Map([['host', url.host], ...normalizedHeaders])].filter(([name]) => SIGNED_HEADER_NAME.test(name)),
+  );
+  const signedHeaderNames = signedHeaders.map(([name]) => name).join(';');
+  const path = url.pathname.split(/\/+/).map(encodeRfc3986).join('/');
+  const canonicalRequest = [
     request.method,
     path,
     query,
-    ...covered.map((pair) => pair.join(':')),
+    ...signedHeaders.map((pair) => pair.join(':')),
     '',
-    names,
-    hash(request.body),
+    signedHeaderNames,
+    computeSha256Hex(request.body),
   ];
   const scope = [time.slice(0, 8), region, service, 'aws4_request'];
-  const key = scope.reduce<Buffer>(hmac, Buffer.from(`AWS4${keys.secret}`));
-  const signature = hmac(key, [ALGORITHM, time, scope.join('/'), hash(canonical.join('\n'))].join('\n')).toString(
-    'hex',
-  );
-  const proof = `${ALGORITHM} Credential=${keys.id}/${scope.join('/')}, SignedHeaders=${names}, Signature=${signature}`;
+  const signingKey = scope.reduce<Buffer>(computeHmacSha256, Buffer.from(`AWS4${keys.secret}`));
+  const signature = computeHmacSha256(
+    signingKey,
+    [ALGORITHM, time, scope.join('/'), computeSha256Hex(canonicalRequest.join('\n'))].join('\n'),
+  ).toString('hex');
+  const authorization = `${ALGORITHM} Credential=${keys.id}/${scope.join('/')}, SignedHeaders=${signedHeaderNames}, Signature=${signature}`;
   url.search = query;
-  return { ...request, url: url.href, headers: [...headers, ['Authorization', proof]] };
+  return { ...request, url: url.href, headers: [...headers, ['Authorization', authorization]] };
 };

@@ -13,95 +13,113 @@ import { parseJson } from '../../util/shape.ts';
 
 type Headers = LoadSpec['headers'];
 
-/** Lets an app or an access log tell generated requests from users. */
-const MARKER = ['X-Canary-Rollout', 'load'] as const;
+/** This header lets an app or an access log distinguish generated requests from user requests. */
+const LOAD_MARKER_HEADER = ['X-Canary-Rollout', 'load'] as const;
 
-const isSame = ({ requests }: PlannedLoad, own: LoadSpec): boolean =>
-  requests.length === own.requests.length &&
+const hasSameLoadRequests = ({ requests }: PlannedLoad, jobSpec: LoadSpec): boolean =>
+  requests.length === jobSpec.requests.length &&
   requests.every(
-    ({ method, path }, index) => own.requests[index]?.method === method && own.requests[index].path === path,
+    ({ method, path }, index) => jobSpec.requests[index]?.method === method && jobSpec.requests[index].path === path,
   );
 
-/** The saved plan alone is trusted with no more than `checks` is: a GET or HEAD to the app's own pods. */
-const missingInputs = (load: PlannedLoad, own: LoadSpec | null): string | null => {
-  const isPlain = !load.hasUrl && !load.hasHeaders && load.requests.every(({ method }) => isSafeMethod(method));
-  if (isPlain) return null;
+/**
+ * The saved plan alone is trusted only with GET or HEAD requests to the app's own pods, as for `checks`. Anything more
+ * must be confirmed by this job's inputs.
+ */
+const describeMissingLoadInputs = (load: PlannedLoad, jobSpec: LoadSpec | null): string | null => {
+  const needsNoInputs = !load.hasUrl && !load.hasHeaders && load.requests.every(({ method }) => isSafeMethod(method));
+  if (needsNoInputs) return null;
   const missing = [
-    (own === null || !isSame(load, own)) && 'the same `load`',
-    load.hasUrl && own?.url == null && '`load-url`',
-    load.hasHeaders && (own?.headers.length ?? 0) === 0 && '`load-headers`',
+    (jobSpec === null || !hasSameLoadRequests(load, jobSpec)) && 'the same `load`',
+    load.hasUrl && jobSpec?.url == null && '`load-url`',
+    load.hasHeaders && (jobSpec?.headers.length ?? 0) === 0 && '`load-headers`',
   ].filter((name) => typeof name === 'string');
   return missing.length === 0 ? null : missing.join(' and ');
 };
 
-const isNamed = (name: string) => (header: Headers[number]) => header[0].toLowerCase() === name.toLowerCase();
+const createHeaderNameMatcher = (name: string) => (header: Headers[number]) =>
+  header[0].toLowerCase() === name.toLowerCase();
 
-const withDefaults = (own: Headers, body: string | null): Headers => {
-  const type = body !== null && typeof parseJson(body) === 'object' ? 'application/json' : 'text/plain';
-  const defaults: Headers = [MARKER, ...(body === null ? [] : [['Content-Type', type] as const])];
-  return [...own, ...defaults.filter(([name]) => !own.some(isNamed(name)))];
+const withDefaultHeaders = (userHeaders: Headers, body: string | null): Headers => {
+  const contentType = body !== null && typeof parseJson(body) === 'object' ? 'application/json' : 'text/plain';
+  const defaults: Headers = [LOAD_MARKER_HEADER, ...(body === null ? [] : [['Content-Type', contentType] as const])];
+  return [...userHeaders, ...defaults.filter(([name]) => !userHeaders.some(createHeaderNameMatcher(name)))];
 };
 
-const withCohort = (headers: Headers, { cohort }: LoadTarget & { readonly kind: 'url' }): Headers => {
+const withCohortHeader = (headers: Headers, { cohort }: LoadTarget & { readonly kind: 'url' }): Headers => {
   if (cohort === null) return headers;
   if (cohort.kind === 'header') return [...headers, [cohort.name, cohort.value]];
-  const cookies = [...headers.filter(isNamed('cookie')).map(([, value]) => value), `${cohort.name}=${cohort.value}`];
-  return [...headers.filter((one) => !isNamed('cookie')(one)), ['Cookie', cookies.join('; ')]];
+  const cookies = [
+    ...headers.filter(createHeaderNameMatcher('cookie')).map(([, value]) => value),
+    `${cohort.name}=${cohort.value}`,
+  ];
+  return [...headers.filter((header) => !createHeaderNameMatcher('cookie')(header)), ['Cookie', cookies.join('; ')]];
 };
 
-interface Outgoing extends PlannedRequest {
+interface OutgoingRequest extends PlannedRequest {
   readonly headers: Headers;
   readonly body: string | null;
 }
 
-const toUrl = async (
+const sendLoadRequestToUrl = async (
   http: AnyMethodHttp,
   url: string,
-  { method, path, headers, body, withinMs }: Outgoing,
+  { method, path, headers, body, withinMs }: OutgoingRequest,
   signal: AbortSignal,
 ): Promise<LoadResponse | Unsent> => {
-  const answer = await http.request(method, `${url}${path}`, body, { headers, ca: null, timeoutMs: withinMs, signal });
-  if (answer.kind === 'answer')
-    return { kind: 'response', status: answer.status, bytes: Buffer.byteLength(answer.body) };
-  if (answer.cause === 'timeout') return { kind: 'timeout' };
-  // A router that has begun to forward a response can only pass a break on.
-  if (answer.cause === 'cut-off') return { kind: 'connection-error' };
-  // The router reports an unreachable pod with a status. Any other failure is on the way to the router.
-  return { kind: 'unsent', why: answer.message };
+  const response = await http.request(method, `${url}${path}`, body, {
+    headers,
+    ca: null,
+    timeoutMs: withinMs,
+    signal,
+  });
+  if (response.kind === 'answer')
+    return { kind: 'response', status: response.status, bytes: Buffer.byteLength(response.body) };
+  if (response.cause === 'timeout') return { kind: 'timeout' };
+  // Once a router has started to forward a response, it can report a pod's failure only by cutting the connection.
+  if (response.cause === 'cut-off') return { kind: 'connection-error' };
+  // A router reports an unreachable pod with an HTTP status, so any other failure happened before the request reached
+  // the router.
+  return { kind: 'unsent', why: response.message };
 };
 
-const toPod = async (
+const sendLoadRequestToPod = async (
   cluster: Pick<Cluster, 'podRequest'>,
   pod: LoadTarget & { readonly kind: 'pod' },
-  request: Outgoing,
+  request: OutgoingRequest,
   signal: AbortSignal,
 ): Promise<LoadResponse | Unsent> => {
-  const within = AbortSignal.timeout(request.withinMs);
-  const answer = await cluster.podRequest(
+  const timeoutSignal = AbortSignal.timeout(request.withinMs);
+  const response = await cluster.podRequest(
     { ...pod, scheme: request.scheme },
     request,
-    AbortSignal.any([signal, within]),
+    AbortSignal.any([signal, timeoutSignal]),
   );
-  if (answer.kind === 'ok')
-    return answer.value === null ? { kind: 'connection-error' } : { kind: 'response', ...answer.value };
-  if (within.aborted) return { kind: 'timeout' };
-  const pause = answer.kind === 'throttled' && { retryAfterMs: answer.retryAfterMs ?? 1_000 };
-  return { kind: 'unsent', why: answer.message, ...pause };
+  if (response.kind === 'ok')
+    return response.value === null ? { kind: 'connection-error' } : { kind: 'response', ...response.value };
+  if (timeoutSignal.aborted) return { kind: 'timeout' };
+  const retryAfter = response.kind === 'throttled' && { retryAfterMs: response.retryAfterMs ?? 1_000 };
+  return { kind: 'unsent', why: response.message, ...retryAfter };
 };
 
-/** `own`: this job's inputs; null: it has no `load`. */
+/** `jobSpec` holds this job's `load` inputs, or is null if the job has none. */
 export const createLoadSender = (
-  own: LoadSpec | null,
+  jobSpec: LoadSpec | null,
   { cluster, http }: { readonly cluster: Pick<Cluster, 'podRequest'>; readonly http: AnyMethodHttp },
 ): LoadSender => ({
-  lacks: (load) => missingInputs(load, own),
-  send: async (load, index, to, signal) => {
-    const [planned, missing] = [load.requests[index], missingInputs(load, own)];
-    if (planned === undefined || missing !== null) return { kind: 'unsent', why: `this job needs ${missing}` };
-    const body = isSafeMethod(planned.method) ? null : (own?.requests[index]?.body ?? null);
-    const headers = withDefaults(load.hasHeaders ? (own?.headers ?? []) : [], body);
-    return to.kind === 'pod'
-      ? toPod(cluster, to, { ...planned, headers, body }, signal)
-      : toUrl(http, own?.url ?? '', { ...planned, headers: withCohort(headers, to), body }, signal);
+  lacks: (load) => describeMissingLoadInputs(load, jobSpec),
+  send: async (load, index, target, signal) => {
+    const [plannedRequest, missing] = [load.requests[index], describeMissingLoadInputs(load, jobSpec)];
+    if (plannedRequest === undefined || missing !== null) return { kind: 'unsent', why: `this job needs ${missing}` };
+    const body = isSafeMethod(plannedRequest.method) ? null : (jobSpec?.requests[index]?.body ?? null);
+    const headers = withDefaultHeaders(load.hasHeaders ? (jobSpec?.headers ?? []) : [], body);
+    return target.kind === 'pod'
+      ? sendLoadRequestToPod(cluster, target, { ...plannedRequest, headers, body }, signal)
+      : sendLoadRequestToUrl(
+          http,
+          jobSpec?.url ?? '',
+          { ...plannedRequest, headers: withCohortHeader(headers, target), body },
+          signal,
+        );
   },
 });

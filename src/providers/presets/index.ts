@@ -26,5 +26,5 @@ export const PRESETS: readonly Preset[] = [
   frameworks,
 ];
 
-/** Valid values of `preset:`, other than `auto`. */
+/** The valid values of the `preset` setting, other than `auto`. */
 export const PRESET_NAMES: readonly string[] = PRESETS.map(({ name }) => name);

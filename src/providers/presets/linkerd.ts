@@ -1,12 +1,15 @@
 import type { Preset } from '../../ports/preset.ts';
 import { GRPC_ERRORS } from '../../promql/statuses.ts';
 
-/** Only this route, because requests that bypass it are not split. */
-const BACKEND =
+/** Only requests through the rollout's route are selected, because requests that bypass it are not split. */
+const ROUTE_BACKEND_MATCHERS =
   'backend_namespace="{{namespace}}", backend_name="{{service}}", route_namespace="{{namespace}}", route_name=~"({{route}})"';
-const INBOUND = 'direction="inbound", namespace="{{namespace}}", deployment="{{deployment}}"';
+const INBOUND_MATCHERS = 'direction="inbound", namespace="{{namespace}}", deployment="{{deployment}}"';
 
-/** Labels from linkerd2-proxy, `linkerd/app/outbound/src/metrics.rs`; a request that got no answer has `error` and no status. */
+/**
+ * The label names come from linkerd2-proxy (`linkerd/app/outbound/src/metrics.rs`). A request without a response has an
+ * `error` label and no status.
+ */
 export const linkerd: Preset = {
   name: 'linkerd',
   title: 'Linkerd: client-side or server-side proxies',
@@ -14,23 +17,23 @@ export const linkerd: Preset = {
   variants: [
     {
       calls: 'http',
-      requests: `outbound_http_route_backend_response_statuses_total{${BACKEND}}`,
-      failures: `outbound_http_route_backend_response_statuses_total{${BACKEND}, http_status!~"[1-4][0-9][0-9]"}`,
-      histogram: `outbound_http_route_backend_response_duration_seconds_bucket{${BACKEND}}`,
+      requests: `outbound_http_route_backend_response_statuses_total{${ROUTE_BACKEND_MATCHERS}}`,
+      failures: `outbound_http_route_backend_response_statuses_total{${ROUTE_BACKEND_MATCHERS}, http_status!~"[1-4][0-9][0-9]"}`,
+      histogram: `outbound_http_route_backend_response_duration_seconds_bucket{${ROUTE_BACKEND_MATCHERS}}`,
       unit: 's',
     },
     {
       calls: 'grpc',
-      requests: `outbound_grpc_route_backend_response_statuses_total{${BACKEND}}`,
-      failures: `outbound_grpc_route_backend_response_statuses_total{${BACKEND}, grpc_status=~"${GRPC_ERRORS.capitals}"}`,
-      histogram: `outbound_grpc_route_backend_response_duration_seconds_bucket{${BACKEND}}`,
+      requests: `outbound_grpc_route_backend_response_statuses_total{${ROUTE_BACKEND_MATCHERS}}`,
+      failures: `outbound_grpc_route_backend_response_statuses_total{${ROUTE_BACKEND_MATCHERS}, grpc_status=~"${GRPC_ERRORS.capitals}"}`,
+      histogram: `outbound_grpc_route_backend_response_duration_seconds_bucket{${ROUTE_BACKEND_MATCHERS}}`,
       unit: 's',
     },
     {
       calls: 'any',
-      requests: `response_total{${INBOUND}}`,
-      failures: `response_total{${INBOUND}, classification="failure"}`,
-      histogram: `response_latency_ms_bucket{${INBOUND}}`,
+      requests: `response_total{${INBOUND_MATCHERS}}`,
+      failures: `response_total{${INBOUND_MATCHERS}, classification="failure"}`,
+      histogram: `response_latency_ms_bucket{${INBOUND_MATCHERS}}`,
       unit: 'ms',
     },
   ],

@@ -2,18 +2,21 @@ import type { Preset, PresetVariant, Selected } from '../../ports/preset.ts';
 import { HTTP_ERRORS } from '../../promql/statuses.ts';
 
 /**
- * Responses sent before a version is chosen count as stable's: redirects to HTTPS and CORS preflights
- * (rootfs/etc/nginx/template/nginx.tmpl, lua/lua_ingress.lua, v1.15.1). The requests have a `method` from 1.1.2 on, and
- * a label `canary` from 1.0.2 on (internal/ingress/metric/collectors/socket.go): without the first, the second may be
- * missing.
+ * Excludes redirects to HTTPS and CORS preflights. ingress-nginx sends these before it chooses a version, and counts
+ * them as stable's (rootfs/etc/nginx/template/nginx.tmpl, lua/lua_ingress.lua, v1.15.1). The `method` label exists
+ * since 1.1.2 and the `canary` label since 1.0.2 (internal/ingress/metric/collectors/socket.go), so a series without
+ * `method` may also lack `canary`.
  */
-const ROUTED = 'method!="", method!="OPTIONS", status!~"3.."';
+const ROUTED_REQUEST_MATCHERS = 'method!="", method!="OPTIONS", status!~"3.."';
 
-/** `NAMESPACE-SERVICE-PORT` (internal/ingress/controller/util.go, upstreamName). The name of a port has a letter. */
-const UPSTREAM = '{{namespace}}-{{service}}-([0-9]+|[0-9-]*[a-z][a-z0-9-]*)';
+/**
+ * ingress-nginx names an upstream `NAMESPACE-SERVICE-PORT` (internal/ingress/controller/util.go, upstreamName). The
+ * port is a number, or a name that contains a letter.
+ */
+const UPSTREAM_NAME_PATTERN = '{{namespace}}-{{service}}-([0-9]+|[0-9-]*[a-z][a-z0-9-]*)';
 
-const selected = (arm: string): Selected => {
-  const labels = `${arm}, ${ROUTED}`;
+const buildNginxSelectors = (versionMatchers: string): Selected => {
+  const labels = `${versionMatchers}, ${ROUTED_REQUEST_MATCHERS}`;
   return {
     requests: `nginx_ingress_controller_requests{${labels}}`,
     failures: `nginx_ingress_controller_requests{${labels}, status=~"${HTTP_ERRORS}"}`,
@@ -22,14 +25,16 @@ const selected = (arm: string): Selected => {
 };
 
 /**
- * A request has the names of stable, whichever version answered, and in `canary` the upstream of the canary, which is empty
- * for stable (rootfs/etc/nginx/lua/monitor.lua). There is no series of the canary before its first request.
+ * ingress-nginx labels every request with stable's names, whichever version served it. The `canary` label holds the
+ * canary's upstream, and is empty for stable (rootfs/etc/nginx/lua/monitor.lua). The canary has no series before its
+ * first request.
  */
-const variant = (namespace: string, service: string): PresetVariant => ({
+const buildNginxVariant = (namespaceLabel: string, serviceLabel: string): PresetVariant => ({
   calls: 'http',
-  ...selected(`${namespace}="{{namespace}}", ${service}="{{service}}", canary=""`),
-  canary: selected(`${namespace}="{{namespace}}", canary=~"${UPSTREAM}"`),
-  // NGX_HTTP_CLIENT_CLOSED_REQUEST in nginx, src/http/ngx_http_request.h.
+  ...buildNginxSelectors(`${namespaceLabel}="{{namespace}}", ${serviceLabel}="{{service}}", canary=""`),
+  canary: buildNginxSelectors(`${namespaceLabel}="{{namespace}}", canary=~"${UPSTREAM_NAME_PATTERN}"`),
+  // nginx reports 499 when the client closes the connection first (NGX_HTTP_CLIENT_CLOSED_REQUEST in
+  // src/http/ngx_http_request.h).
   unanswered: '499',
   unit: 's',
 });
@@ -38,13 +43,15 @@ export const nginx: Preset = {
   name: 'nginx',
   title: 'ingress-nginx',
   kind: 'router',
-  // Prometheus puts labels aside that the scraped pod or Service has too: https://prometheus.io/docs/prometheus/latest/configuration/configuration/#scrape_config
+  // Prometheus adds the prefix `exported_` to a scraped label that clashes with a label of the target pod or Service:
+  // https://prometheus.io/docs/prometheus/latest/configuration/configuration/#scrape_config
   variants: [
-    variant('namespace', 'service'),
-    variant('exported_namespace', 'exported_service'),
-    variant('exported_namespace', 'service'),
+    buildNginxVariant('namespace', 'service'),
+    buildNginxVariant('exported_namespace', 'exported_service'),
+    buildNginxVariant('exported_namespace', 'service'),
   ],
-  // Matches any Service, because the Service labels vary and the controller version is the same.
+  // This selector matches any Service. The names of the Service labels vary, and the controller version that it detects
+  // is the same for all Services.
   blended: {
     requests: 'nginx_ingress_controller_requests{method=""}',
     why: 'these series have no `method` label, which indicates ingress-nginx before 1.1.2. It may count both versions as stable',

@@ -1,35 +1,51 @@
 import type { Preset, PresetVariant } from '../../ports/preset.ts';
 import { GRPC_ERRORS, HTTP_ERRORS } from '../../promql/statuses.ts';
 
-/** Scraped from the pods, or sent through a collector that turns resource attributes into labels. */
-const PODS = [
+/**
+ * The pod labels depend on whether Prometheus scrapes the pods, or an OpenTelemetry Collector converts resource
+ * attributes to labels.
+ */
+const POD_MATCHER_VARIANTS = [
   'namespace="{{namespace}}", pod=~"{{pods}}"',
   'k8s_namespace_name="{{namespace}}", k8s_pod_name=~"{{pods}}"',
 ];
 
-const variants = (
+const buildOtelVariants = (
   calls: 'http' | 'grpc',
   histogram: string,
   unit: 's' | 'ms',
-  failed: string,
+  failureMatcher: string,
 ): readonly PresetVariant[] =>
-  PODS.map((pods) => ({
+  POD_MATCHER_VARIANTS.map((podMatchers) => ({
     calls,
-    requests: `${histogram}_count{${pods}}`,
-    failures: `${histogram}_count{${pods}, ${failed}}`,
-    histogram: `${histogram}_bucket{${pods}}`,
+    requests: `${histogram}_count{${podMatchers}}`,
+    failures: `${histogram}_count{${podMatchers}, ${failureMatcher}}`,
+    histogram: `${histogram}_bucket{${podMatchers}}`,
     unit,
   }));
 
-/** Names from OpenTelemetry's semantic conventions, stable ones first, as Prometheus spells them. */
+/**
+ * The metric names follow OpenTelemetry's semantic conventions, in their Prometheus spelling. Stabilised conventions
+ * are tried first.
+ */
 export const otel: Preset = {
   name: 'otel',
   title: 'application metrics with OpenTelemetry semantic conventions: `http.server.request.duration`',
   kind: 'application',
   variants: [
-    ...variants('http', 'http_server_request_duration_seconds', 's', `http_response_status_code=~"${HTTP_ERRORS}"`),
-    ...variants('http', 'http_server_duration_milliseconds', 'ms', `http_status_code=~"${HTTP_ERRORS}"`),
-    ...variants('grpc', 'rpc_server_duration_milliseconds', 'ms', `rpc_grpc_status_code=~"${GRPC_ERRORS.numbers}"`),
+    ...buildOtelVariants(
+      'http',
+      'http_server_request_duration_seconds',
+      's',
+      `http_response_status_code=~"${HTTP_ERRORS}"`,
+    ),
+    ...buildOtelVariants('http', 'http_server_duration_milliseconds', 'ms', `http_status_code=~"${HTTP_ERRORS}"`),
+    ...buildOtelVariants(
+      'grpc',
+      'rpc_server_duration_milliseconds',
+      'ms',
+      `rpc_grpc_status_code=~"${GRPC_ERRORS.numbers}"`,
+    ),
   ],
   blended: null,
   advice:

@@ -3,52 +3,59 @@ import { type BoundQuery, labelsOf, type Sample, type Series } from '../../rollo
 import { invalidSample } from '../samples.ts';
 import { createSelectors, type Selectors } from '../scrape/counters.ts';
 
-type Counted = BoundQuery & { readonly kind: 'counted' };
+type CountedQuery = BoundQuery & { readonly kind: 'counted' };
 
 /**
- * If a new version renames the label that identifies failures, `failures` matches nothing. When all stable series have
- * that label and no canary series does, the canary's sample is invalid.
+ * If a new version renames the label that identifies failures, the `failures` selector matches nothing. The canary's
+ * sample is therefore marked invalid when all of stable's series have that label and none of the canary's do.
  */
-export const checkingLabels = (source: MetricsProvider): MetricsProvider => {
+export const checkingLabels = (provider: MetricsProvider): MetricsProvider => {
   const selectors = createSelectors();
   return {
-    ...source,
+    ...provider,
     sample: async (queries, from, to, signal) => {
-      const samples = await source.sample(queries, from, to, signal);
+      const samples = await provider.sample(queries, from, to, signal);
       return samples.map((sample) => {
         const query = queries.find(({ metric, arm }) => metric === sample.metric && arm === sample.arm);
         const stable = samples.find(({ metric, arm }) => metric === sample.metric && arm === 'stable');
         if (query?.kind !== 'counted' || sample.arm !== 'canary') return sample;
-        const lost = lostLabel(selectors, query, sample, stable);
-        if (lost === null) return sample;
+        const missingLabel = findLabelMissingFromCanary(selectors, query, sample, stable);
+        if (missingLabel === null) return sample;
         return invalidSample(
           sample,
-          `the canary's series are missing the label \`${lost}\`, which \`failures\` filters on`,
+          `the canary's series are missing the label \`${missingLabel}\`, which \`failures\` filters on`,
         );
       });
     },
   };
 };
 
-const lostLabel = (
+const findLabelMissingFromCanary = (
   selectors: Selectors,
-  { requests, failures }: Counted,
+  { requests, failures }: CountedQuery,
   canary: Sample,
   stable: Sample | undefined,
 ): string | null => {
   if (canary.kind !== 'counters' || stable?.kind !== 'counters' || canary.failures.length > 0) return null;
-  const [all, failed] = [selectors(requests), selectors(failures)];
-  if (!all.ok || !failed.ok || all.value.metric === null || all.value.metric !== failed.value.metric) return null;
-  // Labels that `requests` also filters on must exist, or there would be no series.
-  const asked = failed.value.matchers.filter(
-    ({ text, matches }) => !matches('') && !all.value.matchers.some((one) => one.text === text),
+  const [requestSelector, failureSelector] = [selectors(requests), selectors(failures)];
+  if (
+    !requestSelector.ok ||
+    !failureSelector.ok ||
+    requestSelector.value.metric === null ||
+    requestSelector.value.metric !== failureSelector.value.metric
+  )
+    return null;
+  // Matchers that `requests` also uses are skipped. Their labels must exist, or there would be no series at all.
+  const failureMatchers = failureSelector.value.matchers.filter(
+    ({ text, matches }) =>
+      !matches('') && !requestSelector.value.matchers.some((requestMatcher) => requestMatcher.text === text),
   );
-  const has = ({ label }: { readonly label: string }, { id }: Series): boolean => labelsOf(id).has(label);
-  const lost = asked.find(
+  const hasLabel = ({ label }: { readonly label: string }, { id }: Series): boolean => labelsOf(id).has(label);
+  const unmatched = failureMatchers.find(
     (matcher) =>
       stable.requests.length > 0 &&
-      stable.requests.every((one) => has(matcher, one)) &&
-      !canary.requests.some((one) => has(matcher, one)),
+      stable.requests.every((series) => hasLabel(matcher, series)) &&
+      !canary.requests.some((series) => hasLabel(matcher, series)),
   );
-  return lost?.label ?? null;
+  return unmatched?.label ?? null;
 };

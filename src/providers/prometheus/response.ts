@@ -8,35 +8,35 @@ export interface QueryProblem {
   readonly code: ReasonCode & ('metrics-unreachable' | 'metric-invalid');
   readonly message: string;
   readonly retryAfterMs: Ms | null;
-  /** 401 or 403: the address is right, and the credentials are not. */
+  /** True for HTTP 401 or 403, which means that the address is right but the credentials are not. */
   readonly isUnauthorised?: true;
 }
 
-/** A query result. A scalar is one series without labels. Values may be NaN or infinite. */
+/** The result of a Prometheus query. A scalar is one series without labels. Values may be NaN or infinite. */
 export type QueryAnswer = Result<
   { readonly type: 'matrix' | 'vector' | 'scalar'; readonly series: readonly LabelledSeries[] },
   QueryProblem
 >;
 
-/** Runs one instant query. `at` null: the provider's current time. Never rejects. */
+/** Runs one instant query. If `at` is null, the provider's current time is used. The promise never rejects. */
 export type RunQuery = (query: string, at: Ms | null, signal: AbortSignal) => Promise<QueryAnswer>;
 
 export const RANGE_MESSAGE = 'the query returns a range vector instead of a single value';
 
-/** Longer messages are cut: an error page is no message. */
-const LONGEST_MESSAGE = 500;
+/** Longer error messages are truncated, so that a whole error page does not end up in a report. */
+const MAX_MESSAGE_LENGTH = 500;
 
-/** Reads what a Prometheus, or something that speaks like one, answered to /api/v1/query. */
+/** Parses the response of Prometheus, or of a compatible API, to /api/v1/query. */
 export const readAnswer = (status: number, body: string, retryAfterMs: Ms | null): QueryAnswer => {
-  if (status >= 200 && status < 300) return readSuccess(body);
-  const message = errorIn(body);
-  const words = wordsOf(body);
-  const reason = words === null ? '' : `: ${words}`;
+  if (status >= 200 && status < 300) return parseSuccessResponse(body);
+  const message = findPrometheusErrorMessage(body);
+  const errorText = wordsOf(body);
+  const reason = errorText === null ? '' : `: ${errorText}`;
   switch (status) {
     case 400:
     case 422:
       if (message !== null) return invalid(message);
-      return unreachable(`HTTP ${status} without a Prometheus error message${reason}${wayOut(body)}`);
+      return unreachable(`HTTP ${status} without a Prometheus error message${reason}${suggestHttpsIfNeeded(body)}`);
     case 401:
     case 403:
       return problem({
@@ -58,14 +58,14 @@ export const readAnswer = (status: number, body: string, retryAfterMs: Ms | null
   }
 };
 
-/** Recognises the reply of Go's server (net/http/server.go) to plain HTTP on a TLS port. */
-const wayOut = (body: string): string =>
+/** Recognises the reply of Go's HTTP server (net/http/server.go) to plain HTTP on a TLS port. */
+const suggestHttpsIfNeeded = (body: string): string =>
   body.includes('HTTP request to an HTTPS server') ? '. Use `https://…` or `service://NAMESPACE/https:NAME:PORT`' : '';
 
-const errorIn = (body: string): string | null => {
+const findPrometheusErrorMessage = (body: string): string | null => {
   const content = parseJson(body);
   if (!isFields(content) || content['status'] !== 'error') return null;
-  return typeof content['error'] === 'string' ? content['error'].slice(0, LONGEST_MESSAGE) : null;
+  return typeof content['error'] === 'string' ? content['error'].slice(0, MAX_MESSAGE_LENGTH) : null;
 };
 
 export const unreachable = (message: string, retryAfterMs: Ms | null = null): Result<never, QueryProblem> =>
@@ -73,52 +73,61 @@ export const unreachable = (message: string, retryAfterMs: Ms | null = null): Re
 export const invalid = (message: string): Result<never, QueryProblem> =>
   problem({ code: 'metric-invalid', message, retryAfterMs: null });
 
-const HISTOGRAM = 'the query returns a native histogram. Only numbers and classic `_bucket` series are supported';
+const NATIVE_HISTOGRAM_MESSAGE =
+  'the query returns a native histogram. Only numbers and classic `_bucket` series are supported';
 
-const NOT_A_RESULT = 'the response is JSON, but not a Prometheus query result';
+const NOT_A_RESULT_MESSAGE = 'the response is JSON, but not a Prometheus query result';
 
-/** https://prometheus.io/docs/prometheus/latest/querying/api/#expression-query-result-formats */
-const readSuccess = (body: string): QueryAnswer => {
+/**
+ * Parses the body of a successful query. The formats are documented at
+ * https://prometheus.io/docs/prometheus/latest/querying/api/#expression-query-result-formats
+ */
+const parseSuccessResponse = (body: string): QueryAnswer => {
   const content = parseJson(body);
   if (content === undefined) return unreachable('the response is not JSON');
-  if (!isFields(content) || content['status'] !== 'success') return unreachable(NOT_A_RESULT);
+  if (!isFields(content) || content['status'] !== 'success') return unreachable(NOT_A_RESULT_MESSAGE);
   const { data } = content;
-  if (!isFields(data)) return unreachable(NOT_A_RESULT);
-  const missing = missingIn(content);
-  if (missing !== null) return unreachable(`partial response: ${missing}`);
+  if (!isFields(data)) return unreachable(NOT_A_RESULT_MESSAGE);
+  const partialReason = missingIn(content);
+  if (partialReason !== null) return unreachable(`partial response: ${partialReason}`);
   const { resultType: type, result } = data;
   switch (type) {
     case 'string':
       return invalid('the query returns a string instead of a number');
     case 'scalar': {
-      const point = toPoint(result);
-      return point === null ? unreachable(NOT_A_RESULT) : ok({ type, series: [{ labels: {}, points: [point] }] });
+      const point = parseSamplePoint(result);
+      return point === null
+        ? unreachable(NOT_A_RESULT_MESSAGE)
+        : ok({ type, series: [{ labels: {}, points: [point] }] });
     }
     case 'vector':
     case 'matrix':
-      return Array.isArray(result) ? readSeries(type, result) : unreachable(NOT_A_RESULT);
+      return Array.isArray(result) ? parseResultSeries(type, result) : unreachable(NOT_A_RESULT_MESSAGE);
     default:
-      return unreachable(NOT_A_RESULT);
+      return unreachable(NOT_A_RESULT_MESSAGE);
   }
 };
 
-const readSeries = (type: 'vector' | 'matrix', result: readonly unknown[]): QueryAnswer => {
-  if (result.some((one) => isFields(one) && ('histogram' in one || 'histograms' in one))) return invalid(HISTOGRAM);
-  const series = result.map((one) => toSeries(type, one));
-  return series.every((one) => one !== null) ? ok({ type, series }) : unreachable(NOT_A_RESULT);
+const parseResultSeries = (type: 'vector' | 'matrix', result: readonly unknown[]): QueryAnswer => {
+  if (result.some((entry) => isFields(entry) && ('histogram' in entry || 'histograms' in entry)))
+    return invalid(NATIVE_HISTOGRAM_MESSAGE);
+  const series = result.map((entry) => parseLabelledSeries(type, entry));
+  return series.every((parsedSeries) => parsedSeries !== null)
+    ? ok({ type, series })
+    : unreachable(NOT_A_RESULT_MESSAGE);
 };
 
-const toSeries = (type: 'vector' | 'matrix', one: unknown): LabelledSeries | null => {
-  if (!isFields(one) || !isFields(one['metric'])) return null;
-  const raw = type === 'vector' ? [one['value']] : one['values'];
-  if (!Array.isArray(raw)) return null;
-  const points = raw.map(toPoint);
-  const labels = Object.fromEntries(Object.entries(one['metric']).map(([name, value]) => [name, String(value)]));
+const parseLabelledSeries = (type: 'vector' | 'matrix', entry: unknown): LabelledSeries | null => {
+  if (!isFields(entry) || !isFields(entry['metric'])) return null;
+  const rawPoints = type === 'vector' ? [entry['value']] : entry['values'];
+  if (!Array.isArray(rawPoints)) return null;
+  const points = rawPoints.map(parseSamplePoint);
+  const labels = Object.fromEntries(Object.entries(entry['metric']).map(([name, value]) => [name, String(value)]));
   return points.every((point) => point !== null) ? { labels, points } : null;
 };
 
-/** `[seconds, "value"]` */
-const toPoint = (raw: unknown): readonly [Ms, number] | null => {
+/** Parses a Prometheus sample, `[seconds, "value"]`, into milliseconds and a number. */
+const parseSamplePoint = (raw: unknown): readonly [Ms, number] | null => {
   if (!Array.isArray(raw)) return null;
   const [seconds, value] = raw;
   return typeof seconds === 'number' && typeof value === 'string'
@@ -126,7 +135,7 @@ const toPoint = (raw: unknown): readonly [Ms, number] | null => {
     : null;
 };
 
-/** Prometheus writes infinities as `+Inf` and `-Inf`. NaN for what is no number. */
+/** Prometheus writes infinities as `+Inf` and `-Inf`. Returns NaN for text that is not a number. */
 export const toNumber = (text: string): number => {
   switch (text) {
     case '':

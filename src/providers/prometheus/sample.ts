@@ -13,26 +13,35 @@ import type { Ms } from '../../util/units.ts';
 import { errorSample, invalidSample, noData } from '../samples.ts';
 import { type QueryAnswer, RANGE_MESSAGE, type RunQuery, toNumber } from './response.ts';
 
-/** How far before `from` to read, so that each series has a previous point. Equals Prometheus's lookback delta. */
+/**
+ * How far before `from` counters are read, so that each series has a previous point. It equals Prometheus's default
+ * lookback delta.
+ */
 export const LOOKBACK_MS = 5 * 60_000;
 
-/** A histogram has a dozen series for each of a counter's, and `from` lies four scrapes back already. */
+/**
+ * Histograms get a shorter lookback, because they have about a dozen series for each counter series. `from` is already
+ * four scrapes in the past.
+ */
 const HISTOGRAM_LOOKBACK_MS = 60_000;
 
 /** History is read in chunks, because hours of raw points exceed providers' response limits. */
-const PIECE_MS = 10 * 60_000;
-/** Per selector. Older chunks beyond it are skipped. */
-const MOST_POINTS = 500_000;
+const HISTORY_CHUNK_MS = 10 * 60_000;
+/** The most history points that are read for one selector. Older chunks are skipped once the limit is reached. */
+const MAX_HISTORY_POINTS = 500_000;
 
-type Counters = BoundQuery & { readonly kind: 'counted' | 'latency' };
-type Measured = BoundQuery & { readonly kind: 'measured' };
+type CounterQuery = BoundQuery & { readonly kind: 'counted' | 'latency' };
+type MeasuredQuery = BoundQuery & { readonly kind: 'measured' };
 
-/** Raw points of a selector, series for series. */
-type Raw = (selector: string) => Promise<QueryAnswer>;
+/** Fetches the raw points of every series that a selector matches. */
+type FetchRawPoints = (selector: string) => Promise<QueryAnswer>;
 
-/** A whole tick of one query. */
+/**
+ * Takes one sample of a query: raw points since `from` for counters and histograms, or the value at `to` for an
+ * expression.
+ */
 export const sampleQuery = (
-  run: RunQuery,
+  runQuery: RunQuery,
   query: BoundQuery,
   from: Ms,
   to: Ms,
@@ -40,33 +49,39 @@ export const sampleQuery = (
 ): Promise<Sample> => {
   if (query.kind === 'measured')
     return query.counters === true || query.points === true
-      ? sampleArrivals(run, query, { from, to, signal })
-      : sampleWithCut(run, query, to, signal);
+      ? sampleArrivals(runQuery, query, { from, to, signal })
+      : sampleFullAndShortenedRange(runQuery, query, to, signal);
   const lookback = query.kind === 'latency' ? HISTOGRAM_LOOKBACK_MS : LOOKBACK_MS;
   const range = `${Math.max(0, Math.round(to - from)) + lookback}ms`;
-  const raw: Raw = (selector) => run(rangeOf(selector, range), to, signal);
-  const sample = sampleCounters(query, raw, to - LOOKBACK_MS);
-  return query.kind === 'latency' ? withSums(query, raw, sample) : sample;
+  const fetchRaw: FetchRawPoints = (selector) => runQuery(rangeOf(selector, range), to, signal);
+  const sample = sampleCountersOrHistogram(query, fetchRaw, to - LOOKBACK_MS);
+  return query.kind === 'latency' ? addHistogramSums(query, fetchRaw, sample) : sample;
 };
 
-/** The mean latency says how large a slowdown is. A histogram without `_sum` is analysed by its buckets alone. */
-const withSums = async (
-  query: Counters & { readonly kind: 'latency' },
-  raw: Raw,
+/**
+ * Adds the histogram's `_sum` series, whose mean latency shows how large a slowdown is. A histogram without `_sum` is
+ * analysed by its buckets alone.
+ */
+const addHistogramSums = async (
+  query: CounterQuery & { readonly kind: 'latency' },
+  fetchRaw: FetchRawPoints,
   buckets: Promise<Sample>,
 ): Promise<Sample> => {
   const selector = sumOfHistogram(query.histogram);
-  const [sample, sums] = await Promise.all([buckets, selector === null ? null : raw(selector)]);
+  const [sample, sums] = await Promise.all([buckets, selector === null ? null : fetchRaw(selector)]);
   if (sample.kind !== 'buckets' || sums === null) return sample;
   if (!sums.ok) return errorSample(query, sums.problem);
   return sums.value.series.length === 0
     ? sample
-    : { ...sample, sums: toSeries(sums.value.series, query.replicaLabels) };
+    : { ...sample, sums: toCounterSeries(sums.value.series, query.replicaLabels) };
 };
 
-/** Raw points from `from` to `to`, limited by retention and `MOST_POINTS`; nothing for a measured query. */
+/**
+ * Fetches raw points from `from` to `to`, limited by retention and `MAX_HISTORY_POINTS`. An expression query has no
+ * history.
+ */
 export const historyOf = async (
-  run: RunQuery,
+  runQuery: RunQuery,
   query: BoundQuery,
   from: Ms,
   to: Ms,
@@ -74,47 +89,62 @@ export const historyOf = async (
 ): Promise<readonly Sample[]> =>
   query.kind === 'measured'
     ? []
-    : [await sampleCounters(query, (selector) => queryBackwards(run, selector, from, to, signal), from)];
+    : [
+        await sampleCountersOrHistogram(
+          query,
+          (selector) => fetchHistoryInChunks(runQuery, selector, from, to, signal),
+          from,
+        ),
+      ];
 
-/** From the newest piece to the oldest. A piece that fails fails all: what is missing in between would be taken for silence. */
-const queryBackwards = async (
-  run: RunQuery,
+/**
+ * Reads history from the newest chunk to the oldest. If one chunk fails, the whole read fails, because the gap would
+ * look like a period without traffic.
+ */
+const fetchHistoryInChunks = async (
+  runQuery: RunQuery,
   selector: string,
   from: Ms,
   to: Ms,
   signal: AbortSignal,
 ): Promise<QueryAnswer> => {
-  const found: LabelledSeries[] = [];
-  let points = 0;
-  for (let end = Math.round(to); end > from && points < MOST_POINTS; end -= PIECE_MS) {
-    const length = Math.min(PIECE_MS, Math.round(end - from));
-    const answer = await run(rangeOf(selector, `${length}ms`), end, signal);
-    if (!answer.ok) return answer;
-    for (const series of answer.value.series) {
-      found.push(series);
-      points += series.points.length;
+  const allSeries: LabelledSeries[] = [];
+  let pointCount = 0;
+  for (let end = Math.round(to); end > from && pointCount < MAX_HISTORY_POINTS; end -= HISTORY_CHUNK_MS) {
+    const length = Math.min(HISTORY_CHUNK_MS, Math.round(end - from));
+    const response = await runQuery(rangeOf(selector, `${length}ms`), end, signal);
+    if (!response.ok) return response;
+    for (const series of response.value.series) {
+      allSeries.push(series);
+      pointCount += series.points.length;
     }
   }
-  return { ok: true, value: { type: 'matrix', series: found } };
+  return { ok: true, value: { type: 'matrix', series: allSeries } };
 };
 
-const sampleCounters = (query: Counters, raw: Raw, oldest: Ms): Promise<Sample> =>
-  query.kind === 'counted' ? sampleCounted(query, raw, oldest) : sampleLatency(query, raw, oldest);
+const sampleCountersOrHistogram = (query: CounterQuery, fetchRaw: FetchRawPoints, oldest: Ms): Promise<Sample> =>
+  query.kind === 'counted'
+    ? sampleRequestsAndFailures(query, fetchRaw, oldest)
+    : sampleLatencyHistogram(query, fetchRaw, oldest);
 
-/** Raw points of both selectors. A selector of failures that matches nothing means that there were none. */
-const sampleCounted = async (query: Counters & { readonly kind: 'counted' }, raw: Raw, oldest: Ms): Promise<Sample> => {
+/** Fetches the raw points of `requests` and `failures`. If `failures` matches no series, there were no failures. */
+const sampleRequestsAndFailures = async (
+  query: CounterQuery & { readonly kind: 'counted' },
+  fetchRaw: FetchRawPoints,
+  oldest: Ms,
+): Promise<Sample> => {
   const { metric, arm, replicaLabels } = query;
-  const [requests, failures] = await Promise.all([raw(query.requests), raw(query.failures)]);
+  const [requests, failures] = await Promise.all([fetchRaw(query.requests), fetchRaw(query.failures)]);
   if (!requests.ok) return errorSample(query, requests.problem);
   if (!failures.ok) return errorSample(query, failures.problem);
-  const counted = toSeries(requests.value.series, replicaLabels, query.named);
+  const requestSeries = toCounterSeries(requests.value.series, replicaLabels, query.named);
   return (
-    missing(query, counted, oldest) ?? {
+    detectEmptyOrStaleSeries(query, requestSeries, oldest) ?? {
       metric,
       arm,
       kind: 'counters',
-      requests: counted,
-      failures: toSeries(failures.value.series, replicaLabels),
+      requests: requestSeries,
+      failures: toCounterSeries(failures.value.series, replicaLabels),
     }
   );
 };
@@ -122,20 +152,24 @@ const sampleCounted = async (query: Counters & { readonly kind: 'counted' }, raw
 export const NO_BOUNDS_MESSAGE =
   'the series have no `le` label, so they are not the `_bucket` series of a classic histogram';
 
-const sampleLatency = async (query: Counters & { readonly kind: 'latency' }, raw: Raw, oldest: Ms): Promise<Sample> => {
+const sampleLatencyHistogram = async (
+  query: CounterQuery & { readonly kind: 'latency' },
+  fetchRaw: FetchRawPoints,
+  oldest: Ms,
+): Promise<Sample> => {
   const { metric, arm, histogram, replicaLabels } = query;
-  const answer = await raw(histogram);
-  if (!answer.ok) return errorSample(query, answer.problem);
-  const { series } = answer.value;
+  const response = await fetchRaw(histogram);
+  if (!response.ok) return errorSample(query, response.problem);
+  const { series } = response.value;
   if (series.length > 0 && series.every(({ labels }) => boundOf(labels) === null)) {
     return invalidSample(query, NO_BOUNDS_MESSAGE);
   }
   const buckets = toBuckets(series, replicaLabels);
-  return missing(query, buckets, oldest) ?? { metric, arm, kind: 'buckets', buckets };
+  return detectEmptyOrStaleSeries(query, buckets, oldest) ?? { metric, arm, kind: 'buckets', buckets };
 };
 
-/** Why there is nothing to count: no series, or none with a point since `oldest`. */
-const missing = (
+/** Returns a no-data sample if there are no series, or if none has a point since `oldest`. Otherwise returns null. */
+const detectEmptyOrStaleSeries = (
   query: BoundQuery,
   series: readonly { readonly points: LabelledSeries['points'] }[],
   oldest: Ms,
@@ -145,244 +179,314 @@ const missing = (
   return isFresh ? null : noData(query, 'stale');
 };
 
-/** Shortens the range only if there are points to exclude, because a shorter range also changes a rate. */
-const sampleWithCut = async (run: RunQuery, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
+/**
+ * The query is repeated with a shortened range only if there are earlier points to exclude, because a shorter range
+ * also changes a rate.
+ */
+const sampleFullAndShortenedRange = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  to: Ms,
+  signal: AbortSignal,
+): Promise<Sample> => {
   const { cut } = query;
-  if (query.needsTarget === true && (await isUnscraped(run, query.targets ?? [], to, signal)))
+  if (query.needsTarget === true && (await areTargetsUnscraped(runQuery, query.targets ?? [], to, signal)))
     return noData(query, 'empty');
-  const sample = await sampleMeasured(run, query, to, signal);
+  const sample = await sampleExpressionWithZeroFill(runQuery, query, to, signal);
   if (cut === undefined || sample.kind !== 'value') return sample;
   const counts = cut.earlier.map((range) => `count(count_over_time(${range}))`);
-  const earlier = await run(counts.join(' or '), cut.at, signal);
-  if (!earlier.ok) return { ...sample, cut: errorSample(query, earlier.problem) };
-  if (earlier.value.series.length === 0) return sample;
-  return { ...sample, cut: await sampleMeasured(run, { ...query, query: cut.query }, to, signal) };
+  const earlierPoints = await runQuery(counts.join(' or '), cut.at, signal);
+  if (!earlierPoints.ok) return { ...sample, cut: errorSample(query, earlierPoints.problem) };
+  if (earlierPoints.value.series.length === 0) return sample;
+  return { ...sample, cut: await sampleExpressionWithZeroFill(runQuery, { ...query, query: cut.query }, to, signal) };
 };
 
-const sampleMeasured = async (run: RunQuery, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
-  const sample = await measuredOnce(run, query, to, signal);
+const sampleExpressionWithZeroFill = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  to: Ms,
+  signal: AbortSignal,
+): Promise<Sample> => {
+  const sample = await evaluateExpressionOnce(runQuery, query, to, signal);
   if (sample.kind !== 'no-data' || sample.why !== 'empty') return sample;
-  const filled = withoutFailures(query.query);
-  if (filled === null) return (await withoutSuccesses(run, query, to, signal)) ?? sample;
-  const [again, ...failures] = await Promise.all([
-    measuredOnce(run, { ...query, query: filled.query }, to, signal),
-    ...filled.selectors.map((selector) => run(selector, to, signal)),
+  const zeroFilled = withoutFailures(query.query);
+  if (zeroFilled === null) return (await withoutSuccesses(runQuery, query, to, signal)) ?? sample;
+  const [filledSample, ...failures] = await Promise.all([
+    evaluateExpressionOnce(runQuery, { ...query, query: zeroFilled.query }, to, signal),
+    ...zeroFilled.selectors.map((selector) => runQuery(selector, to, signal)),
   ]);
-  // A series that has just begun has no rate yet, and is a failure all the same.
-  const isNone = failures.every((answer) => answer.ok && answer.value.series.length === 0);
-  if (again.kind === 'no-data' && again.why === 'several') return again;
-  if (again.kind !== 'value' || !isNone) return sample;
-  const assumed = `there are requests but no series for ${filled.shown.join(' and ')}, which counts as zero failures`;
-  return { ...again, assumed };
+  // A new failure series has no rate yet, but still means that requests failed. Zero is assumed only if no such series
+  // exists.
+  const hasNoFailureSeries = failures.every((response) => response.ok && response.value.series.length === 0);
+  if (filledSample.kind === 'no-data' && filledSample.why === 'several') return filledSample;
+  if (filledSample.kind !== 'value' || !hasNoFailureSeries) return sample;
+  const assumed = `there are requests but no series for ${zeroFilled.shown.join(' and ')}, which counts as zero failures`;
+  return { ...filledSample, assumed };
 };
 
-/** Of `r{code!~"5.."}` before `r`: that part, and the same as `r{code!=""}`; null: the query has other selectors. */
-const partOfAll = (query: string): { readonly part: string; readonly all: string; readonly shown: string } | null => {
+/**
+ * Recognises a success ratio such as `r{code!~"5.."}` divided by `r`. Returns the numerator's selector, and a variant
+ * that matches every code, `r{code!=""}`. Returns null if the query has another shape.
+ */
+const parseSuccessRatioQuery = (
+  query: string,
+): { readonly part: string; readonly all: string; readonly shown: string } | null => {
   const selectors = selectorsIn(query);
-  const [part, all] = selectors.map(({ text }) => readSelector(text));
+  const [part, total] = selectors.map(({ text }) => readSelector(text));
   const text = selectors[0]?.text ?? '';
-  if (selectors.length !== 2 || !part?.ok || !all?.ok || part.value.metric !== all.value.metric) return null;
-  const own = part.value.matchers.filter(
+  if (selectors.length !== 2 || !part?.ok || !total?.ok || part.value.metric !== total.value.metric) return null;
+  const successMatchers = part.value.matchers.filter(
     ({ label, operator, value }) =>
-      !all.value.matchers.some((one) => one.label === label && one.operator === operator && one.value === value),
+      !total.value.matchers.some(
+        (matcher) => matcher.label === label && matcher.operator === operator && matcher.value === value,
+      ),
   );
-  if (own.length === 0 || own.some(({ label }) => FIXED.includes(label))) return null;
+  if (successMatchers.length === 0 || successMatchers.some(({ label }) => FIXED.includes(label))) return null;
   return {
     part: text,
-    all: own.reduce((each, { text, label }) => each.replace(text, () => `${label}!=""`), text),
-    shown: `${part.value.metric ?? ''}{${own.map(({ text }) => text).join(', ')}}`,
+    all: successMatchers.reduce(
+      (selectorText, { text, label }) => selectorText.replace(text, () => `${label}!=""`),
+      text,
+    ),
+    shown: `${part.value.metric ?? ''}{${successMatchers.map(({ text }) => text).join(', ')}}`,
   };
 };
 
 /**
- * A version that fails every request has no series of successes, and its share of them no value: its users would wait for
- * `no-data-timeout`. It is a share where all codes in place of the successes give 1, or 100. null: that is not the case.
+ * Returns 0 for a success ratio whose numerator has no series. A version that fails every request has no success
+ * series, so its users would otherwise suffer until `no-data-timeout`. The query counts as a ratio if matching every
+ * code gives 1 or 100. Returns null if this does not apply.
  */
 export const withoutSuccesses = async (
-  run: RunQuery,
-  query: Measured,
+  runQuery: RunQuery,
+  query: MeasuredQuery,
   to: Ms | null,
   signal: AbortSignal,
 ): Promise<Sample | null> => {
-  const share = query.failsAtZero === true ? partOfAll(query.query) : null;
-  if (share === null) return null;
-  const [whole, successes] = await Promise.all([
-    measuredOnce(run, { ...query, query: query.query.replaceAll(share.part, () => share.all) }, to, signal),
-    run(share.part, to, signal),
+  const ratio = query.failsAtZero === true ? parseSuccessRatioQuery(query.query) : null;
+  if (ratio === null) return null;
+  const [totalSample, successes] = await Promise.all([
+    evaluateExpressionOnce(
+      runQuery,
+      { ...query, query: query.query.replaceAll(ratio.part, () => ratio.all) },
+      to,
+      signal,
+    ),
+    runQuery(ratio.part, to, signal),
   ]);
-  const isNone = successes.ok && successes.value.series.length === 0;
-  if (!isNone || whole.kind !== 'value' || ![1, 100].some((all) => Math.abs(whole.value - all) < 1e-6)) return null;
-  const assumed = `there are requests but no series for ${share.shown}, which counts as zero successes`;
-  return { ...whole, value: 0, assumed };
+  const hasNoSuccessSeries = successes.ok && successes.value.series.length === 0;
+  if (
+    !hasNoSuccessSeries ||
+    totalSample.kind !== 'value' ||
+    ![1, 100].some((fullRatio) => Math.abs(totalSample.value - fullRatio) < 1e-6)
+  )
+    return null;
+  const assumed = `there are requests but no series for ${ratio.shown}, which counts as zero successes`;
+  return { ...totalSample, value: 0, assumed };
 };
 
-const measuredOnce = async (run: RunQuery, query: Measured, to: Ms | null, signal: AbortSignal): Promise<Sample> => {
+const evaluateExpressionOnce = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  to: Ms | null,
+  signal: AbortSignal,
+): Promise<Sample> => {
   const { metric, arm } = query;
-  const answer = await run(query.query, to, signal);
-  if (!answer.ok) return errorSample(query, answer.problem);
-  if (answer.value.type === 'matrix') return invalidSample(query, RANGE_MESSAGE);
-  const [only, ...others] = withoutReplicas(answer.value.series, query.replicaLabels);
+  const response = await runQuery(query.query, to, signal);
+  if (!response.ok) return errorSample(query, response.problem);
+  if (response.value.type === 'matrix') return invalidSample(query, RANGE_MESSAGE);
+  const [firstResult, ...others] = withoutReplicas(response.value.series, query.replicaLabels);
   if (others.length > 0) return noData(query, 'several');
-  const point = only?.points[0];
+  const point = firstResult?.points[0];
   if (point === undefined) return noData(query, 'empty');
   const [at, value] = point;
   return Number.isFinite(value) ? { metric, arm, kind: 'value', value, at } : noData(query, 'nan');
 };
 
 /**
- * Names of what is counted one by one: observations of histograms and summaries, and totals without a unit, which seconds and
- * bytes have. https://prometheus.io/docs/practices/naming/
+ * Matches the names of metrics that count events: histogram and summary observations, and `_total` counters without a
+ * unit such as seconds or bytes. See https://prometheus.io/docs/practices/naming/
  */
-const COUNTS = /_(?:bucket|count)$|(?<!_(?:seconds|bytes|joules|volts|amperes|meters|grams|celsius|ratio))_total$/;
+const EVENT_COUNTER_NAME =
+  /_(?:bucket|count)$|(?<!_(?:seconds|bytes|joules|volts|amperes|meters|grams|celsius|ratio))_total$/;
 
-/** Raw points of the counters that an expression reads, or of all that it reads, whatever it makes of them. */
+/**
+ * Fetches the raw points of the event counters that an expression reads, without evaluating it. With `points`, every
+ * metric in the expression is fetched.
+ */
 export const sampleArrivals = async (
-  run: RunQuery,
+  runQuery: RunQuery,
   { metric, arm, query, replicaLabels, points, targets = [] }: BoundQuery & { readonly kind: 'measured' },
   { from, to, signal }: { readonly from: Ms; readonly to: Ms; readonly signal: AbortSignal },
 ): Promise<Sample> => {
-  const isWanted = ({ metric }: SelectorText): boolean => metric !== null && (points === true || COUNTS.test(metric));
-  const counters = selectorsIn(query).filter(isWanted);
+  const shouldRead = ({ metric }: SelectorText): boolean =>
+    metric !== null && (points === true || EVENT_COUNTER_NAME.test(metric));
+  const counters = selectorsIn(query).filter(shouldRead);
   const range = `${Math.max(1_000, Math.round(to - from))}ms`;
-  const answers = await Promise.all(counters.map(({ text }) => run(rangeOf(text, range), to, signal)));
-  // A missing answer could hide requests.
-  if (answers.length === 0 || answers.some((answer) => !answer.ok)) return noData({ metric, arm }, 'empty');
-  const requests = answers.flatMap((answer) => (answer.ok ? toSeries(answer.value.series, replicaLabels) : []));
-  // A query for errors has no series of a version that never failed.
-  const others = requests.length > 0 ? [] : targets.filter((target) => selectorsIn(target).some(isWanted));
-  const instead =
+  const responses = await Promise.all(counters.map(({ text }) => runQuery(rangeOf(text, range), to, signal)));
+  // A failed query could hide requests, so the whole sample counts as no data.
+  if (responses.length === 0 || responses.some((response) => !response.ok)) return noData({ metric, arm }, 'empty');
+  const requests = responses.flatMap((response) =>
+    response.ok ? toCounterSeries(response.value.series, replicaLabels) : [],
+  );
+  // A query for errors has no series for a version that never failed, so the version's other selectors are tried
+  // instead.
+  const fallbackTargets = requests.length > 0 ? [] : targets.filter((target) => selectorsIn(target).some(shouldRead));
+  const fallbackSeries =
     (await firstSeries(
-      run,
-      others.map((one) => rangeOf(one, range)),
+      runQuery,
+      fallbackTargets.map((selector) => rangeOf(selector, range)),
       to,
       signal,
     )) ?? [];
-  return { metric, arm, kind: 'counters', requests: [...requests, ...toSeries(instead, replicaLabels)], failures: [] };
+  return {
+    metric,
+    arm,
+    kind: 'counters',
+    requests: [...requests, ...toCounterSeries(fallbackSeries, replicaLabels)],
+    failures: [],
+  };
 };
 
-/** The series of the first query that returns any. null: a query failed. */
+/** Runs the queries in order, and returns the first non-empty result. Returns null if a query fails. */
 export const firstSeries = async (
-  run: RunQuery,
+  runQuery: RunQuery,
   queries: readonly string[],
   at: Ms | null,
   signal: AbortSignal,
 ): Promise<readonly LabelledSeries[] | null> => {
   for (const query of queries) {
-    const answer = await run(query, at, signal);
-    if (!answer.ok) return null;
-    if (answer.value.series.length > 0) return answer.value.series;
+    const response = await runQuery(query, at, signal);
+    if (!response.ok) return null;
+    if (response.value.series.length > 0) return response.value.series;
   }
   return [];
 };
 
-/** Whether none of these selectors has the two samples that a rate needs. */
-const isUnscraped = async (
-  run: RunQuery,
+/** True if none of these selectors has the two samples that a rate needs. */
+const areTargetsUnscraped = async (
+  runQuery: RunQuery,
   targets: readonly string[],
   at: Ms,
   signal: AbortSignal,
 ): Promise<boolean> => {
   const queries = targets.map((selector) => `count(count_over_time(${selector}[5m]) > 1)`);
-  return queries.length > 0 && (await firstSeries(run, queries, at, signal))?.length === 0;
+  return queries.length > 0 && (await firstSeries(runQuery, queries, at, signal))?.length === 0;
 };
 
 type Labels = LabelledSeries['labels'];
 type Points = LabelledSeries['points'];
 
-/** The upper end of a bucket; Infinity for all requests. null: no bucket of a classic histogram. */
+/**
+ * Parses a histogram bucket's `le` label, which is Infinity for the bucket of all requests. Returns null if the series
+ * is not a classic histogram bucket.
+ */
 export const boundOf = (labels: Labels): number | null => {
   const bound = toNumber(labels['le'] ?? '');
   return Number.isNaN(bound) || bound === Number.NEGATIVE_INFINITY ? null : bound;
 };
 
-/** Merges series that differ only in `replicaLabels` or in time. */
-const toSeries = (
-  answer: readonly LabelledSeries[],
+/** Merges series that differ only in `replicaLabels`, or that are chunks of the same series. */
+const toCounterSeries = (
+  rawSeries: readonly LabelledSeries[],
   replicaLabels: readonly string[],
   isNamed = false,
 ): readonly Series[] => {
-  const found = countsOf(answer);
-  const idOf = naming(found, replicaLabels, isNamed);
-  return grouped(found, ({ labels }) => idOf(labels)).map(([first, ...rest]) => ({
-    id: idOf(first.labels),
+  const validSeries = dropInvalidCounterPoints(rawSeries);
+  const getSeriesId = createSeriesIdFunction(validSeries, replicaLabels, isNamed);
+  return groupSeriesByKey(validSeries, ({ labels }) => getSeriesId(labels)).map(([first, ...rest]) => ({
+    id: getSeriesId(first.labels),
     pod: first.labels['pod'] ?? null,
-    points: merged([first, ...rest]),
+    points: mergeReplicaPoints([first, ...rest]),
   }));
 };
 
-/** The same of a classic histogram; what has no bound is left out. */
+/** Merges the replicas and chunks of each histogram bucket. Series without a valid `le` label are dropped. */
 export const toBuckets = (
-  answer: readonly LabelledSeries[],
+  rawSeries: readonly LabelledSeries[],
   replicaLabels: readonly string[],
 ): readonly BucketSeries[] => {
-  const found = countsOf(answer);
-  const idOf = naming(found, [...replicaLabels, 'le']);
-  return grouped(found, ({ labels }) => JSON.stringify([idOf(labels), String(boundOf(labels))])).flatMap(
-    ([first, ...rest]) => {
-      const bound = boundOf(first.labels);
-      const { labels } = first;
-      return bound === null
-        ? []
-        : [{ id: idOf(labels), pod: labels['pod'] ?? null, bound, points: merged([first, ...rest]) }];
-    },
-  );
+  const validSeries = dropInvalidCounterPoints(rawSeries);
+  const getSeriesId = createSeriesIdFunction(validSeries, [...replicaLabels, 'le']);
+  return groupSeriesByKey(validSeries, ({ labels }) =>
+    JSON.stringify([getSeriesId(labels), String(boundOf(labels))]),
+  ).flatMap(([first, ...rest]) => {
+    const bound = boundOf(first.labels);
+    const { labels } = first;
+    return bound === null
+      ? []
+      : [{ id: getSeriesId(labels), pod: labels['pod'] ?? null, bound, points: mergeReplicaPoints([first, ...rest]) }];
+  });
 };
 
-/** One of each set of series that differ only in `replicaLabels`: of one replica's, as far as it has a number. */
+/**
+ * Keeps one series from each set that differs only in `replicaLabels`, preferring the first replica that has a finite
+ * value.
+ */
 export const withoutReplicas = (
-  found: readonly LabelledSeries[],
+  allSeries: readonly LabelledSeries[],
   replicaLabels: readonly string[],
 ): readonly LabelledSeries[] => {
-  const idOf = naming(found, replicaLabels);
-  return grouped(found, ({ labels }) => idOf(labels)).map(
+  const getSeriesId = createSeriesIdFunction(allSeries, replicaLabels);
+  return groupSeriesByKey(allSeries, ({ labels }) => getSeriesId(labels)).map(
     ([first, ...rest]) => [first, ...rest].find(({ points }) => Number.isFinite(points[0]?.[1])) ?? first,
   );
 };
 
-const textOf = (labels: Labels, leftOut: ReadonlySet<string>): string =>
+const serializeLabels = (labels: Labels, omittedLabels: ReadonlySet<string>): string =>
   JSON.stringify(
     Object.entries(labels)
-      .filter(([name]) => !leftOut.has(name))
+      .filter(([name]) => !omittedLabels.has(name))
       .sort(([a], [b]) => (a < b ? -1 : 1)),
   );
 
-/** The metric's name is left out, except where a selector matches several metrics: they would fall into one. */
-const naming = (
-  found: readonly LabelledSeries[],
-  without: readonly string[],
+/**
+ * A series ID is built from its labels. The metric name is included only if `isNamed` is set, or if the selector
+ * matches several metrics, whose series would otherwise collide.
+ */
+const createSeriesIdFunction = (
+  allSeries: readonly LabelledSeries[],
+  ignoredLabels: readonly string[],
   isNamed = false,
 ): ((labels: Labels) => string) => {
-  const names = new Set(found.map(({ labels }) => labels['__name__']));
-  const leftOut = new Set(isNamed || names.size > 1 ? without : [...without, '__name__']);
-  const known = new Map<Labels, string>();
+  const names = new Set(allSeries.map(({ labels }) => labels['__name__']));
+  const omittedLabels = new Set(isNamed || names.size > 1 ? ignoredLabels : [...ignoredLabels, '__name__']);
+  const idCache = new Map<Labels, string>();
   return (labels) => {
-    const name = known.get(labels) ?? textOf(labels, leftOut);
-    known.set(labels, name);
-    return name;
+    const id = idCache.get(labels) ?? serializeLabels(labels, omittedLabels);
+    idCache.set(labels, id);
+    return id;
   };
 };
 
-type Group = readonly [LabelledSeries, ...LabelledSeries[]];
+type ReplicaGroup = readonly [LabelledSeries, ...LabelledSeries[]];
 
-const NOTHING: ReadonlySet<string> = new Set();
+const NO_OMITTED_LABELS: ReadonlySet<string> = new Set();
 
-/** The replicas of a group come in the order of their labels, so that the same one is the first every time. */
-const grouped = (found: readonly LabelledSeries[], keyOf: (series: LabelledSeries) => string): readonly Group[] => {
+/** The replicas in a group are sorted by their labels, so that the same replica comes first on every poll. */
+const groupSeriesByKey = (
+  allSeries: readonly LabelledSeries[],
+  getKey: (series: LabelledSeries) => string,
+): readonly ReplicaGroup[] => {
   const groups = new Map<string, [LabelledSeries, ...LabelledSeries[]]>();
-  for (const series of found) {
-    const key = keyOf(series);
+  for (const series of allSeries) {
+    const key = getKey(series);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [series]);
     else group.push(series);
   }
-  const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+  const compareStrings = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
   return [...groups]
-    .sort(([a], [b]) => compare(a, b))
-    .map(([, group]) => group.sort((a, b) => compare(textOf(a.labels, NOTHING), textOf(b.labels, NOTHING))));
+    .sort(([a], [b]) => compareStrings(a, b))
+    .map(([, group]) =>
+      group.sort((a, b) =>
+        compareStrings(serializeLabels(a.labels, NO_OMITTED_LABELS), serializeLabels(b.labels, NO_OMITTED_LABELS)),
+      ),
+    );
 };
 
-/** Sorted by time. On equal timestamps the first replica wins. */
-const merged = ([first, ...rest]: Group): Points => {
+/** Merges the points of all replicas in time order. On equal timestamps, the first replica wins. */
+const mergeReplicaPoints = ([first, ...rest]: ReplicaGroup): Points => {
   if (rest.length === 0) return first.points;
   const byTime = new Map<Ms, number>();
   for (const [at, value] of [first, ...rest].flatMap(({ points }) => points)) {
@@ -391,9 +495,12 @@ const merged = ([first, ...rest]: Group): Points => {
   return [...byTime].sort(([a], [b]) => a - b);
 };
 
-/** A count is a finite number of at least 0: other points are no counts, and a series without any is none. */
-const countsOf = (found: readonly LabelledSeries[]): readonly LabelledSeries[] =>
-  found.flatMap(({ labels, points }) => {
+/**
+ * Drops points that are negative or not finite, since a counter cannot have such values. A series with no points left
+ * is dropped too.
+ */
+const dropInvalidCounterPoints = (allSeries: readonly LabelledSeries[]): readonly LabelledSeries[] =>
+  allSeries.flatMap(({ labels, points }) => {
     const counts = points.filter(([, value]) => Number.isFinite(value) && value >= 0);
     return counts.length === 0 ? [] : [{ labels, points: counts }];
   });

@@ -33,177 +33,215 @@ import { type Checked, errorOf, explain, failed, type Missing, notFound, RAW_RAN
 import { type QueryAnswer, RANGE_MESSAGE, type RunQuery } from './response.ts';
 import { boundOf, firstSeries, NO_BOUNDS_MESSAGE, toBuckets, withoutReplicas, withoutSuccesses } from './sample.ts';
 
-// Pre-flight checks of Prometheus queries against stable.
+// Runs the pre-flight checks of Prometheus queries against stable.
 
-type Measured = BoundQuery & { readonly kind: 'measured' };
+type MeasuredQuery = BoundQuery & { readonly kind: 'measured' };
 
 /** Each poll reads all raw points, so polling faster would add load but little information. */
-const PACE_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 
-/** Runs every query once at the provider's current time. An unreachable provider is a single finding. */
+/** Runs every query once at the provider's current time. An unreachable provider is reported only once. */
 export const checkQueries = async (
-  run: RunQuery,
+  runQuery: RunQuery,
   queries: readonly BoundQuery[],
   signal: AbortSignal,
 ): Promise<SourceCheck> => {
-  const checked = await Promise.all(queries.map((query) => checkQuery(run, query, signal)));
-  const intervals = checked.flatMap(({ raw }) => scrapeInterval(raw) ?? []);
-  const ineffective = queries.flatMap((query, index) =>
-    beyondLastBucket(query, checked[index]?.raw ?? [], queries.length === 1),
+  const results = await Promise.all(queries.map((query) => checkPrometheusQuery(runQuery, query, signal)));
+  const intervals = results.flatMap(({ raw }) => estimateScrapeInterval(raw) ?? []);
+  const bucketFindings = queries.flatMap((query, index) =>
+    beyondLastBucket(query, results[index]?.raw ?? [], queries.length === 1),
   );
   return {
-    findings: withoutRepeats([...checked.flatMap(({ findings }) => findings), ...ineffective]),
-    notices: checked.flatMap(({ notices = [] }) => notices),
-    // The slowest of them: no query may look at less than four scrapes.
+    findings: deduplicateFindings([...results.flatMap(({ findings }) => findings), ...bucketFindings]),
+    notices: results.flatMap(({ notices = [] }) => notices),
+    // The slowest scrape interval counts, because every query's window must cover at least four scrapes.
     scrapeIntervalMs: intervals.length === 0 ? null : Math.max(...intervals),
-    paceMs: PACE_MS,
+    paceMs: POLL_INTERVAL_MS,
   };
 };
 
-const checkQuery = async (run: RunQuery, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
-  const checked = await checkKind(run, query, signal);
+const checkPrometheusQuery = async (runQuery: RunQuery, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
+  const result = await checkQueryByKind(runQuery, query, signal);
   if (query.kind === 'measured') {
-    const others = checked.raw.length === 0 ? (query.targets ?? []) : [];
-    const scraped = await firstSeries(
-      run,
-      others.map((one) => rangeOf(one, RAW_RANGE)),
+    const fallbackTargets = result.raw.length === 0 ? (query.targets ?? []) : [];
+    const targetSeries = await firstSeries(
+      runQuery,
+      fallbackTargets.map((selector) => rangeOf(selector, RAW_RANGE)),
       null,
       signal,
     );
-    return { ...checked, raw: [...checked.raw, ...(scraped ?? [])] };
+    return { ...result, raw: [...result.raw, ...(targetSeries ?? [])] };
   }
-  return { ...checked, findings: [...checked.findings, ...recordedRatesIn(query)] };
+  return { ...result, findings: [...result.findings, ...recordedRatesIn(query)] };
 };
 
-const checkKind = (run: RunQuery, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
+const checkQueryByKind = (runQuery: RunQuery, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
   switch (query.kind) {
     case 'counted':
-      return checkCounted(run, query, signal);
+      return checkRequestsAndFailuresQuery(runQuery, query, signal);
     case 'latency':
-      return checkLatency(run, query, signal);
+      return checkLatencyQuery(runQuery, query, signal);
     case 'measured':
-      return checkMeasured(run, query, signal);
+      return checkExpressionQuery(runQuery, query, signal);
   }
 };
 
-const withoutRepeats = (findings: readonly Finding[]): readonly Finding[] => [
-  ...new Map(findings.map((one) => [JSON.stringify(one), one])).values(),
+const deduplicateFindings = (findings: readonly Finding[]): readonly Finding[] => [
+  ...new Map(findings.map((entry) => [JSON.stringify(entry), entry])).values(),
 ];
 
-/** Failures that match nothing are no finding where they could: there may have been none yet. */
-const checkCounted = async (
-  run: RunQuery,
+/** An empty `failures` result is not reported if the selector could match, because stable may not have failed yet. */
+const checkRequestsAndFailuresQuery = async (
+  runQuery: RunQuery,
   query: BoundQuery & { readonly kind: 'counted' },
   signal: AbortSignal,
 ): Promise<Checked> => {
   const [requests, failures] = await Promise.all([
-    run(rangeOf(query.requests, RAW_RANGE), null, signal),
-    run(rangeOf(query.failures, RAW_RANGE), null, signal),
+    runQuery(rangeOf(query.requests, RAW_RANGE), null, signal),
+    runQuery(rangeOf(query.failures, RAW_RANGE), null, signal),
   ]);
-  const problems = [requests, failures].flatMap((answer) => (answer.ok ? [] : [errorOf(query, answer.problem)]));
+  const problems = [requests, failures].flatMap((response) => (response.ok ? [] : [errorOf(query, response.problem)]));
   if (!requests.ok || problems.length > 0) return { findings: problems, raw: [] };
   const raw = requests.value.series;
-  if (raw.length > 0) return { ...(isEmpty(failures) ? await checkEmptyFailures(run, query, signal) : NOTHING), raw };
-  const missing = await Promise.all(
-    selectorsIn(query.requests).map((selector) => explain(run, query, selector, signal)),
+  if (raw.length > 0)
+    return {
+      ...(isEmptyQueryResult(failures) ? await checkEmptyFailuresSelector(runQuery, query, signal) : NOTHING),
+      raw,
+    };
+  const explanations = await Promise.all(
+    selectorsIn(query.requests).map((selector) => explain(runQuery, query, selector, signal)),
   );
-  return { findings: [notFound(query, '`requests` has no data for stable.', missing)], raw: [] };
+  return { findings: [notFound(query, '`requests` has no data for stable.', explanations)], raw: [] };
 };
 
-const checkMeasured = async (run: RunQuery, query: Measured, signal: AbortSignal): Promise<Checked> => {
+const checkExpressionQuery = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  signal: AbortSignal,
+): Promise<Checked> => {
   const selectors = selectorsIn(query.query);
-  const [answer, ...raw] = await Promise.all([
-    queryMeasured(run, query.query, signal),
-    ...selectors.map((selector) => run(rangeOf(selector.text, RAW_RANGE), null, signal)),
+  const [response, ...raw] = await Promise.all([
+    runQueryWithZeroFill(runQuery, query.query, signal),
+    ...selectors.map((selector) => runQuery(rangeOf(selector.text, RAW_RANGE), null, signal)),
   ]);
-  if (!answer.ok) return failed(query, answer.problem);
-  const { type } = answer.value;
+  if (!response.ok) return failed(query, response.problem);
+  const { type } = response.value;
   if (type === 'matrix') return failed(query, { code: 'metric-invalid', message: RANGE_MESSAGE, retryAfterMs: null });
-  const found = raw.flatMap((one) => (one.ok ? one.value.series : []));
-  const series = withoutReplicas(answer.value.series, query.replicaLabels);
-  if (series.length > 1) return { findings: [several(query, series)], raw: found };
+  const rawSeries = raw.flatMap((rawResult) => (rawResult.ok ? rawResult.value.series : []));
+  const series = withoutReplicas(response.value.series, query.replicaLabels);
+  if (series.length > 1) return { findings: [buildSeveralSeriesFinding(query, series)], raw: rawSeries };
   const value = series[0]?.points[0]?.[1];
-  const without = selectors.filter((_, index) => isEmpty(raw[index]));
+  const emptySelectors = selectors.filter((_, index) => isEmptyQueryResult(raw[index]));
   if (value !== undefined) {
-    const hidden = without.length === 0 ? NOTHING : await checkEmptySelectors(run, query, without, signal);
-    const read = raw.map((one) => (one.ok ? one.value.series : []));
-    const failures = onlyFailures(
+    const hiddenDiagnosis =
+      emptySelectors.length === 0 ? NOTHING : await checkHiddenEmptySelectors(runQuery, query, emptySelectors, signal);
+    const seriesBySelector = raw.map((rawResult) => (rawResult.ok ? rawResult.value.series : []));
+    const failures = checkFailureOnlySelectors(
       query,
-      selectors.map((selector, index) => ({ selector, found: read[index] ?? [] })),
+      selectors.map((selector, index) => ({ selector, found: seriesBySelector[index] ?? [] })),
     );
-    const ofMatchers = value > (query.limits?.max ?? value) ? [keepsFailures, keepsSuccesses] : [keepsFailures];
-    const ineffective = selectors.flatMap(({ text }, at) =>
-      ofMatchers.flatMap((of) => of(whereOf(query), text, read[at] ?? [])),
+    const matcherChecks = value > (query.limits?.max ?? value) ? [keepsFailures, keepsSuccesses] : [keepsFailures];
+    const matcherFindings = selectors.flatMap(({ text }, index) =>
+      matcherChecks.flatMap((checkMatchers) => checkMatchers(whereOf(query), text, seriesBySelector[index] ?? [])),
     );
-    const odd = Number.isFinite(value)
-      ? [...beyondLimits(query, value), ...nothingToIncrease(query, value)]
-      : [(await scalarOfSeveral(run, query, signal)) ?? notANumber(query, value)];
-    return { ...hidden, findings: [...odd, ...hidden.findings, ...failures, ...ineffective], raw: found };
+    const valueFindings = Number.isFinite(value)
+      ? [...checkStableWithinThreshold(query, value), ...checkMaxIncreaseHasBaseline(query, value)]
+      : [(await findScalarWithSeveralSeries(runQuery, query, signal)) ?? buildQueryNanFinding(query, value)];
+    return {
+      ...hiddenDiagnosis,
+      findings: [...valueFindings, ...hiddenDiagnosis.findings, ...failures, ...matcherFindings],
+      raw: rawSeries,
+    };
   }
-  const missing = await Promise.all(without.map((selector) => explain(run, query, selector, signal)));
+  const explanations = await Promise.all(emptySelectors.map((selector) => explain(runQuery, query, selector, signal)));
   const message = 'The query has no data for stable.';
-  if (missing.length > 0)
-    return { findings: [await orFailing(run, query, notFound(query, message, missing), signal)], raw: found };
-  const isNew = found.length > 0 && found.every(({ points }) => points.length < 2);
-  const short = isNew ? null : shortRange(query, found);
-  return { findings: [isNew ? tooNew(query, message) : (short ?? nothingJoined(query, message))], raw: found };
+  if (explanations.length > 0)
+    return {
+      findings: [await addNoSuccessesExplanation(runQuery, query, notFound(query, message, explanations), signal)],
+      raw: rawSeries,
+    };
+  const hasTooFewSamples = rawSeries.length > 0 && rawSeries.every(({ points }) => points.length < 2);
+  const rangeFinding = hasTooFewSamples ? null : findRangeTooShortForRate(query, rawSeries);
+  return {
+    findings: [
+      hasTooFewSamples
+        ? buildTooFewSamplesFinding(query, message)
+        : (rangeFinding ?? buildEmptyResultFinding(query, message)),
+    ],
+    raw: rawSeries,
+  };
 };
 
-/** A stable without any success looks like a code that is mistyped. Either way no canary passes without successes. */
-const orFailing = async (run: RunQuery, query: Measured, found: Finding, signal: AbortSignal): Promise<Finding> => {
-  if ((query.limits?.min ?? 0) <= 0) return found;
-  if ((await withoutSuccesses(run, { ...query, failsAtZero: true }, null, signal)) === null) return found;
+/**
+ * A stable with no successful requests looks the same as a mistyped status code. In either case no canary could pass,
+ * so the finding mentions both.
+ */
+const addNoSuccessesExplanation = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  noDataFinding: Finding,
+  signal: AbortSignal,
+): Promise<Finding> => {
+  if ((query.limits?.min ?? 0) <= 0) return noDataFinding;
+  if ((await withoutSuccesses(runQuery, { ...query, failsAtZero: true }, null, signal)) === null) return noDataFinding;
   return {
-    ...found,
-    message: `${found.message} Either stable fails every request, or the selector does not match its successful requests.`,
-    advice: [found.advice, 'A version with no successful requests is rolled back.'].filter(Boolean).join(' '),
+    ...noDataFinding,
+    message: `${noDataFinding.message} Either stable fails every request, or the selector does not match its successful requests.`,
+    advice: [noDataFinding.advice, 'A version with no successful requests is rolled back.'].filter(Boolean).join(' '),
     allow: METRIC_ALLOWANCES.failing,
   };
 };
 
-/** Without failures there may be no value, and yet requests: as it is sampled later. */
-const queryMeasured = async (run: RunQuery, query: string, signal: AbortSignal): Promise<QueryAnswer> => {
-  const answer = await run(query, null, signal);
-  const filled = isEmpty(answer) ? withoutFailures(query) : null;
-  if (filled === null) return answer;
-  const again = await run(filled.query, null, signal);
-  return again.ok ? again : answer;
+/**
+ * An error ratio has no value while there are no failure series. The query is then retried with zero failures filled
+ * in, as it is during the rollout.
+ */
+const runQueryWithZeroFill = async (runQuery: RunQuery, query: string, signal: AbortSignal): Promise<QueryAnswer> => {
+  const response = await runQuery(query, null, signal);
+  const zeroFilled = isEmptyQueryResult(response) ? withoutFailures(query) : null;
+  if (zeroFilled === null) return response;
+  const filledResponse = await runQuery(zeroFilled.query, null, signal);
+  return filledResponse.ok ? filledResponse : response;
 };
 
-const isEmpty = (answer: QueryAnswer | undefined): boolean => answer?.ok === true && answer.value.series.length === 0;
+const isEmptyQueryResult = (response: QueryAnswer | undefined): boolean =>
+  response?.ok === true && response.value.series.length === 0;
 
-const several = (query: Measured, series: readonly LabelledSeries[]): Finding =>
+const buildSeveralSeriesFinding = (query: MeasuredQuery, series: readonly LabelledSeries[]): Finding =>
   finding(
     'query-several-series',
     whereOf(query),
     `The query returns ${series.length} series for stable instead of one.`,
-    `${towardsOneNumber(query.query)}. They differ in: ${differingLabels(series).join(', ') || 'timestamps only'}.`,
+    `${towardsOneNumber(query.query)}. They differ in: ${listDifferingLabels(series).join(', ') || 'timestamps only'}.`,
   );
 
-/** At most ten, so that hostile labels do not flood a report. */
-const differingLabels = (series: readonly LabelledSeries[]): readonly string[] => {
+/** Lists at most ten label names, so that untrusted labels cannot flood a report. */
+const listDifferingLabels = (series: readonly LabelledSeries[]): readonly string[] => {
   const names = [...new Set(series.flatMap(({ labels }) => Object.keys(labels)))];
   return names.filter((name) => new Set(series.map(({ labels }) => labels[name])).size > 1).slice(0, 10);
 };
 
-/** No reason to refuse: the new version may be the cure. */
-const beyondLimits = (query: Measured, value: number): readonly Finding[] => {
+/** Stable violating the threshold is not a reason to reject the release, because the new version may be the fix. */
+const checkStableWithinThreshold = (query: MeasuredQuery, value: number): readonly Finding[] => {
   const { min = null, max = null } = query.limits ?? {};
-  const limit = max !== null && value > max ? `above \`max: ${max}\`` : null;
-  const beyond = min !== null && value < min ? `below \`min: ${min}\`` : limit;
-  if (beyond === null) return [];
+  const maxViolation = max !== null && value > max ? `above \`max: ${max}\`` : null;
+  const violation = min !== null && value < min ? `below \`min: ${min}\`` : maxViolation;
+  if (violation === null) return [];
   return [
     finding(
       'query-stable-beyond-threshold',
       whereOf(query),
-      `Stable already violates the threshold: ${Number(value.toPrecision(3))} is ${beyond}. A canary that behaves the same will be rolled back.`,
+      `Stable already violates the threshold: ${Number(value.toPrecision(3))} is ${violation}. A canary that behaves the same will be rolled back.`,
       "Check the threshold, and that it uses the query's unit.",
     ),
   ];
 };
 
-/** A version that fails would keep its users meanwhile. */
-const nothingToIncrease = (query: Measured, value: number): readonly Finding[] => {
+/**
+ * If stable's value is 0, `max-increase` has no baseline, and a failing canary would keep its traffic until
+ * `no-data-timeout`.
+ */
+const checkMaxIncreaseHasBaseline = (query: MeasuredQuery, value: number): readonly Finding[] => {
   const { max = null, maxIncrease = null } = query.limits ?? {};
   if (value !== 0 || max !== null || maxIncrease === null) return [];
   return [
@@ -216,20 +254,27 @@ const nothingToIncrease = (query: Measured, value: number): readonly Finding[] =
   ];
 };
 
-/** It is NaN whatever the traffic: https://prometheus.io/docs/prometheus/latest/querying/functions/#scalar */
-const scalarOfSeveral = async (run: RunQuery, query: Measured, signal: AbortSignal): Promise<Finding | null> => {
-  const answers = await Promise.all(scalarsIn(query.query).map((inner) => run(inner, null, signal)));
-  const most = Math.max(...answers.map((answer) => (answer.ok ? answer.value.series.length : 0)));
-  if (most < 2) return null;
+/**
+ * `scalar()` of several series is NaN regardless of traffic:
+ * https://prometheus.io/docs/prometheus/latest/querying/functions/#scalar
+ */
+const findScalarWithSeveralSeries = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  signal: AbortSignal,
+): Promise<Finding | null> => {
+  const responses = await Promise.all(scalarsIn(query.query).map((argument) => runQuery(argument, null, signal)));
+  const maxSeriesCount = Math.max(...responses.map((response) => (response.ok ? response.value.series.length : 0)));
+  if (maxSeriesCount < 2) return null;
   return finding(
     'query-several-series',
     whereOf(query),
-    `The query returns NaN for stable, because \`scalar\` gets ${most} series and needs exactly one.`,
+    `The query returns NaN for stable, because \`scalar\` gets ${maxSeriesCount} series and needs exactly one.`,
     'Aggregate them first: scalar(sum(…)).',
   );
 };
 
-const notANumber = (query: BoundQuery, value: number): Finding =>
+const buildQueryNanFinding = (query: BoundQuery, value: number): Finding =>
   finding(
     'query-nan',
     whereOf(query),
@@ -237,8 +282,8 @@ const notANumber = (query: BoundQuery, value: number): Finding =>
     'A ratio or quantile has no value without traffic. Make sure that there is traffic during the rollout.',
   );
 
-/** `rate` and its like give nothing for one sample. */
-const tooNew = (query: BoundQuery, message: string): Finding =>
+/** `rate` and similar functions return nothing for a series with only one sample. */
+const buildTooFewSamplesFinding = (query: BoundQuery, message: string): Finding =>
   finding(
     'query-too-few-samples',
     whereOf(query),
@@ -247,9 +292,9 @@ const tooNew = (query: BoundQuery, message: string): Finding =>
     { passes: 'soon' },
   );
 
-/** Two samples make a rate: a range that begins after the last but one gives nothing, now and later. */
-const shortRange = (query: Measured, raw: readonly LabelledSeries[]): Finding | null => {
-  const interval = scrapeInterval(raw);
+/** A rate needs two samples, so a range shorter than two scrape intervals cannot reliably return data. */
+const findRangeTooShortForRate = (query: MeasuredQuery, raw: readonly LabelledSeries[]): Finding | null => {
+  const interval = estimateScrapeInterval(raw);
   const range = shortestRange(query.query);
   if (interval === null || range === null || range.ms >= 2 * interval) return null;
   return finding(
@@ -260,7 +305,7 @@ const shortRange = (query: Measured, raw: readonly LabelledSeries[]): Finding | 
   );
 };
 
-const nothingJoined = (query: BoundQuery, message: string): Finding =>
+const buildEmptyResultFinding = (query: BoundQuery, message: string): Finding =>
   finding(
     'query-empty-result',
     whereOf(query),
@@ -268,42 +313,44 @@ const nothingJoined = (query: BoundQuery, message: string): Finding =>
     'Check that both sides of each operator have the same labels. Comparison operators also drop series.',
   );
 
-/** Enough gaps for a reliable median. */
-const ENOUGH_GAPS = 3;
+/** A series needs this many gaps between its points for their median to be reliable. */
+const MIN_GAPS_FOR_MEDIAN = 3;
 
 /**
- * The time between two points of the slowest series; null when no series has two. A scrape that was missed makes a gap
- * longer, never shorter: of series with few points the shortest gap counts.
+ * Estimates the scrape interval as the median gap of the slowest series. Returns null if no series has two points. If
+ * all series have few points, the shortest gap is used, because a missed scrape only ever makes a gap longer.
  */
-const scrapeInterval = (series: readonly LabelledSeries[]): Ms | null => {
-  const gaps = series.map(({ points }) => gapsOf(points));
-  const medians = gaps.filter((one) => one.length >= ENOUGH_GAPS).map((one) => one[Math.floor(one.length / 2)] ?? 0);
-  if (medians.length > 0) return medians.reduce((slowest, one) => Math.max(slowest, one));
-  const shortest = gaps.flatMap((one) => one[0] ?? []);
-  return shortest.length === 0 ? null : shortest.reduce((least, one) => Math.min(least, one));
+const estimateScrapeInterval = (series: readonly LabelledSeries[]): Ms | null => {
+  const gaps = series.map(({ points }) => computeSortedPointGaps(points));
+  const medians = gaps
+    .filter((seriesGaps) => seriesGaps.length >= MIN_GAPS_FOR_MEDIAN)
+    .map((seriesGaps) => seriesGaps[Math.floor(seriesGaps.length / 2)] ?? 0);
+  if (medians.length > 0) return medians.reduce((slowest, median) => Math.max(slowest, median));
+  const shortestGaps = gaps.flatMap((seriesGaps) => seriesGaps[0] ?? []);
+  return shortestGaps.length === 0 ? null : shortestGaps.reduce((shortestSoFar, gap) => Math.min(shortestSoFar, gap));
 };
 
-/** Ascending. */
-const gapsOf = (points: LabelledSeries['points']): readonly Ms[] => {
+/** Returns the time between consecutive points, in ascending order. */
+const computeSortedPointGaps = (points: LabelledSeries['points']): readonly Ms[] => {
   const gaps = points.slice(1).map(([at], index) => at - (points[index]?.[0] ?? at));
   return gaps.filter((gap) => gap > 0).sort((a, b) => a - b);
 };
 
-type Latency = BoundQuery & { readonly kind: 'latency' };
+type LatencyQuery = BoundQuery & { readonly kind: 'latency' };
 
-/** A classic histogram of stable: it has data, all its requests are counted (`+Inf`), and it has the bound that is asked for. */
-const checkLatency = async (run: RunQuery, query: Latency, signal: AbortSignal): Promise<Checked> => {
-  const answer = await run(rangeOf(query.histogram, RAW_RANGE), null, signal);
-  if (!answer.ok) return failed(query, answer.problem);
-  const { series } = answer.value;
-  if (series.length > 0) return { findings: checkBounds(query, series), raw: series };
-  const missing = await Promise.all(
-    selectorsIn(query.histogram).map((selector) => explainHistogram(run, query, selector, signal)),
+/** Checks that stable's classic histogram has data, has a `+Inf` bucket, and has the configured bucket boundary. */
+const checkLatencyQuery = async (runQuery: RunQuery, query: LatencyQuery, signal: AbortSignal): Promise<Checked> => {
+  const response = await runQuery(rangeOf(query.histogram, RAW_RANGE), null, signal);
+  if (!response.ok) return failed(query, response.problem);
+  const { series } = response.value;
+  if (series.length > 0) return { findings: checkHistogramBounds(query, series), raw: series };
+  const explanations = await Promise.all(
+    selectorsIn(query.histogram).map((selector) => explainEmptyHistogram(runQuery, query, selector, signal)),
   );
-  return { findings: [notFound(query, '`histogram` has no data for stable.', missing)], raw: [] };
+  return { findings: [notFound(query, '`histogram` has no data for stable.', explanations)], raw: [] };
 };
 
-const checkBounds = (query: Latency, series: readonly LabelledSeries[]): readonly Finding[] => {
+const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeries[]): readonly Finding[] => {
   if (series.some(({ labels }) => boundOf(labels) === null)) {
     return [
       finding(
@@ -314,8 +361,8 @@ const checkBounds = (query: Latency, series: readonly LabelledSeries[]): readonl
       ),
     ];
   }
-  const bounds = boundsOf(query, series);
-  if (bounds.some((all) => !all.has(Number.POSITIVE_INFINITY))) {
+  const bounds = listBoundsPerHistogram(query, series);
+  if (bounds.some((histogramBounds) => !histogramBounds.has(Number.POSITIVE_INFINITY))) {
     return [
       finding(
         'histogram-missing-buckets',
@@ -326,139 +373,165 @@ const checkBounds = (query: Latency, series: readonly LabelledSeries[]): readonl
     ];
   }
   const { bound = null } = query;
-  if (bound === null || bounds.every((all) => all.has(bound))) return [];
+  if (bound === null || bounds.every((histogramBounds) => histogramBounds.has(bound))) return [];
   const message = `The histogram has no bucket boundary at ${bound}, so slower requests cannot be counted.`;
-  return [finding('histogram-unknown-bound', whereOf(query), message, nearestTo(bound, bounds))];
+  return [finding('histogram-unknown-bound', whereOf(query), message, suggestNearestBucketBounds(bound, bounds))];
 };
 
-/** The bounds of each histogram that the selector matches: one for each pod, code, … */
-const boundsOf = (query: Latency, series: readonly LabelledSeries[]): readonly ReadonlySet<number>[] => {
-  const found = new Map<string, Set<number>>();
+/**
+ * Lists the bucket boundaries of each histogram that the selector matches. There is one histogram for each label set,
+ * such as pod and code.
+ */
+const listBoundsPerHistogram = (
+  query: LatencyQuery,
+  series: readonly LabelledSeries[],
+): readonly ReadonlySet<number>[] => {
+  const boundsById = new Map<string, Set<number>>();
   for (const { id, bound } of toBuckets(series, query.replicaLabels)) {
-    found.set(id, (found.get(id) ?? new Set<number>()).add(bound));
+    boundsById.set(id, (boundsById.get(id) ?? new Set<number>()).add(bound));
   }
-  return [...found.values()];
+  return [...boundsById.values()];
 };
 
 /** Suggests the nearest bucket boundaries that all series share. */
-const nearestTo = (bound: number, bounds: readonly ReadonlySet<number>[]): string => {
-  // Milliseconds for seconds, or the other way round.
-  const meant = [bound / 1000, bound * 1000].find((one) => bounds.every((all) => all.has(one)));
-  if (meant !== undefined) return `Its unit is ${meant < bound ? 'seconds' : 'milliseconds'}. Use ${meant}.`;
-  const common = [...(bounds[0] ?? [])].filter((one) => bounds.every((all) => all.has(one)) && Number.isFinite(one));
-  const below = common
-    .filter((one) => one < bound)
-    .reduce<number | null>((best, one) => Math.max(best ?? one, one), null);
-  const above = common
-    .filter((one) => one > bound)
-    .reduce<number | null>((best, one) => Math.min(best ?? one, one), null);
-  const nearest = [below, above].filter((one) => one !== null);
+const suggestNearestBucketBounds = (bound: number, bounds: readonly ReadonlySet<number>[]): string => {
+  // The user may have given milliseconds instead of seconds, or the reverse.
+  const convertedBound = [bound / 1000, bound * 1000].find((candidate) =>
+    bounds.every((histogramBounds) => histogramBounds.has(candidate)),
+  );
+  if (convertedBound !== undefined)
+    return `Its unit is ${convertedBound < bound ? 'seconds' : 'milliseconds'}. Use ${convertedBound}.`;
+  const sharedBounds = [...(bounds[0] ?? [])].filter(
+    (candidate) => bounds.every((histogramBounds) => histogramBounds.has(candidate)) && Number.isFinite(candidate),
+  );
+  const below = sharedBounds
+    .filter((candidate) => candidate < bound)
+    .reduce<number | null>((best, candidate) => Math.max(best ?? candidate, candidate), null);
+  const above = sharedBounds
+    .filter((candidate) => candidate > bound)
+    .reduce<number | null>((best, candidate) => Math.min(best ?? candidate, candidate), null);
+  const nearest = [below, above].filter((candidate) => candidate !== null);
   return nearest.length === 0
     ? 'Its series have no bucket boundary in common.'
     : `Use an existing boundary. Nearest: ${nearest.join(' and ')}.`;
 };
 
-const BUCKET = '_bucket';
+const BUCKET_SUFFIX = '_bucket';
 
-/** Beside why any selector matches nothing: a native histogram has no `_bucket` series, and the base name is easily written. */
-const explainHistogram = async (
-  run: RunQuery,
-  query: Latency,
+/**
+ * Checks two histogram-specific causes of an empty selector before the general ones: a native histogram has no
+ * `_bucket` series, and the `_bucket` suffix is easily forgotten.
+ */
+const explainEmptyHistogram = async (
+  runQuery: RunQuery,
+  query: LatencyQuery,
   selector: SelectorText,
   signal: AbortSignal,
 ): Promise<Missing> => {
   const { text, metric } = selector;
-  const isAny = async (expression: string): Promise<boolean> => {
-    const answer = await run(`count(${expression})`, null, signal);
-    return answer.ok && answer.value.series.length > 0;
+  const hasSeries = async (expression: string): Promise<boolean> => {
+    const response = await runQuery(`count(${expression})`, null, signal);
+    return response.ok && response.value.series.length > 0;
   };
-  const named = (name: string): string => `{__name__=${JSON.stringify(name)}}`;
-  if (metric?.endsWith(BUCKET) === true) {
-    const base = metric.slice(0, -BUCKET.length);
-    // The function returns nothing for floats, and fails on providers without native histograms.
-    if (!(await isAny(named(metric))) && (await isAny(`histogram_count(${named(base)})`))) {
+  const toNameSelector = (name: string): string => `{__name__=${JSON.stringify(name)}}`;
+  if (metric?.endsWith(BUCKET_SUFFIX) === true) {
+    const base = metric.slice(0, -BUCKET_SUFFIX.length);
+    // `histogram_count` returns nothing for float series, and fails on providers without native histograms.
+    if (!(await hasSeries(toNameSelector(metric))) && (await hasSeries(`histogram_count(${toNameSelector(base)})`))) {
       return {
-        text: `${text} matches no series. ${base} is a native histogram, which has no \`${BUCKET}\` series.`,
+        text: `${text} matches no series. ${base} is a native histogram, which has no \`${BUCKET_SUFFIX}\` series.`,
         advice: 'Configure Prometheus to keep classic buckets too, or analyse a quantile with `query`.',
       };
     }
-  } else if (metric !== null && (await isAny(named(`${metric}${BUCKET}`)))) {
-    return { text: `${text} matches no series.`, advice: `Select the buckets: ${metric}${BUCKET}.` };
+  } else if (metric !== null && (await hasSeries(toNameSelector(`${metric}${BUCKET_SUFFIX}`)))) {
+    return { text: `${text} matches no series.`, advice: `Select the buckets: ${metric}${BUCKET_SUFFIX}.` };
   }
-  return explain(run, query, selector, signal);
+  return explain(runQuery, query, selector, signal);
 };
 
-const read = (text: string): Selector | null => {
+const tryCompileSelector = (text: string): Selector | null => {
   const selector = readSelector(text);
   return selector.ok ? selector.value : null;
 };
 
-/** Explains why stable has `requests` but no `failures` series, unless simply nothing failed. */
-const checkEmptyFailures = async (
-  run: RunQuery,
+/**
+ * Diagnoses why stable has `requests` series but no `failures` series. Reports nothing if stable has simply not failed.
+ */
+const checkEmptyFailuresSelector = async (
+  runQuery: RunQuery,
   query: BoundQuery & { readonly kind: 'counted' },
   signal: AbortSignal,
 ): Promise<Diagnosis> => {
-  const [requests, failures] = [read(query.requests), read(query.failures)];
+  const [requests, failures] = [tryCompileSelector(query.requests), tryCompileSelector(query.failures)];
   if (requests === null || failures === null) return NOTHING;
-  return checkEmptySelector(seriesIndexOf(run, signal), emptyFailures(query.metric, failures, requests));
+  return checkEmptySelector(
+    createPrometheusSeriesIndex(runQuery, signal),
+    emptyFailures(query.metric, failures, requests),
+  );
 };
 
 /**
- * Alerts have series while they are active, each with the labels of its own rule:
+ * These metrics have series only while an alert is active, with the labels of that alert's rule, so an empty selector
+ * is normal:
  * https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/#inspecting-alerts-during-runtime
  */
-const ALERTS: readonly (string | null)[] = ['ALERTS', 'ALERTS_FOR_STATE'];
+const ALERT_METRIC_NAMES: readonly (string | null)[] = ['ALERTS', 'ALERTS_FOR_STATE'];
 
-/** The same of an expression that has a value all the same: `or vector(0)` or a comparison hides what is not there. */
-const checkEmptySelectors = async (
-  run: RunQuery,
+/**
+ * Diagnoses empty selectors in an expression that still returns a value, because `or vector(0)` or a comparison hides
+ * the missing series.
+ */
+const checkHiddenEmptySelectors = async (
+  runQuery: RunQuery,
   query: BoundQuery & { readonly kind: 'measured' },
-  without: readonly SelectorText[],
+  emptySelectors: readonly SelectorText[],
   signal: AbortSignal,
 ): Promise<Diagnosis> => {
-  const texts = without.map(({ text }) => text);
-  const others = selectorsIn(query.query).flatMap(({ text }) => (texts.includes(text) ? [] : (read(text) ?? [])));
-  const seriesIndex = seriesIndexOf(run, signal);
-  const found = texts.map(async (text) => {
-    const selector = mayBeEmpty(query.query, text, () => false) ? null : read(text);
-    if (selector === null || ALERTS.includes(selector.metric)) return NOTHING;
-    const what = `${codeOf(`${selector.metric}{…}`)} in the query`;
+  const texts = emptySelectors.map(({ text }) => text);
+  const others = selectorsIn(query.query).flatMap(({ text }) =>
+    texts.includes(text) ? [] : (tryCompileSelector(text) ?? []),
+  );
+  const seriesIndex = createPrometheusSeriesIndex(runQuery, signal);
+  const diagnoses = texts.map(async (text) => {
+    const selector = mayBeEmpty(query.query, text, () => false) ? null : tryCompileSelector(text);
+    if (selector === null || ALERT_METRIC_NAMES.includes(selector.metric)) return NOTHING;
+    const subject = `${codeOf(`${selector.metric}{…}`)} in the query`;
     return checkEmptySelector(seriesIndex, {
       metric: query.metric,
-      what,
+      what: subject,
       effect: 'the query is evaluated without it',
       selector,
       others,
     });
   });
-  const results = await Promise.all(found);
+  const results = await Promise.all(diagnoses);
   const canMatch = ({ text }: SelectorText): boolean => results[texts.indexOf(text)]?.findings.some(isError) !== true;
-  const isFallback = (part: string): boolean => !IS_ZERO.test(part) && selectorsIn(part).some(canMatch);
+  const isFallback = (part: string): boolean => !MULTIPLIED_BY_ZERO.test(part) && selectorsIn(part).some(canMatch);
   return joined(results.filter((_, index) => !mayBeEmpty(query.query, texts[index] ?? '', isFallback)));
 };
 
-/** `0 * sum(…)`: it fills in what is not there, as `vector(0)` does, and says nothing else. */
-const IS_ZERO = /^[(\s]*0\s*\*|\*\s*0[)\s]*$/;
+/** Matches a term such as `0 * sum(…)`, which only fills in zero for missing series, as `vector(0)` does. */
+const MULTIPLIED_BY_ZERO = /^[(\s]*0\s*\*|\*\s*0[)\s]*$/;
 
 /**
- * Selectors of failures that nothing fills in, nor can be. Stable has such series because it failed; a new version that never does
- * gives no value, and would be rolled back for it. Series at zero are there from the beginning, on the canary too.
+ * Reports failure selectors that have no default and cannot be zero-filled. Stable has such series only because it has
+ * failed. A canary that never fails would return no value, and be rolled back for it. Series with the value 0 are
+ * exempt, because the canary also exports them from the start.
  */
-const onlyFailures = (
+const checkFailureOnlySelectors = (
   query: BoundQuery & { readonly kind: 'measured' },
   series: readonly { readonly selector: SelectorText; readonly found: readonly LabelledSeries[] }[],
 ): readonly Finding[] => {
-  const filled = withoutFailures(query.query)?.selectors ?? [];
-  const open = series.filter(
+  const zeroFilledSelectors = withoutFailures(query.query)?.selectors ?? [];
+  const failureOnlySelectors = series.filter(
     ({ selector, found }) =>
       found.length > 0 &&
-      !filled.includes(selector.text) &&
+      !zeroFilledSelectors.includes(selector.text) &&
       found.every(({ points }) => (points.at(-1)?.[1] ?? 0) > 0) &&
-      read(selector.text)?.matchers.some(selectsServerErrors) === true &&
+      tryCompileSelector(selector.text)?.matchers.some(selectsServerErrors) === true &&
       !mayBeEmpty(query.query, selector.text, () => true),
   );
-  return open.map(({ selector }) =>
+  return failureOnlySelectors.map(({ selector }) =>
     finding(
       'query-failures-only',
       whereOf(query),
@@ -468,46 +541,51 @@ const onlyFailures = (
   );
 };
 
-/** Total for all queries about one selector. */
-const TIMEOUT_MS: Ms = 8_000;
-/** Long enough for a service that seldom fails to have failed. */
-const PAST = '1d';
-const MOST_VALUES = 100;
-const EXAMPLES = 3;
+/** The total time allowed for all queries that diagnose a selector. */
+const DIAGNOSIS_TIMEOUT_MS: Ms = 8_000;
+/** How far back to search for series. A day is long enough for even a reliable service to have failed. */
+const HISTORY_RANGE = '1d';
+const MAX_LABEL_VALUES = 100;
+const MAX_EXAMPLE_SERIES = 3;
 
-/** Describes a metric across all workloads. Queries counts and a few examples, never all series. */
-const seriesIndexOf = (run: RunQuery, signal: AbortSignal): SeriesIndex => {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
-  const seriesOf = async (query: string): Promise<readonly LabelledSeries[] | null> => {
-    const answer = await run(query, null, deadline);
-    // A rejected query may have matched too much or looked back too far, so it does not mean empty.
-    return answer.ok ? answer.value.series : null;
+/**
+ * Looks up a metric's series, labels and values across all workloads. It queries only counts and a few examples, never
+ * all series.
+ */
+const createPrometheusSeriesIndex = (runQuery: RunQuery, signal: AbortSignal): SeriesIndex => {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(DIAGNOSIS_TIMEOUT_MS)]);
+  const fetchSeries = async (query: string): Promise<readonly LabelledSeries[] | null> => {
+    const response = await runQuery(query, null, deadline);
+    // A rejected query may have matched too many series or reached too far back, so its result is unknown rather than
+    // empty.
+    return response.ok ? response.value.series : null;
   };
   return {
     has: async (metric, matchers) => {
-      const selector = selectorOf(metric, matchers);
-      const now = await seriesOf(`count(${selector})`);
-      // Without an answer nothing is held against the selector.
-      if (now === null || now.length > 0) return 'now';
-      const past = await seriesOf(`count(last_over_time(${selector}[${PAST}]))`);
-      if (past === null) return 'unknown';
-      return past.length > 0 ? 'past' : 'never';
+      const selector = buildMetricSelector(metric, matchers);
+      const currentSeries = await fetchSeries(`count(${selector})`);
+      // If the query fails, the series are assumed to exist, so that the selector is not blamed.
+      if (currentSeries === null || currentSeries.length > 0) return 'now';
+      const pastSeries = await fetchSeries(`count(last_over_time(${selector}[${HISTORY_RANGE}]))`);
+      if (pastSeries === null) return 'unknown';
+      return pastSeries.length > 0 ? 'past' : 'never';
     },
     labels: async (metric, matchers) => {
-      const found = (await seriesOf(`topk(${EXAMPLES}, ${selectorOf(metric, matchers)})`)) ?? [];
-      return new Map(found.flatMap(({ labels }) => Object.entries(labels)));
+      const series = (await fetchSeries(`topk(${MAX_EXAMPLE_SERIES}, ${buildMetricSelector(metric, matchers)})`)) ?? [];
+      return new Map(series.flatMap(({ labels }) => Object.entries(labels)));
     },
     values: async (metric, label, matchers) => {
-      const counted = `count by (${quoted(label)}) (${selectorOf(metric, matchers)})`;
-      const found = await seriesOf(`topk(${MOST_VALUES}, ${counted})`);
-      if (found === null || found.length >= MOST_VALUES) return null;
-      return found.flatMap(({ labels }) => (Object.hasOwn(labels, label) ? (labels[label] ?? []) : []));
+      const countQuery = `count by (${quoteLabelNameIfNeeded(label)}) (${buildMetricSelector(metric, matchers)})`;
+      const series = await fetchSeries(`topk(${MAX_LABEL_VALUES}, ${countQuery})`);
+      if (series === null || series.length >= MAX_LABEL_VALUES) return null;
+      return series.flatMap(({ labels }) => (Object.hasOwn(labels, label) ? (labels[label] ?? []) : []));
     },
   };
 };
 
-const selectorOf = (metric: string, matchers: readonly { readonly text: string }[]): string =>
+const buildMetricSelector = (metric: string, matchers: readonly { readonly text: string }[]): string =>
   `{${[`__name__=${JSON.stringify(metric)}`, ...matchers.map(({ text }) => text)].join(', ')}}`;
 
-/** Quoting allows any label name, on providers that support it. */
-const quoted = (label: string): string => (/^[a-zA-Z_]\w*$/.test(label) ? label : JSON.stringify(label));
+/** A quoted label name may contain any character, on providers that support quoting. */
+const quoteLabelNameIfNeeded = (label: string): string =>
+  /^[a-zA-Z_]\w*$/.test(label) ? label : JSON.stringify(label);

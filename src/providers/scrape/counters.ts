@@ -6,68 +6,90 @@ import { invalidSample, noData } from '../samples.ts';
 import type { Endpoint } from './read-pod.ts';
 import type { Reading } from './rounds.ts';
 
-/** The queries that a scrape can answer. */
+/** A query that a direct scrape can serve: request and failure counters, or a latency histogram. */
 export type CounterQuery = BoundQuery & { readonly kind: 'counted' | 'latency' };
 
-/** Keeps what it needs of earlier readings, so that a counter that appears is known to have begun at zero. */
+/**
+ * Turns pod scrapes into samples. It remembers which series each pod had, so that a new counter is known to have
+ * started at zero.
+ */
 export interface Counters {
-  /** The query's counters in these readings of its arm's pods. */
+  /** Builds the query's sample from these scrapes of one version's pods. */
   sample(query: CounterQuery, readings: readonly Reading[]): Sample;
 }
 
-/** A series of a pod as Prometheus would store it, without the metric's name. */
+/**
+ * A scraped series, with the labels that Prometheus would store. The metric name is kept separately from the labels.
+ */
 export interface Found {
   readonly name: string;
   readonly labels: ReadonlyMap<string, string>;
   readonly value: number;
 }
 
-const MOST_FOUND = 20_000;
-const MOST_SELECTORS = 200;
-const MOST_PODS_KNOWN = 2_000;
+const MAX_MATCHED_SERIES = 20_000;
+const MAX_CACHED_SELECTORS = 200;
+const MAX_REMEMBERED_PODS = 2_000;
 
-/** A selector that was read before is not read again. */
+/** Compiles a PromQL selector, and caches the result by its text. */
 export type Selectors = (text: string) => Result<Selector, string>;
 
 export const createSelectors = (): Selectors => {
-  const known = new Map<string, Result<Selector, string>>();
+  const cache = new Map<string, Result<Selector, string>>();
   return (text) => {
-    const selector = known.get(text) ?? readSelector(text);
-    // Names of pods are part of them, and pods come and go.
-    if (known.size >= MOST_SELECTORS) known.clear();
-    known.set(text, selector);
+    const selector = cache.get(text) ?? readSelector(text);
+    // The selector cache is cleared when full, because selectors contain pod names, which keep changing.
+    if (cache.size >= MAX_CACHED_SELECTORS) cache.clear();
+    cache.set(text, selector);
     return selector;
   };
 };
 
-export const createCounters = (selectors: Selectors): Counters => {
-  const memory: Memory = new Map();
-  const seriesOf = <Kind extends Series>(
-    side: Side<Kind>,
+export const createCounters = (compile: Selectors): Counters => {
+  const memory: SeriesMemory = new Map();
+  const collectSeries = <Kind extends Series>(
+    converter: SeriesConverter<Kind>,
     text: string,
     readings: readonly Reading[],
   ): Result<readonly Kind[], string> => {
-    const selector = selectors(text);
+    const selector = compile(text);
     if (!selector.ok) return problem(`invalid query: ${selector.problem}`);
-    const found = readings.flatMap((reading) => pointsOf(memory, side, selector.value, reading));
-    return found.length <= MOST_FOUND ? ok(found) : problem(`the query matches more than ${MOST_FOUND} series`);
+    const series = readings.flatMap((reading) => extractLatestPoints(memory, converter, selector.value, reading));
+    return series.length <= MAX_MATCHED_SERIES
+      ? ok(series)
+      : problem(`the query matches more than ${MAX_MATCHED_SERIES} series`);
   };
   return {
     sample: (query, readings) => {
       const { metric, arm } = query;
-      const key = (name: string): string => JSON.stringify([metric, arm, name]);
+      const buildKey = (name: string): string => JSON.stringify([metric, arm, name]);
       if (query.kind === 'latency') {
-        const buckets = seriesOf({ key: key('histogram'), toSeries: toBucket }, query.histogram, readings);
+        const buckets = collectSeries(
+          { key: buildKey('histogram'), toSeries: toBucketSeries },
+          query.histogram,
+          readings,
+        );
         if (!buckets.ok) return invalidSample(query, buckets.problem);
-        const sum = sumOfHistogram(query.histogram);
-        const sums = sum === null ? null : seriesOf({ key: key('sum'), toSeries: toCounter }, sum, readings);
+        const sumSelector = sumOfHistogram(query.histogram);
+        const sums =
+          sumSelector === null
+            ? null
+            : collectSeries({ key: buildKey('sum'), toSeries: toCounterSeries }, sumSelector, readings);
         if (buckets.value.length === 0) return noData(query, 'empty');
-        const found = sums?.ok === true && sums.value.length > 0 ? { sums: sums.value } : {};
-        return { metric, arm, kind: 'buckets', buckets: buckets.value, ...found };
+        const sumsField = sums?.ok === true && sums.value.length > 0 ? { sums: sums.value } : {};
+        return { metric, arm, kind: 'buckets', buckets: buckets.value, ...sumsField };
       }
-      const requests = seriesOf({ key: key('requests'), toSeries: toCounter }, query.requests, readings);
+      const requests = collectSeries(
+        { key: buildKey('requests'), toSeries: toCounterSeries },
+        query.requests,
+        readings,
+      );
       if (!requests.ok) return invalidSample(query, requests.problem);
-      const failures = seriesOf({ key: key('failures'), toSeries: toCounter }, query.failures, readings);
+      const failures = collectSeries(
+        { key: buildKey('failures'), toSeries: toCounterSeries },
+        query.failures,
+        readings,
+      );
       if (!failures.ok) return invalidSample(query, failures.problem);
       if (requests.value.length === 0) return noData(query, 'empty');
       return { metric, arm, kind: 'counters', requests: requests.value, failures: failures.value };
@@ -75,87 +97,105 @@ export const createCounters = (selectors: Selectors): Counters => {
   };
 };
 
-/** The distinct series that a selector matches in a reading. */
+/** Lists the series in one pod scrape that match a selector, after adding the target labels. */
 export const matchesIn = (
   selector: Omit<Selector, 'text' | 'labels'>,
   { endpoint, series }: Pick<Reading, 'endpoint' | 'series'>,
 ): readonly Found[] =>
-  series.flatMap((one) => {
-    if (!selector.matchesName(one.name)) return [];
-    const labels = withTarget(one.labels, endpoint);
-    return selector.matchesLabels(labels) ? [{ name: one.name, labels, value: one.value }] : [];
+  series.flatMap((sample) => {
+    if (!selector.matchesName(sample.name)) return [];
+    const labels = withTargetLabels(sample.labels, endpoint);
+    return selector.matchesLabels(labels) ? [{ name: sample.name, labels, value: sample.value }] : [];
   });
 
-/** Like Prometheus without `honor_labels`: target labels win, and conflicting labels are renamed. */
-const withTarget = (own: Exposed['labels'], { namespace, pod, container }: Endpoint): ReadonlyMap<string, string> => {
-  const target = Object.entries({ namespace, pod, container }).filter(([, value]) => value !== '');
-  const labels = new Map([...own].filter(([, value]) => value !== ''));
-  for (const [label, value] of target) {
-    const displaced = labels.get(label);
+/**
+ * Adds target labels as Prometheus does without `honor_labels`. They take precedence, and a conflicting exposed label
+ * gets the prefix `exported_`.
+ */
+const withTargetLabels = (
+  exposedLabels: Exposed['labels'],
+  { namespace, pod, container }: Endpoint,
+): ReadonlyMap<string, string> => {
+  const targetLabels = Object.entries({ namespace, pod, container }).filter(([, value]) => value !== '');
+  const labels = new Map([...exposedLabels].filter(([, value]) => value !== ''));
+  for (const [label, value] of targetLabels) {
+    const exposedValue = labels.get(label);
     labels.set(label, value);
-    if (displaced === undefined) continue;
-    let renamed = `exported_${label}`;
-    while (labels.has(renamed)) renamed = `exported_${renamed}`;
-    labels.set(renamed, displaced);
+    if (exposedValue === undefined) continue;
+    let exportedLabel = `exported_${label}`;
+    while (labels.has(exportedLabel)) exportedLabel = `exported_${exportedLabel}`;
+    labels.set(exportedLabel, exposedValue);
   }
   return labels;
 };
 
-/** By side and pod: when it was last read, and the series that were there up to then. */
-type Memory = Map<string, { readonly at: Ms; readonly ids: Set<string> }>;
+/** For each selector and pod, the time of the last scrape and the IDs of all series seen up to then. */
+type SeriesMemory = Map<string, { readonly at: Ms; readonly ids: Set<string> }>;
 
-/** One selector of a query, and what its series become. null: it is none of them. */
-interface Side<Kind> {
+/**
+ * Identifies one selector of a query, and converts its matches into series. `toSeries` returns null to skip a match.
+ */
+interface SeriesConverter<Kind> {
   readonly key: string;
   readonly toSeries: (labels: Found['labels'], name: string | null, rest: Omit<Series, 'id'>) => Kind | null;
 }
 
 /**
- * The newest point of each series. One that was not there when the pod was read before has begun at zero since: the first
- * failures of a pod count from the first.
+ * Returns the newest point of each series. A series that was absent from the pod's earlier scrapes also gets a zero at
+ * the previous scrape's time, so that the pod's very first failures are counted.
  */
-const pointsOf = <Kind extends Series>(
-  memory: Memory,
-  { key, toSeries }: Side<Kind>,
+const extractLatestPoints = <Kind extends Series>(
+  memory: SeriesMemory,
+  { key, toSeries }: SeriesConverter<Kind>,
   selector: Selector,
   { endpoint, at, series }: Reading,
 ): readonly Kind[] => {
   const podKey = `${key}|${endpoint.id}`;
-  const before = memory.get(podKey);
-  const ids = before?.ids ?? new Set<string>();
-  const found = new Map<string, Kind>();
+  const previousScrape = memory.get(podKey);
+  const ids = previousScrape?.ids ?? new Set<string>();
+  const seriesByKey = new Map<string, Kind>();
   for (const { name, labels, value } of matchesIn(selector, { endpoint, series })) {
-    // A counter is a finite number of at least 0: anything else is no count.
+    // A counter's value is finite and at least 0, so any other value is skipped.
     if (!Number.isFinite(value) || value < 0) continue;
-    const one = toSeries(labels, selector.metric === null ? name : null, { pod: endpoint.pod, points: [[at, value]] });
-    const seriesKey = one === null ? '' : keyOf(one);
-    if (one === null || found.has(seriesKey)) continue;
-    const isNew = before !== undefined && before.at < at && !ids.has(seriesKey);
-    found.set(seriesKey, isNew ? { ...one, points: [[before.at, 0], ...one.points] } : one);
+    const converted = toSeries(labels, selector.metric === null ? name : null, {
+      pod: endpoint.pod,
+      points: [[at, value]],
+    });
+    const seriesKey = converted === null ? '' : getSeriesKey(converted);
+    if (converted === null || seriesByKey.has(seriesKey)) continue;
+    const isNew = previousScrape !== undefined && previousScrape.at < at && !ids.has(seriesKey);
+    seriesByKey.set(
+      seriesKey,
+      isNew ? { ...converted, points: [[previousScrape.at, 0], ...converted.points] } : converted,
+    );
   }
-  for (const seriesKey of found.keys()) ids.add(seriesKey);
+  for (const seriesKey of seriesByKey.keys()) ids.add(seriesKey);
   memory.delete(podKey);
   memory.set(podKey, { at, ids });
-  for (const oldest of memory.keys()) if (memory.size > MOST_PODS_KNOWN) memory.delete(oldest);
-  return [...found.values()];
+  for (const oldest of memory.keys()) if (memory.size > MAX_REMEMBERED_PODS) memory.delete(oldest);
+  return [...seriesByKey.values()];
 };
 
-const keyOf = (one: Series | BucketSeries): string => ('bound' in one ? `${one.bound} ${one.id}` : one.id);
+const getSeriesKey = (series: Series | BucketSeries): string =>
+  'bound' in series ? `${series.bound} ${series.id}` : series.id;
 
-const toCounter: Side<Series>['toSeries'] = (labels, name, rest) => ({ id: idOf(labels, name), ...rest });
+const toCounterSeries: SeriesConverter<Series>['toSeries'] = (labels, name, rest) => ({
+  id: buildSeriesId(labels, name),
+  ...rest,
+});
 
-const toBucket: Side<BucketSeries>['toSeries'] = (labels, name, rest) => {
+const toBucketSeries: SeriesConverter<BucketSeries>['toSeries'] = (labels, name, rest) => {
   const le = labels.get('le') ?? '';
   const bound = /^\+?inf$/i.test(le) ? Number.POSITIVE_INFINITY : Number(le === '' ? Number.NaN : le);
-  const others = new Map([...labels].filter(([label]) => label !== 'le'));
-  return Number.isNaN(bound) ? null : { id: idOf(others, name), bound, ...rest };
+  const labelsWithoutLe = new Map([...labels].filter(([label]) => label !== 'le'));
+  return Number.isNaN(bound) ? null : { id: buildSeriesId(labelsWithoutLe, name), bound, ...rest };
 };
 
 /**
- * Includes the metric name only if the selector does not fix it. Replica labels are kept, because here they are the
- * pod's own and distinguish counters.
+ * The series ID includes the metric name only if the selector does not fix it. Replica labels are kept, because in a
+ * direct scrape they come from the pod and distinguish its counters.
  */
-const idOf = (labels: Found['labels'], name: string | null): string => {
+const buildSeriesId = (labels: Found['labels'], name: string | null): string => {
   const entries = [...labels, ...(name === null ? [] : [['__name__', name] as const])];
   return JSON.stringify(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 };

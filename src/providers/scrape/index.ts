@@ -18,14 +18,14 @@ import { createRounds, type Round, type Rounds } from './rounds.ts';
 
 export type ScrapeOptions = Pick<PodSourceOptions, 'http' | 'clock' | 'roundMs'> & {
   readonly cluster: Pick<Cluster, 'list' | 'read' | 'podProxy'>;
-  /** This source's part of what is read from pods in a second; all of it when left out. */
+  /** This scraper's share of the bytes that may be read from pods each second. Defaults to the whole limit. */
   readonly bytesPerSecond?: number;
 };
 
-/** The pods of each arm, at a port and path of theirs. */
+/** Creates a provider that scrapes the stable and canary pods at the configured port and path. */
 export const createScrape = (options: ScrapeOptions & { readonly spec: Where }): PodSource => {
   const { cluster, bytesPerSecond = BYTES_PER_SECOND } = options;
-  return createPodSource({
+  return createPodScraper({
     ...options,
     name: 'scrape',
     whose: 'the stable pods',
@@ -35,13 +35,13 @@ export const createScrape = (options: ScrapeOptions & { readonly spec: Where }):
 };
 
 /**
- * Scrapes the pods behind a router's Service. Each has both arms' counters, distinguished by the router's labels. Its
- * `namespace` and `pod` labels become `exported_…`.
+ * Creates a provider that scrapes the pods behind a router's Service. Each router pod has the counters of both
+ * versions, distinguished by the router's labels. The router's `namespace` and `pod` labels get the prefix `exported_`.
  */
 export const createRouterScrape = (options: ScrapeOptions & { readonly spec: RouterScrapeSpec }): PodSource => {
   const { cluster, bytesPerSecond = BYTES_PER_SECOND, spec } = options;
-  const pods = { key: 'router', list: podsBehind(cluster, spec) };
-  return createPodSource({
+  const pods = { key: 'router', list: createServicePodLister(cluster, spec) };
+  return createPodScraper({
     ...options,
     spec: { kind: 'port', port: spec.port, path: spec.path },
     name: 'scrape-router',
@@ -51,14 +51,20 @@ export const createRouterScrape = (options: ScrapeOptions & { readonly spec: Rou
   });
 };
 
-/** A Service without a selector has no pods that could be named. */
-const podsBehind = (cluster: ScrapeOptions['cluster'], { namespace, service }: RouterScrapeSpec): PodSet['list'] => {
+/**
+ * Lists pods by the Service's selector, which is read once. A Service without a selector is an error, because its pods
+ * cannot be identified.
+ */
+const createServicePodLister = (
+  cluster: ScrapeOptions['cluster'],
+  { namespace, service }: RouterScrapeSpec,
+): PodSet['list'] => {
   let selector: string | null = null;
   return async (signal): Promise<CallResult<readonly KubeObject[]>> => {
     if (selector === null) {
-      const read = await cluster.read(objectRef(SERVICE, namespace, service), signal);
-      if (read.kind !== 'ok') return read;
-      selector = selectorOf(read.value);
+      const serviceResult = await cluster.read(objectRef(SERVICE, namespace, service), signal);
+      if (serviceResult.kind !== 'ok') return serviceResult;
+      selector = formatServiceSelector(serviceResult.value);
     }
     if (selector === null || selector === '')
       return { kind: 'invalid', message: `Service ${namespace}/${service} has no selector`, causes: [] };
@@ -66,7 +72,7 @@ const podsBehind = (cluster: ScrapeOptions['cluster'], { namespace, service }: R
   };
 };
 
-const selectorOf = ({ spec }: KubeObject): string | null => {
+const formatServiceSelector = ({ spec }: KubeObject): string | null => {
   const selector: unknown = typeof spec === 'object' && spec !== null && 'selector' in spec ? spec.selector : null;
   if (typeof selector !== 'object' || selector === null) return null;
   return Object.entries(selector)
@@ -75,16 +81,18 @@ const selectorOf = ({ spec }: KubeObject): string | null => {
 };
 
 interface PodSourceOptions {
-  /** The input it comes from, for findings. */
+  /** The name of the input that configured this scraper, as findings show it. */
   readonly name: 'scrape' | 'scrape-router';
-  /** Whose pods they are, for messages: `stable's pods`. */
+  /** Describes the scraped pods in messages, such as `the stable pods`. */
   readonly whose: string;
   readonly spec: Where;
-  /** Sets of pods: a query's own. Queries with the same key share one list and one round. */
+  /**
+   * Returns the set of pods to scrape for a query. Queries with the same key share one pod list and one scrape round.
+   */
   readonly podsOf: (query: BoundQuery) => PodSet;
-  /** Per set of pods. */
+  /** The bandwidth limit for each set of pods. */
   readonly bytesPerSecond: number;
-  /** As in `RoundsOptions`. */
+  /** The minimum time between two scrape rounds. Defaults to just under a second. */
   readonly roundMs?: Ms;
   readonly http: Pick<Http, 'get'> | null;
   readonly cluster: Pick<Cluster, 'podProxy'>;
@@ -96,41 +104,42 @@ interface PodSet {
   readonly list: (signal: AbortSignal) => Promise<CallResult<readonly KubeObject[]>>;
 }
 
-/** A provider that scrapes pods and can discover their metrics. */
+/** A metrics provider that scrapes pods directly, and can discover which metrics they expose. */
 export interface PodSource extends MetricsProvider {
   /** Like `check`, but also returns which metrics the stable pods expose. */
-  discover(queries: readonly BoundQuery[], signal: AbortSignal): Promise<Discovery>;
+  discover(queries: readonly BoundQuery[], signal: AbortSignal): Promise<ScrapeDiscovery>;
 }
 
-interface Discovery extends Pick<SourceCheck, 'scrapeIntervalMs'> {
-  /** About the pods, whatever is asked. */
+interface ScrapeDiscovery extends Pick<SourceCheck, 'scrapeIntervalMs'> {
+  /** Findings about the pods themselves, independent of any query. */
   readonly about: readonly Finding[];
-  /** About each metric that was asked for. */
+  /** The discovery result for each queried metric. */
   readonly metrics: readonly MetricDiscovery[];
 }
 
 /**
- * Scrapes pods directly, seconds ahead of Prometheus. There is no history before the first scrape. Readings use the
- * time of receipt, and exposed timestamps are ignored.
+ * Scrapes pods directly, which gives data seconds earlier than Prometheus does. There is no history before the first
+ * scrape. Points are timestamped on receipt, and exposed timestamps are ignored.
  */
-const createPodSource = (options: PodSourceOptions): PodSource => {
+const createPodScraper = (options: PodSourceOptions): PodSource => {
   const { clock, bytesPerSecond } = options;
   const reader = createPodReader(options);
   const selectors = createSelectors();
   const counters = createCounters(selectors);
-  const sets = new Map<string, Rounds>();
-  const roundOf = (query: BoundQuery, signal: AbortSignal): Promise<Round> => {
+  const roundsByPodSet = new Map<string, Rounds>();
+  const fetchRound = (query: BoundQuery, signal: AbortSignal): Promise<Round> => {
     const { key, list } = options.podsOf(query);
     const rounds =
-      sets.get(key) ?? createRounds({ ...options, list, reader, budget: createBudget(clock, bytesPerSecond) });
-    sets.set(key, rounds);
+      roundsByPodSet.get(key) ??
+      createRounds({ ...options, list, reader, budget: createBudget(clock, bytesPerSecond) });
+    roundsByPodSet.set(key, rounds);
     return rounds.next(signal);
   };
   const discover: PodSource['discover'] = async (queries, signal) => {
-    const rounds = await Promise.all(queries.map((query) => (isOfCounters(query) ? roundOf(query, signal) : null)));
-    const asked = [...new Set(rounds)].filter((round) => round !== null);
+    const rounds = await Promise.all(queries.map((query) => (isOfCounters(query) ? fetchRound(query, signal) : null)));
+    const distinctRounds = [...new Set(rounds)].filter((round) => round !== null);
     return {
-      about: asked.flatMap((round) => findingsOf(options, round)),
+      about: distinctRounds.flatMap((round) => findingsOf(options, round)),
       metrics: await Promise.all(
         queries.map((query, index) =>
           isOfCounters(query)
@@ -138,23 +147,23 @@ const createPodSource = (options: PodSourceOptions): PodSource => {
             : { metric: query.metric, has: false, findings: [needsPrometheus(query)] },
         ),
       ),
-      scrapeIntervalMs: intervalOf(asked),
+      scrapeIntervalMs: intervalOf(distinctRounds),
     };
   };
   return {
     discover,
     check: async (queries, signal) => {
       const { about, metrics, scrapeIntervalMs } = await discover(queries, signal);
-      const findings = [...about, ...metrics.flatMap((one) => one.findings)];
-      const notices = metrics.flatMap((one) => one.notices ?? []);
+      const findings = [...about, ...metrics.flatMap((discovery) => discovery.findings)];
+      const notices = metrics.flatMap((discovery) => discovery.notices ?? []);
       return { findings, notices, scrapeIntervalMs, paceMs: ROUND_EVERY_MS };
     },
     sample: (queries, _from, _to, signal) =>
       Promise.all(
         queries.map(async (query) =>
           isOfCounters(query)
-            ? sampleOne(counters, query, await roundOf(query, signal))
-            : invalidSample(query, `the ${NEEDS_PROMETHEUS}`),
+            ? buildSampleFromRound(counters, query, await fetchRound(query, signal))
+            : invalidSample(query, `the ${NEEDS_PROMETHEUS_MESSAGE}`),
         ),
       ),
     history: async (queries) => queries.filter(isOfCounters).map((query) => noData(query, 'empty')),
@@ -163,25 +172,26 @@ const createPodSource = (options: PodSourceOptions): PodSource => {
 
 export const isOfCounters = (query: BoundQuery): query is CounterQuery => query.kind !== 'measured';
 
-const sampleOne = (counters: Counters, query: CounterQuery, round: Round): Sample => {
-  const error = (message: string, retryAfterMs: Ms | null = null): Sample =>
+const buildSampleFromRound = (counters: Counters, query: CounterQuery, round: Round): Sample => {
+  const toErrorSample = (message: string, retryAfterMs: Ms | null = null): Sample =>
     errorSample(query, { code: 'metrics-unreachable', message, retryAfterMs });
-  if (round.kind === 'unlisted') return error(`the pods could not be listed: ${round.problem.message}`);
+  if (round.kind === 'unlisted') return toErrorSample(`the pods could not be listed: ${round.problem.message}`);
   if (round.readings.length > 0) return counters.sample(query, round.readings);
   const { silent, unknown, postponed } = round;
-  const waits = silent.flatMap(({ problem }) => problem.retryAfterMs ?? []);
-  if (silent.length > 0) return error(silenceText(silent), waits.length === 0 ? null : Math.max(...waits));
+  const retryDelays = silent.flatMap(({ problem }) => problem.retryAfterMs ?? []);
+  if (silent.length > 0)
+    return toErrorSample(silenceText(silent), retryDelays.length === 0 ? null : Math.max(...retryDelays));
   if (postponed > 0) return noData(query, 'stale');
-  return unknown[0] === undefined ? noData(query, 'empty') : error(unknown[0]);
+  return unknown[0] === undefined ? noData(query, 'empty') : toErrorSample(unknown[0]);
 };
 
-const NEEDS_PROMETHEUS =
+const NEEDS_PROMETHEUS_MESSAGE =
   'query is a PromQL expression, which needs `prometheus`. Direct scraping supports only counters';
 
 export const needsPrometheus = ({ metric }: BoundQuery): Finding =>
   finding(
     'query-needs-prometheus',
     whereOf({ metric }),
-    `The ${NEEDS_PROMETHEUS}.`,
+    `The ${NEEDS_PROMETHEUS_MESSAGE}.`,
     'Add `prometheus`, or use `requests` and `failures`.',
   );

@@ -10,12 +10,18 @@ import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { type Exposed, parseExposition } from '../exposition.ts';
 
 export const LARGEST_BODY_BYTES = 2 * 1024 * 1024;
-/** Together a little more than a tick: nobody waits longer for a pod that does not answer. */
+/**
+ * The timeouts for a direct scrape and for its proxied fallback. Together they last a little longer than the one-second
+ * poll interval.
+ */
 const TIMEOUT_MS = { direct: 500, proxied: 900 } as const;
-/** For the very first scrape, which may have to connect and chooses between direct and proxied access. */
+/**
+ * The timeouts for the very first scrape, which may have to open a connection, and which chooses between direct and
+ * proxied access.
+ */
 const FIRST_TIMEOUT_MS = { direct: 300, proxied: 5_000 } as const;
-const LONGEST_MESSAGE = 300;
-const ACCEPT = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
+const MAX_MESSAGE_LENGTH = 300;
+const ACCEPT_HEADER = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
 
 export type PodAnswer =
   | { readonly kind: 'answer'; readonly bytes: number; readonly series: readonly Exposed[] }
@@ -23,7 +29,7 @@ export type PodAnswer =
 
 export interface PodProblem {
   readonly kind: 'forbidden' | 'unreachable' | 'unreadable';
-  /** A clause without the pod's name and without what it sent. */
+  /** Describes the failure as a clause. It includes neither the pod's name nor its response body. */
   readonly message: string;
   readonly retryAfterMs: Ms | null;
 }
@@ -31,196 +37,243 @@ export interface PodProblem {
 export type Way = 'direct' | 'proxied';
 
 export interface PodReader {
-  /** Never rejects. */
+  /** Scrapes one pod. The promise never rejects. */
   read(endpoint: Endpoint, signal: AbortSignal): Promise<PodAnswer>;
-  /** null: no pod has answered yet. */
+  /** Returns how pods are reached, by IP or through the API server's proxy. Returns null until a pod has responded. */
   way(): Way | null;
 }
 
 export interface PodReaderOptions {
-  /** null: through the API server only. */
+  /** The HTTP client for scraping pod IPs. If null, pods are scraped only through the API server. */
   readonly http: Pick<Http, 'get'> | null;
   readonly cluster: Pick<Cluster, 'podProxy'>;
 }
 
 /**
- * Reads a pod at its own address where that works, else through the API server. Which way works is found at the first pod
- * that answers. An address that answers need not be the pod's (networks overlap): where both ways answer they must agree.
+ * Scrapes a pod at its own IP if that works, and otherwise through the API server. The first pod that responds decides
+ * the mode. Networks can overlap, so the host at that IP may not be the pod. If both modes respond, their metrics must
+ * therefore match.
  */
 export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader => {
   if (http === null)
     return {
       way: () => 'proxied',
-      read: (endpoint, signal) => scrapeByProxy(cluster, endpoint, FIRST_TIMEOUT_MS.proxied, signal),
+      read: (endpoint, signal) => scrapeThroughApiProxy(cluster, endpoint, FIRST_TIMEOUT_MS.proxied, signal),
     };
-  let way: Way | null = null;
-  const both = async (endpoint: Endpoint, signal: AbortSignal): Promise<PodAnswer> => {
-    const [near, far] = await Promise.all([
-      scrapeDirectly(http, endpoint, FIRST_TIMEOUT_MS.direct, signal),
-      scrapeByProxy(cluster, endpoint, FIRST_TIMEOUT_MS.proxied, signal),
+  let accessMode: Way | null = null;
+  const scrapeBothWays = async (endpoint: Endpoint, signal: AbortSignal): Promise<PodAnswer> => {
+    const [directResult, proxiedResult] = await Promise.all([
+      scrapeByPodIp(http, endpoint, FIRST_TIMEOUT_MS.direct, signal),
+      scrapeThroughApiProxy(cluster, endpoint, FIRST_TIMEOUT_MS.proxied, signal),
     ]);
-    const isNear =
-      near.kind === 'answer' && near.series.length > 0 && (far.kind !== 'answer' || areOfOnePod(near, far));
-    if (isNear || far.kind === 'answer') way ??= isNear ? 'direct' : 'proxied';
-    return isNear ? near : far;
+    const isDirectUsable =
+      directResult.kind === 'answer' &&
+      directResult.series.length > 0 &&
+      (proxiedResult.kind !== 'answer' || areScrapesFromSamePod(directResult, proxiedResult));
+    if (isDirectUsable || proxiedResult.kind === 'answer') accessMode ??= isDirectUsable ? 'direct' : 'proxied';
+    return isDirectUsable ? directResult : proxiedResult;
   };
   return {
-    way: () => way,
+    way: () => accessMode,
     read: async (endpoint, signal) => {
-      if (way === null) return both(endpoint, signal);
-      const near = way === 'direct' ? await scrapeDirectly(http, endpoint, TIMEOUT_MS.direct, signal) : null;
-      // A response that is too large directly is too large through the proxy too.
-      if (near?.kind === 'answer' || near?.bytes === LARGEST_BODY_BYTES) return near;
-      return scrapeByProxy(cluster, endpoint, TIMEOUT_MS.proxied, signal);
+      if (accessMode === null) return scrapeBothWays(endpoint, signal);
+      const directResult =
+        accessMode === 'direct' ? await scrapeByPodIp(http, endpoint, TIMEOUT_MS.direct, signal) : null;
+      // A response that is too large when scraped directly would also be too large through the proxy.
+      if (directResult?.kind === 'answer' || directResult?.bytes === LARGEST_BODY_BYTES) return directResult;
+      return scrapeThroughApiProxy(cluster, endpoint, TIMEOUT_MS.proxied, signal);
     },
   };
 };
 
-type Answer = PodAnswer & { readonly kind: 'answer' };
+type SuccessfulScrape = PodAnswer & { readonly kind: 'answer' };
 
-/** Compares the process start time, if both expose it, and the metric names. */
-const areOfOnePod = (one: Answer, other: Answer): boolean => {
-  const started = (answer: Answer): number | undefined =>
-    answer.series.find(({ name }) => name === 'process_start_time_seconds')?.value;
-  const names = (answer: Answer): ReadonlySet<string> => new Set(answer.series.map(({ name }) => name));
-  const [mine, theirs] = [names(one), names(other)];
-  const both = [...mine].filter((name) => theirs.has(name)).length;
-  return started(one) === started(other) && both * 2 > Math.max(mine.size, theirs.size);
+/**
+ * True if both scrapes have the same `process_start_time_seconds` (or both lack it), and share more than half of their
+ * metric names.
+ */
+const areScrapesFromSamePod = (first: SuccessfulScrape, second: SuccessfulScrape): boolean => {
+  const getStartTime = (scrape: SuccessfulScrape): number | undefined =>
+    scrape.series.find(({ name }) => name === 'process_start_time_seconds')?.value;
+  const listMetricNames = (scrape: SuccessfulScrape): ReadonlySet<string> =>
+    new Set(scrape.series.map(({ name }) => name));
+  const [firstNames, secondNames] = [listMetricNames(first), listMetricNames(second)];
+  const sharedNameCount = [...firstNames].filter((name) => secondNames.has(name)).length;
+  return (
+    getStartTime(first) === getStartTime(second) && sharedNameCount * 2 > Math.max(firstNames.size, secondNames.size)
+  );
 };
 
-const scrapeDirectly = async (
+const scrapeByPodIp = async (
   http: Pick<Http, 'get'>,
   { ip, scheme, port, path }: Endpoint,
   timeoutMs: Ms,
   signal: AbortSignal,
 ): Promise<PodAnswer> => {
-  if (ip === null) return trouble('unreachable', 'it has no IP address yet');
+  if (ip === null) return createScrapeError('unreachable', 'it has no IP address yet');
   const host = ip.includes(':') ? `[${ip}]` : ip;
-  const answer = await http.get(`${scheme}://${host}:${port}${path}`, {
-    headers: [['accept', ACCEPT]],
+  const response = await http.get(`${scheme}://${host}:${port}${path}`, {
+    headers: [['accept', ACCEPT_HEADER]],
     ca: null,
     timeoutMs,
     signal,
     largestBytes: LARGEST_BODY_BYTES,
     retries: 0,
   });
-  if (answer.kind === 'unreachable')
-    return answer.cause === 'too-large' ? tooLarge(answer.message) : trouble('unreachable', answer.message);
-  return read(answer.status, answer.body);
+  if (response.kind === 'unreachable')
+    return response.cause === 'too-large'
+      ? createResponseTooLargeError(response.message)
+      : createScrapeError('unreachable', response.message);
+  return parseScrapeResponse(response.status, response.body);
 };
 
-const scrapeByProxy = async (
+const scrapeThroughApiProxy = async (
   cluster: PodReaderOptions['cluster'],
   { namespace, pod: name, scheme, port, path }: Endpoint,
   timeoutMs: Ms,
   signal: AbortSignal,
 ): Promise<PodAnswer> => {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-  const answer = await cluster.podProxy({ namespace, name, port, scheme }, path, deadline);
-  if (answer.kind === 'unreachable' && answer.isTooLarge) return tooLarge(answer.message);
-  return answer.kind === 'ok' ? read(answer.value.status, answer.value.body) : refused(answer);
+  const response = await cluster.podProxy({ namespace, name, port, scheme }, path, deadline);
+  if (response.kind === 'unreachable' && response.isTooLarge) return createResponseTooLargeError(response.message);
+  return response.kind === 'ok'
+    ? parseScrapeResponse(response.value.status, response.value.body)
+    : toProxyScrapeError(response);
 };
 
-const refused = (answer: CallProblem): PodAnswer =>
-  answer.kind === 'forbidden' || answer.kind === 'unauthorised'
-    ? trouble('forbidden', answer.message)
-    : trouble('unreachable', answer.message, answer.kind === 'throttled' ? answer.retryAfterMs : null);
+const toProxyScrapeError = (failure: CallProblem): PodAnswer =>
+  failure.kind === 'forbidden' || failure.kind === 'unauthorised'
+    ? createScrapeError('forbidden', failure.message)
+    : createScrapeError('unreachable', failure.message, failure.kind === 'throttled' ? failure.retryAfterMs : null);
 
-const read = (status: number, body: string): PodAnswer => {
+const parseScrapeResponse = (status: number, body: string): PodAnswer => {
   const bytes = Buffer.byteLength(body);
   if (status !== 200) {
-    const words = status >= 300 && status < 400 ? ': redirects are not followed' : '';
-    return { ...trouble('unreachable', `HTTP ${status}${words}`), bytes };
+    const suffix = status >= 300 && status < 400 ? ': redirects are not followed' : '';
+    return { ...createScrapeError('unreachable', `HTTP ${status}${suffix}`), bytes };
   }
   const parsed = parseExposition(body);
   return parsed.ok
     ? { kind: 'answer', bytes, series: parsed.value }
-    : { ...trouble('unreadable', `the response is not valid metrics: ${parsed.problem}`), bytes };
+    : { ...createScrapeError('unreadable', `the response is not valid metrics: ${parsed.problem}`), bytes };
 };
 
-const trouble = (kind: PodProblem['kind'], message: string, retryAfterMs: Ms | null = null): PodAnswer => ({
+const createScrapeError = (kind: PodProblem['kind'], message: string, retryAfterMs: Ms | null = null): PodAnswer => ({
   kind: 'problem',
   bytes: 0,
-  problem: { kind, message: message.replace(/\s+/g, ' ').slice(0, LONGEST_MESSAGE), retryAfterMs },
+  problem: { kind, message: message.replace(/\s+/g, ' ').slice(0, MAX_MESSAGE_LENGTH), retryAfterMs },
 });
 
-/** Discarded bytes still count against the budget. */
-const tooLarge = (message: string): PodAnswer => ({ ...trouble('unreachable', message), bytes: LARGEST_BODY_BYTES });
+/** The bytes of a discarded response still count against the scrape budget. */
+const createResponseTooLargeError = (message: string): PodAnswer => ({
+  ...createScrapeError('unreachable', message),
+  bytes: LARGEST_BODY_BYTES,
+});
 
-/** A pod's metrics endpoint. */
+/** The address of a pod's metrics endpoint. */
 export interface Endpoint {
-  /** The pod's uid: a pod of the same name may follow it. */
+  /** The pod's UID. The name is not enough, because a later pod may reuse it. */
   readonly id: string;
   readonly namespace: string;
   readonly pod: string;
-  /** The container that has the port, or the first one; '' if unknown. */
+  /** The container that declares the port, or else the first container. Empty if unknown. */
   readonly container: string;
-  /** null: none yet, or one that is never asked directly. */
+  /** The pod's IP. Null if it has none yet, or if the address is reserved and must not be requested. */
   readonly ip: string | null;
   readonly scheme: 'http' | 'https';
   readonly port: number;
-  /** Begins with a slash and stays below the pod: no `..`. */
+  /** The metrics path. It begins with a slash and contains no `..`, so it cannot escape the pod's proxy URL. */
   readonly path: string;
 }
 
-/** From the `scrape` input, or from a monitor, which also has a scheme. */
+/**
+ * The location of the metrics endpoint, from the `scrape` input or from a PodMonitor or ServiceMonitor. Only a monitor
+ * sets `scheme`.
+ */
 export type Where = ScrapeSpec & { readonly scheme?: string };
 
-/** Its processes have ended: nobody answers any more. */
+/** True if the pod's phase is Succeeded or Failed, so that it cannot be scraped. */
 export const hasEnded = (pod: KubeObject): boolean =>
   ['Succeeded', 'Failed'].includes(asKind('Pod', pod).status?.phase ?? '');
 
 /**
- * Resolves a pod's metrics endpoint from its annotations or the configured port. The problem is a sentence that names
- * the pod.
+ * Resolves a pod's metrics endpoint from its annotations or from the configured port. The error is a sentence that
+ * names the pod.
  */
 export const endpointOf = (pod: KubeObject, spec: Where): Result<Endpoint, string> => {
   const { metadata } = pod;
   const ports = podPorts(pod);
-  const asked = spec.kind === 'port' ? ok({ scheme: 'http', ...spec }) : endpointByAnnotations(pod, ports);
-  if (!asked.ok) return asked;
-  const { port: wanted, path, scheme } = asked.value;
-  const found = /^\d+$/.test(wanted) ? Number(wanted) : (ports.find(({ name }) => name === wanted)?.port ?? null);
-  if (found === null) return problem(`Pod ${metadata.name} has no container port named "${wanted}"${portText(ports)}.`);
-  if (found < 1 || found > 65_535) return problem(`Pod ${metadata.name}: ${short(wanted)} is not a valid port.`);
+  const requested = spec.kind === 'port' ? ok({ scheme: 'http', ...spec }) : readScrapeAnnotations(pod, ports);
+  if (!requested.ok) return requested;
+  const { port: portSpec, path, scheme } = requested.value;
+  const portNumber = /^\d+$/.test(portSpec)
+    ? Number(portSpec)
+    : (ports.find(({ name }) => name === portSpec)?.port ?? null);
+  if (portNumber === null)
+    return problem(`Pod ${metadata.name} has no container port named "${portSpec}"${describeDeclaredPorts(ports)}.`);
+  if (portNumber < 1 || portNumber > 65_535)
+    return problem(`Pod ${metadata.name}: ${truncateForMessage(portSpec)} is not a valid port.`);
   if (scheme !== 'http' && scheme !== 'https')
-    return problem(`Pod ${metadata.name}: the scheme "${short(scheme)}" is not supported. Use http or https.`);
-  if (!isPodPath(path)) return problem(`Pod ${metadata.name}: "${short(path)}" is not a valid metrics path.`);
-  const { container = firstContainer(pod) } = ports.find(({ port }) => port === found) ?? {};
+    return problem(
+      `Pod ${metadata.name}: the scheme "${truncateForMessage(scheme)}" is not supported. Use http or https.`,
+    );
+  if (!isPodPath(path))
+    return problem(`Pod ${metadata.name}: "${truncateForMessage(path)}" is not a valid metrics path.`);
+  const { container = getFirstContainerName(pod) } = ports.find(({ port }) => port === portNumber) ?? {};
   const { uid = metadata.name, namespace = '' } = metadata;
-  return ok({ id: uid, namespace, pod: metadata.name, container, ip: addressOf(pod), scheme, port: found, path });
+  return ok({
+    id: uid,
+    namespace,
+    pod: metadata.name,
+    container,
+    ip: getSafePodIp(pod),
+    scheme,
+    port: portNumber,
+    path,
+  });
 };
 
-/** https://prometheus.io/docs/prometheus/latest/configuration/configuration/#kubernetes_sd_config has them as an example; most charts follow it. */
-const endpointByAnnotations = (
+/**
+ * The `prometheus.io/*` annotations are only an example in the Prometheus documentation, but most Helm charts use them:
+ * https://prometheus.io/docs/prometheus/latest/configuration/configuration/#kubernetes_sd_config
+ */
+const readScrapeAnnotations = (
   { metadata }: KubeObject,
   ports: readonly PodPort[],
 ): Result<{ readonly port: string; readonly path: string; readonly scheme: string }, string> => {
-  const annotation = (name: string): string | undefined => {
+  const getAnnotation = (name: string): string | undefined => {
     const value = Object.entries(metadata.annotations ?? {}).find(([key]) => key === `prometheus.io/${name}`)?.[1];
     return typeof value === 'string' ? value : undefined;
   };
-  if (annotation('scrape') === 'false')
+  if (getAnnotation('scrape') === 'false')
     return problem(`Pod ${metadata.name} has the annotation prometheus.io/scrape: "false".`);
-  const port = annotation('port') ?? (annotation('scrape') !== undefined && ports.length === 1 ? ports[0]?.port : null);
+  const port =
+    getAnnotation('port') ?? (getAnnotation('scrape') !== undefined && ports.length === 1 ? ports[0]?.port : null);
   if (port == null)
     return problem(
       `Pod ${metadata.name} does not declare a metrics endpoint in the annotations prometheus.io/port, prometheus.io/path and prometheus.io/scheme.`,
     );
-  return ok({ port: String(port), path: annotation('path') ?? '/metrics', scheme: annotation('scheme') ?? 'http' });
+  return ok({
+    port: String(port),
+    path: getAnnotation('path') ?? '/metrics',
+    scheme: getAnnotation('scheme') ?? 'http',
+  });
 };
 
-const short = (value: string): string => (value.length <= 60 ? value : `${value.slice(0, 59)}…`);
+const truncateForMessage = (value: string): string => (value.length <= 60 ? value : `${value.slice(0, 59)}…`);
 
-const portText = (ports: readonly PodPort[]): string => {
+const describeDeclaredPorts = (ports: readonly PodPort[]): string => {
   const names = [...new Set(ports.map(({ name, port }) => name || String(port)))].slice(0, 10);
   return names.length === 0 ? '; its containers declare no ports' : `; its ports are ${names.join(', ')}`;
 };
 
-const firstContainer = (pod: KubeObject): string => asKind('Pod', pod).spec?.containers[0]?.name ?? '';
+const getFirstContainerName = (pod: KubeObject): string => asKind('Pod', pod).spec?.containers[0]?.name ?? '';
 
-/** Addresses that no pod has and that must not be requested. The HTTP client blocks link-local and metadata addresses. */
-const unusual = (): BlockList => {
+/**
+ * Lists the address ranges that no pod has and that must never be requested. The HTTP client also blocks link-local and
+ * cloud metadata addresses.
+ */
+const createReservedAddressList = (): BlockList => {
   const addresses = new BlockList();
   for (const [network, bits] of [
     ['0.0.0.0', 8],
@@ -236,10 +289,10 @@ const unusual = (): BlockList => {
   return addresses;
 };
 
-const UNUSUAL = unusual();
+const RESERVED_ADDRESSES = createReservedAddressList();
 
-const addressOf = (pod: KubeObject): string | null => {
+const getSafePodIp = (pod: KubeObject): string | null => {
   const ip = asKind('Pod', pod).status?.podIP ?? '';
   const family = isIP(ip);
-  return family === 0 || UNUSUAL.check(ip, family === 4 ? 'ipv4' : 'ipv6') ? null : ip;
+  return family === 0 || RESERVED_ADDRESSES.check(ip, family === 4 ? 'ipv4' : 'ipv6') ? null : ip;
 };

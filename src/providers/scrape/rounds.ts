@@ -8,15 +8,18 @@ import type { PodProblem, PodReader } from './read-pod.ts';
 import { type Endpoint, endpointOf, hasEnded, type Where } from './read-pod.ts';
 
 export const PODS_PER_ROUND = 10;
-/** Rounds closer together share one: a little less than a second, for timers that come early. */
-const ROUND_MS = 900;
-const LIST_MS = 5_000;
-/** A new list is not waited for longer, where there is an old one. */
-const RELIST_MS = 1_000;
-/** The estimate for a pod that has not been scraped yet. */
-const USUAL_BYTES = 64 * 1024;
+/**
+ * Polls closer together than this share one scrape round. It is slightly under a second, to allow for timers that fire
+ * early.
+ */
+const MIN_ROUND_INTERVAL_MS = 900;
+const POD_LIST_INTERVAL_MS = 5_000;
+/** The timeout for refreshing the pod list when an older list is available as a fallback. */
+const RELIST_TIMEOUT_MS = 1_000;
+/** The assumed response size of a pod that has not been scraped yet. */
+const DEFAULT_RESPONSE_BYTES = 64 * 1024;
 
-/** One scrape of a pod, timed by the runner's clock. */
+/** The result of scraping one pod, timestamped with the runner's clock. */
 export interface Reading {
   readonly endpoint: Endpoint;
   readonly at: Ms;
@@ -29,125 +32,140 @@ export type Round =
   | {
       readonly kind: 'read';
       readonly readings: readonly Reading[];
-      /** Pods that were asked and did not answer. */
+      /** The pods whose scrape failed, each with its error. */
       readonly silent: readonly { readonly pod: string; readonly problem: PodProblem }[];
-      /** Sentences about pods of which it is not known where to ask. */
+      /** An error sentence for each pod whose metrics endpoint could not be determined. */
       readonly unknown: readonly string[];
-      /** Pods that could be read. */
+      /** The number of running pods that have a known metrics endpoint. */
       readonly pods: number;
-      /** Left to a later round, for what others sent. */
+      /** The number of pods that were deferred to a later round because the byte budget was used up. */
       readonly postponed: number;
     };
 
 export interface Rounds {
-  /** Reads the pods whose turn it is, at most one round a second. Never rejects. */
+  /** Scrapes the pods whose turn it is. By default, at most one round runs per second. The promise never rejects. */
   next(signal: AbortSignal): Promise<Round>;
 }
 
 export interface RoundsOptions {
-  /** At most once in five seconds. */
+  /** Lists the pods to scrape. It is called at most once every five seconds. */
   readonly list: (signal: AbortSignal) => Promise<CallResult<readonly KubeObject[]>>;
   readonly spec: Where;
-  /** Rounds closer together share one; absent: nearly a second. */
+  /** Polls closer together than this share one scrape round. Defaults to just under a second. */
   readonly roundMs?: Ms;
   readonly reader: PodReader;
   readonly budget: Budget;
   readonly clock: Pick<Clock, 'now'>;
 }
 
-interface Turn {
-  /** Rises with each pod that has its turn; 0: it had none. */
+interface PodScrapeState {
+  /**
+   * The pod's position in the scrape order, where higher means more recent. It is 0 if the pod has never been scraped.
+   */
   readonly number: number;
   readonly readAt: Ms;
   readonly bytes: number;
 }
 
-const NEW: Turn = { number: 0, readAt: 0, bytes: USUAL_BYTES };
+const NEVER_SCRAPED: PodScrapeState = { number: 0, readAt: 0, bytes: DEFAULT_RESPONSE_BYTES };
 
 export const createRounds = (options: RoundsOptions): Rounds => {
-  const turns = new Map<string, Turn>();
-  const pods = listedThrottled(options);
+  const stateByPod = new Map<string, PodScrapeState>();
+  const listPods = createCachedPodLister(options);
   let startedAt: Ms | null = null;
-  let current: Promise<Round> | null = null;
+  let currentRound: Promise<Round> | null = null;
   let isRunning = false;
-  const run = async (signal: AbortSignal): Promise<Round> => {
-    const listed = await pods(signal);
-    if (listed.kind !== 'ok') return { kind: 'unlisted', problem: listed };
-    const targets = listed.value.filter((pod) => !hasEnded(pod)).map((pod) => endpointOf(pod, options.spec));
-    const endpoints = targets.flatMap((target) => (target.ok ? [target.value] : []));
-    forgetOthers(turns, endpoints);
-    const unknown = targets.flatMap((target) => (target.ok ? [] : [target.problem]));
-    return { kind: 'read', ...(await readSome(options, turns, endpoints, signal)), unknown, pods: endpoints.length };
+  const runRound = async (signal: AbortSignal): Promise<Round> => {
+    const listResult = await listPods(signal);
+    if (listResult.kind !== 'ok') return { kind: 'unlisted', problem: listResult };
+    const endpointResults = listResult.value
+      .filter((pod) => !hasEnded(pod))
+      .map((pod) => endpointOf(pod, options.spec));
+    const endpoints = endpointResults.flatMap((result) => (result.ok ? [result.value] : []));
+    forgetRemovedPods(stateByPod, endpoints);
+    const unknown = endpointResults.flatMap((result) => (result.ok ? [] : [result.problem]));
+    return {
+      kind: 'read',
+      ...(await scrapeLongestWaitingPods(options, stateByPod, endpoints, signal)),
+      unknown,
+      pods: endpoints.length,
+    };
   };
   return {
     next: (signal) => {
       const now = options.clock.now();
-      const isDue = startedAt === null || now - startedAt >= (options.roundMs ?? ROUND_MS) || now < startedAt;
+      const isDue =
+        startedAt === null || now - startedAt >= (options.roundMs ?? MIN_ROUND_INTERVAL_MS) || now < startedAt;
       // Concurrent rounds could report a pod's counters out of order.
-      if (current === null || (isDue && !isRunning)) {
+      if (currentRound === null || (isDue && !isRunning)) {
         startedAt = now;
         isRunning = true;
-        current = run(signal).finally(() => {
+        currentRound = runRound(signal).finally(() => {
           isRunning = false;
         });
       }
-      return current;
+      return currentRound;
     },
   };
 };
 
-/** An old list is better than none: pods that are gone do not answer. */
-const listedThrottled = ({ list, clock }: RoundsOptions): RoundsOptions['list'] => {
-  let askedAt: Ms | null = null;
-  let known: CallResult<readonly KubeObject[]> | null = null;
+/**
+ * If refreshing the pod list fails, the old list is kept. That is harmless, because deleted pods simply do not respond.
+ */
+const createCachedPodLister = ({ list, clock }: RoundsOptions): RoundsOptions['list'] => {
+  let listedAt: Ms | null = null;
+  let cachedList: CallResult<readonly KubeObject[]> | null = null;
   return async (signal) => {
     const now = clock.now();
-    if (known === null || askedAt === null || now - askedAt >= LIST_MS || now < askedAt) {
-      askedAt = now;
-      const listed = await list(AbortSignal.any([signal, AbortSignal.timeout(known === null ? LIST_MS : RELIST_MS)]));
-      if (listed.kind === 'ok' || known?.kind !== 'ok') known = listed;
+    if (cachedList === null || listedAt === null || now - listedAt >= POD_LIST_INTERVAL_MS || now < listedAt) {
+      listedAt = now;
+      const listResult = await list(
+        AbortSignal.any([signal, AbortSignal.timeout(cachedList === null ? POD_LIST_INTERVAL_MS : RELIST_TIMEOUT_MS)]),
+      );
+      if (listResult.kind === 'ok' || cachedList?.kind !== 'ok') cachedList = listResult;
     }
-    return known;
+    return cachedList;
   };
 };
 
-const forgetOthers = (turns: Map<string, Turn>, endpoints: readonly Endpoint[]): void => {
+const forgetRemovedPods = (stateByPod: Map<string, PodScrapeState>, endpoints: readonly Endpoint[]): void => {
   const ids = new Set(endpoints.map(({ id }) => id));
-  for (const id of turns.keys()) if (!ids.has(id)) turns.delete(id);
+  for (const id of stateByPod.keys()) if (!ids.has(id)) stateByPod.delete(id);
 };
 
-/** Scrapes the pods that have waited longest, within the round limit and the budget. */
-const readSome = async (
+/** Scrapes the pods that have waited longest, within the limit per round and the byte budget. */
+const scrapeLongestWaitingPods = async (
   { reader, budget, clock }: RoundsOptions,
-  turns: Map<string, Turn>,
+  stateByPod: Map<string, PodScrapeState>,
   endpoints: readonly Endpoint[],
   signal: AbortSignal,
 ): Promise<Pick<Round & { kind: 'read' }, 'readings' | 'silent' | 'postponed'>> => {
-  const turnOf = ({ id }: Endpoint): Turn => turns.get(id) ?? NEW;
-  const waiting = endpoints.toSorted((a, b) => turnOf(a).number - turnOf(b).number).slice(0, PODS_PER_ROUND);
-  const chosen = waiting.filter((endpoint) => budget.take(turnOf(endpoint).bytes));
-  const readOne = async (
+  const getState = ({ id }: Endpoint): PodScrapeState => stateByPod.get(id) ?? NEVER_SCRAPED;
+  const waiting = endpoints.toSorted((a, b) => getState(a).number - getState(b).number).slice(0, PODS_PER_ROUND);
+  const withinBudget = waiting.filter((endpoint) => budget.take(getState(endpoint).bytes));
+  const scrapePod = async (
     endpoint: Endpoint,
   ): Promise<Reading | { readonly pod: string; readonly problem: PodProblem }> => {
-    const before = turnOf(endpoint);
-    const number = Math.max(0, ...[...turns.values()].map((turn) => turn.number)) + 1;
-    turns.set(endpoint.id, { ...before, number });
-    const answer = await reader.read(endpoint, signal);
-    budget.settle(before.bytes, answer.bytes);
-    if (answer.bytes > 0) turns.set(endpoint.id, { ...before, number, bytes: answer.bytes });
-    if (answer.kind === 'problem') return { pod: endpoint.pod, problem: answer.problem };
-    // Two readings of a pod must not have one time, whatever the clock does.
-    const at = Math.max(clock.now(), before.readAt + 1);
-    turns.set(endpoint.id, { number, readAt: at, bytes: answer.bytes });
-    return { endpoint, at, bytes: answer.bytes, series: answer.series };
+    const previousState = getState(endpoint);
+    const number = Math.max(0, ...[...stateByPod.values()].map((state) => state.number)) + 1;
+    stateByPod.set(endpoint.id, { ...previousState, number });
+    const result = await reader.read(endpoint, signal);
+    budget.settle(previousState.bytes, result.bytes);
+    if (result.bytes > 0) stateByPod.set(endpoint.id, { ...previousState, number, bytes: result.bytes });
+    if (result.kind === 'problem') return { pod: endpoint.pod, problem: result.problem };
+    // Two scrapes of a pod must never have the same timestamp, even if the clock stalls or goes backwards.
+    const at = Math.max(clock.now(), previousState.readAt + 1);
+    stateByPod.set(endpoint.id, { number, readAt: at, bytes: result.bytes });
+    return { endpoint, at, bytes: result.bytes, series: result.series };
   };
-  // The way to pods is found with one of them: asking all of them both ways would be twice the load.
-  const alone = reader.way() === null ? chosen.slice(0, 1) : [];
-  const answers = await Promise.all(alone.map(readOne));
-  answers.push(...(await Promise.all(chosen.slice(alone.length).map(readOne))));
+  // A single pod is scraped first to choose between direct and proxied access. Trying both on every pod would double
+  // the load.
+  const probePods = reader.way() === null ? withinBudget.slice(0, 1) : [];
+  const results = await Promise.all(probePods.map(scrapePod));
+  results.push(...(await Promise.all(withinBudget.slice(probePods.length).map(scrapePod))));
   return {
-    readings: answers.filter((answer) => 'series' in answer),
-    silent: answers.filter((answer) => 'problem' in answer),
-    postponed: waiting.length - chosen.length,
+    readings: results.filter((result) => 'series' in result),
+    silent: results.filter((result) => 'problem' in result),
+    postponed: waiting.length - withinBudget.length,
   };
 };

@@ -5,8 +5,11 @@ import { outsideQuotes } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
 import { IDENTIFIER, iso, json, partial, podSetting } from './parts.ts';
 
-/** MicrosoftDocs/azure-monitor-docs at 498534b, articles/azure-monitor/logs/api/response-format.md. The columns are those of `project`. */
-const answer = () => {
+/**
+ * The response format of Azure Monitor Logs (MicrosoftDocs/azure-monitor-docs at 498534b,
+ * articles/azure-monitor/logs/api/response-format.md). The columns are those of the query's `project` operator.
+ */
+const buildResponseSchema = () => {
   const row = z.tuple([z.number(), z.string().nullable(), z.string(), z.union([z.number(), z.string()]).nullable()]);
   return z.object({
     error: z.object({ message: z.string() }).optional(),
@@ -15,24 +18,27 @@ const answer = () => {
 };
 
 const QUOTES = `"'`;
-const SUMMARIZE = /\|\s*summarize\s+(?:\w+\s*=\s*)?([^|]+)$/;
+const TRAILING_SUMMARIZE = /\|\s*summarize\s+(?:\w+\s*=\s*)?([^|]+)$/;
 
-/** `arg_max` and its kin pick one of the rows, which is how duplicates are removed. */
-const AGGREGATES = /\|\s*(?:summarize(?!\s+(?:arg_max|arg_min|take_any)\b)|count|take|limit|top)\b/;
+/**
+ * Matches KQL operators that aggregate or limit rows. `arg_max`, `arg_min` and `take_any` are allowed, because they
+ * pick one row in order to remove duplicates.
+ */
+const AGGREGATING_OPERATOR = /\|\s*(?:summarize(?!\s+(?:arg_max|arg_min|take_any)\b)|count|take|limit|top)\b/;
 
-/** Without subqueries, which may aggregate. */
-const outermost = (text: string): string => {
-  const rest = text.replace(/\([^()]*\)/g, ' ');
-  return rest === text ? text : outermost(rest);
+/** Removes everything in parentheses, because a subquery is allowed to aggregate. */
+const stripParenthesizedParts = (text: string): string => {
+  const stripped = text.replace(/\([^()]*\)/g, ' ');
+  return stripped === text ? text : stripParenthesizedParts(stripped);
 };
 
-/** With sampling, an Application Insights row represents `ItemCount` requests. */
-const asked = ({ text, use }: ProviderQuery, seconds: number, pod: string | undefined): string => {
-  const by = `by Bucket_ = bin(TimeGenerated, ${seconds}s)`;
+/** If Application Insights samples requests, each row represents `ItemCount` requests, so that column is summed. */
+const buildKustoQuery = ({ text, use }: ProviderQuery, seconds: number, pod: string | undefined): string => {
+  const byClause = `by Bucket_ = bin(TimeGenerated, ${seconds}s)`;
   if (use === 'count')
-    return `${text}\n| extend Items_ = column_ifexists("ItemCount", 1), Pod_ = tostring(${pod || '""'}) | summarize Value_ = sum(Items_) ${by}, Pod_`;
-  const found = SUMMARIZE.exec(outsideQuotes(text, QUOTES));
-  return `${text.slice(0, found?.index)}\n| summarize Value_ = ${text.slice(-(found?.[1]?.length ?? 0))}\n${by} | extend Pod_ = ""`;
+    return `${text}\n| extend Items_ = column_ifexists("ItemCount", 1), Pod_ = tostring(${pod || '""'}) | summarize Value_ = sum(Items_) ${byClause}, Pod_`;
+  const summarizeMatch = TRAILING_SUMMARIZE.exec(outsideQuotes(text, QUOTES));
+  return `${text.slice(0, summarizeMatch?.index)}\n| summarize Value_ = ${text.slice(-(summarizeMatch?.[1]?.length ?? 0))}\n${byClause} | extend Pod_ = ""`;
 };
 
 export const azure: CountProvider = {
@@ -63,21 +69,21 @@ export const azure: CountProvider = {
   emptyHint:
     'With OpenTelemetry, `AppRoleInstance` may be a random ID until you set `k8s.pod.name` in `OTEL_RESOURCE_ATTRIBUTES`',
   problemOf: ({ text, use }) => {
-    const plain = outsideQuotes(text, QUOTES);
-    if (/;|\bago\s*\(/.test(plain))
+    const unquotedText = outsideQuotes(text, QUOTES);
+    if (/;|\bago\s*\(/.test(unquotedText))
       return 'must be a single expression without `let` or `ago`. The time range is added automatically';
     if (use === 'count')
-      return AGGREGATES.test(outermost(plain))
+      return AGGREGATING_OPERATOR.test(stripParenthesizedParts(unquotedText))
         ? 'must return raw rows, such as `AppRequests | where Success == false`. The action counts them'
         : null;
-    return /\bby\b/.test(SUMMARIZE.exec(plain)?.[1] ?? 'by')
+    return /\bby\b/.test(TRAILING_SUMMARIZE.exec(unquotedText)?.[1] ?? 'by')
       ? 'must end in one aggregation without `by`, such as `| summarize percentile(DurationMs, 99)`'
       : null;
   },
   ask: ({ queries, from, to, bucketMs, settings: { workspace, pod } }) => {
     const tables = queries.map(
       (query, index) =>
-        `(${asked(query, bucketMs / 1000, pod)} | project Query_ = ${index}, Pod_, Bucket_, Value_ = todouble(Value_))`,
+        `(${buildKustoQuery(query, bucketMs / 1000, pod)} | project Query_ = ${index}, Pod_, Bucket_, Value_ = todouble(Value_))`,
     );
     const query = `union ${tables.join(',\n')}\n| project Query_, Pod_, Bucket_, Value_`;
     return { path: `/v1/workspaces/${workspace}/query`, body: json({ query, timespan: `${iso(from)}/${iso(to)}` }) };
@@ -86,7 +92,7 @@ export const azure: CountProvider = {
     const {
       error,
       tables: [{ rows }],
-    } = answer().parse(JSON.parse(body));
+    } = buildResponseSchema().parse(JSON.parse(body));
     if (error !== undefined) return partial(error.message);
     return ok(
       rows.map(([query, pod, at, value]) => ({

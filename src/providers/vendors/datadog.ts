@@ -4,8 +4,11 @@ import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { ok } from '../../util/units.ts';
 import { asItIs, invalid, podSetting, tooCoarse } from './parts.ts';
 
-/** DataDog/datadog-api-client-typescript at 0702d99, packages/datadog-api-client-v1/models/MetricsQueryMetadata.ts */
-const answer = () =>
+/**
+ * The response schema follows DataDog/datadog-api-client-typescript at 0702d99,
+ * packages/datadog-api-client-v1/models/MetricsQueryMetadata.ts.
+ */
+const buildResponseSchema = () =>
   z.object({
     status: z.string(),
     error: z.string().nullish(),
@@ -21,18 +24,22 @@ const answer = () =>
       .nullish(),
   });
 
-const COUNT = /^(?:sum|count):[\w.]+\{[^{}]*\}(?:\.as_count\(\))?$/;
-const METRIC = /\w+:[\w.]+\{[^{}]*\}(?:\s*by\s*\{[^{}]*\})?(\.as_(?:count|rate)\(\))?/g;
+const SINGLE_COUNT_QUERY = /^(?:sum|count):[\w.]+\{[^{}]*\}(?:\.as_count\(\))?$/;
+const METRIC_TERM = /\w+:[\w.]+\{[^{}]*\}(?:\s*by\s*\{[^{}]*\})?(\.as_(?:count|rate)\(\))?/g;
 
-const asked = ({ text, use }: ProviderQuery, seconds: number, pod: string | undefined): string =>
+const buildDatadogQuery = ({ text, use }: ProviderQuery, seconds: number, pod: string | undefined): string =>
   use === 'count'
     ? `${text.replace('.as_count()', '')}${pod ? ` by {${pod}}` : ''}.as_count().rollup(sum, ${seconds})`
-    : text.replace(METRIC, (metric, as) => `${metric}.rollup(${as === '.as_count()' ? 'sum, ' : ''}${seconds})`);
+    : text.replace(
+        METRIC_TERM,
+        (metric, modifier) => `${metric}.rollup(${modifier === '.as_count()' ? 'sum, ' : ''}${seconds})`,
+      );
 
 export const datadog: CountProvider = {
   name: 'datadog',
   title: 'Datadog',
-  // It has finer ones, but its limit of requests is that of the whole organization.
+  // Datadog supports shorter buckets, but the default is a minute because the whole organization shares its API rate
+  // limit.
   bucketMs: 60_000,
   finestMs: 10_000,
   delayMs: 90_000,
@@ -49,11 +56,14 @@ export const datadog: CountProvider = {
   headers: ['DD-API-KEY', 'DD-APPLICATION-KEY'],
   perRequest: 20,
   problemOf: ({ text, use }) => {
-    const plain = text.replace(/\{\{[^{}]*\}\}/g, 'x');
-    if (plain.includes('.rollup(')) return 'remove `.rollup(…)`. It is added automatically for the bucket length';
+    const textWithoutPlaceholders = text.replace(/\{\{[^{}]*\}\}/g, 'x');
+    if (textWithoutPlaceholders.includes('.rollup('))
+      return 'remove `.rollup(…)`. It is added automatically for the bucket length';
     if (use === 'value')
-      return /,\s*\w+:[\w.]+\{/.test(plain) ? 'must be a single query. Use a separate metric for each query' : null;
-    return COUNT.test(plain)
+      return /,\s*\w+:[\w.]+\{/.test(textWithoutPlaceholders)
+        ? 'must be a single query. Use a separate metric for each query'
+        : null;
+    return SINGLE_COUNT_QUERY.test(textWithoutPlaceholders)
       ? null
       : 'must be one metric without `by` or functions, such as `sum:shop.requests{kube_deployment:{{deployment}}}`';
   },
@@ -62,18 +72,18 @@ export const datadog: CountProvider = {
     parameters: [
       ['from', from / 1000],
       ['to', to / 1000],
-      ['query', queries.map((query) => asked(query, bucketMs / 1000, pod)).join(',')],
+      ['query', queries.map((query) => buildDatadogQuery(query, bucketMs / 1000, pod)).join(',')],
     ],
   }),
   read: (body, { bucketMs, settings: { pod } }) => {
-    const { status, error, series } = answer().parse(JSON.parse(body));
+    const { status, error, series } = buildResponseSchema().parse(JSON.parse(body));
     if (status !== 'ok' || error) return invalid(error || status);
-    const coarse = series?.find(({ interval }) => (interval ?? 0) * 1000 > bucketMs);
-    if (coarse !== undefined) return tooCoarse(coarse.interval ?? 0);
+    const coarseSeries = series?.find(({ interval }) => (interval ?? 0) * 1000 > bucketMs);
+    if (coarseSeries !== undefined) return tooCoarse(coarseSeries.interval ?? 0);
     return ok(
       (series ?? []).flatMap(({ query_index: query, tag_set: tags, pointlist }) => {
-        const name = tags?.find((tag) => tag.startsWith(`${pod}:`))?.split(':')[1] ?? null;
-        return pointlist.map(([at, value]) => ({ query, pod: name, at, value }));
+        const podName = tags?.find((tag) => tag.startsWith(`${pod}:`))?.split(':')[1] ?? null;
+        return pointlist.map(([at, value]) => ({ query, pod: podName, at, value }));
       }),
     );
   },

@@ -4,7 +4,7 @@ import { outsideQuotes } from '../../rollout/model/query-language.ts';
 import { ok, type Result } from '../../util/units.ts';
 import { asItIs, invalid, partial, podSetting, tooCoarse } from './parts.ts';
 
-const answer = () =>
+const buildResponseSchema = () =>
   z.object({
     nextPageKey: z.string().nullish(),
     resolution: z.string().nullish(),
@@ -25,47 +25,55 @@ const answer = () =>
     ),
   });
 
-type Answer = z.infer<ReturnType<typeof answer>>;
+type DynatraceResponse = z.infer<ReturnType<typeof buildResponseSchema>>;
 
 const UNIT_SECONDS: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: 86_400, w: 604_800 };
 
-/** The requested resolution is only a reference. With several metrics, the answer's field names the finest. */
-const slotSeconds = ({ resolution, result }: Answer): number => {
+/**
+ * Dynatrace treats the requested resolution only as a hint. With several metrics, the response's `resolution` names the
+ * finest, so the gaps between timestamps are checked too.
+ */
+const computeResolutionSeconds = ({ resolution, result }: DynatraceResponse): number => {
   const [, count, unit = ''] = /^(\d+)([mhdw])$/.exec(resolution ?? '') ?? [];
-  const stated = Number(count ?? 0) * (UNIT_SECONDS[unit] ?? 0);
+  const statedSeconds = Number(count ?? 0) * (UNIT_SECONDS[unit] ?? 0);
   const gaps = result.flatMap(({ data }) =>
     data.map(({ timestamps: [first = 0, second = first] }) => (second - first) / 1000),
   );
-  return gaps.reduce((most, gap) => Math.max(most, gap), stated);
+  return gaps.reduce((longest, gap) => Math.max(longest, gap), statedSeconds);
 };
 
-/** A result that is empty because of what a warning says must not read as "no failures". */
-const warningIn = ({ warnings, result }: Answer): Result<never, Refusal> | null => {
-  const ofResults = result.flatMap((one) => one.warnings);
-  const all = [...warnings, ...ofResults];
-  const unknownKey = all.find((text) => /has no such key/i.test(text));
+/** A Dynatrace warning may explain why a result is empty. Such a result must not be read as "no failures". */
+const findBlockingWarning = ({ warnings, result }: DynatraceResponse): Result<never, Refusal> | null => {
+  const resultWarnings = result.flatMap((metricResult) => metricResult.warnings);
+  const allWarnings = [...warnings, ...resultWarnings];
+  const unknownKey = allWarnings.find((text) => /has no such key/i.test(text));
   if (unknownKey !== undefined) return invalid(unknownKey);
-  const general = warnings.filter((text) => !ofResults.includes(text));
-  const ofEmpty = result.flatMap((one) => (one.data.length === 0 ? [...one.warnings, ...general] : []));
-  const cut =
-    all.find((text) => /limit|truncat|incomplete|partial/i.test(text)) ??
-    ofEmpty.find((text) => !/deprecat/i.test(text));
-  return cut === undefined ? null : partial(cut);
+  const generalWarnings = warnings.filter((text) => !resultWarnings.includes(text));
+  const emptyResultWarnings = result.flatMap((metricResult) =>
+    metricResult.data.length === 0 ? [...metricResult.warnings, ...generalWarnings] : [],
+  );
+  const partialWarning =
+    allWarnings.find((text) => /limit|truncat|incomplete|partial/i.test(text)) ??
+    emptyResultWarnings.find((text) => !/deprecat/i.test(text));
+  return partialWarning === undefined ? null : partial(partialWarning);
 };
 
-const errorBody = () => z.object({ error: z.object({ message: z.string() }) });
+const buildErrorBodySchema = () => z.object({ error: z.object({ message: z.string() }) });
 
-/** A wrong address gives 404 too, but does not mention a metric key. */
-const notFound = (body: string): Refusal | null => {
+/** A wrong URL also returns HTTP 404, but its message does not mention a metric key. */
+const parseMetricNotFoundError = (body: string): Refusal | null => {
   try {
-    const words = errorBody().parse(JSON.parse(body)).error.message;
+    const words = buildErrorBodySchema().parse(JSON.parse(body)).error.message;
     return /(?<![/\w])metric\b/i.test(words) ? { kind: 'not-found', words } : null;
   } catch {
     return null;
   }
 };
 
-/** https://docs.dynatrace.com/docs/dynatrace-api/environment-api/metric-v2/get-data-points */
+/**
+ * The adapter for the Dynatrace Metrics API v2:
+ * https://docs.dynatrace.com/docs/dynatrace-api/environment-api/metric-v2/get-data-points
+ */
 export const dynatrace: CountProvider = {
   name: 'dynatrace',
   title: 'Dynatrace',
@@ -96,21 +104,25 @@ export const dynatrace: CountProvider = {
       ['to', to],
     ],
   }),
-  refusalOf: (status, body) => (status === 404 ? notFound(body) : null),
+  refusalOf: (status, body) => (status === 404 ? parseMetricNotFoundError(body) : null),
   read: (body, { queries, bucketMs, settings: { pod = '' } }) => {
-    const parsed = answer().parse(JSON.parse(body));
+    const parsed = buildResponseSchema().parse(JSON.parse(body));
     const { nextPageKey, result } = parsed;
-    const warning = warningIn(parsed);
+    const warning = findBlockingWarning(parsed);
     if (warning !== null) return warning;
     if (nextPageKey) return partial('the result has more pages');
-    if (result.some((one) => Math.max(one.dataPointCountRatio ?? 0, one.dimensionCountRatio ?? 0) >= 1))
+    if (
+      result.some(
+        (metricResult) => Math.max(metricResult.dataPointCountRatio ?? 0, metricResult.dimensionCountRatio ?? 0) >= 1,
+      )
+    )
       return partial('the query reached the limit of data points or series');
-    if (slotSeconds(parsed) * 1000 > bucketMs) return tooCoarse(slotSeconds(parsed));
+    if (computeResolutionSeconds(parsed) * 1000 > bucketMs) return tooCoarse(computeResolutionSeconds(parsed));
     if (result.length !== queries.length) return invalid('each selector must name exactly one metric');
     return ok(
       result.flatMap(({ data }, query) =>
         data.flatMap(({ dimensionMap, timestamps, values }) =>
-          // A timestamp is the end of its slot: Dynatrace's "Metrics API FAQ".
+          // A Dynatrace timestamp marks the end of its time slot (Dynatrace's "Metrics API FAQ").
           timestamps.map((end, index) => ({
             query,
             pod: dimensionMap[pod] ?? null,

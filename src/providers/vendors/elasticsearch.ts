@@ -4,7 +4,7 @@ import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { ok } from '../../util/units.ts';
 import { invalid, json, labelOf, partial, podSetting } from './parts.ts';
 
-const answer = () =>
+const buildResponseSchema = () =>
   z.object({
     timed_out: z.boolean(),
     _shards: z.object({ total: z.number(), successful: z.number(), failed: z.number() }),
@@ -12,7 +12,7 @@ const answer = () =>
     aggregations: z.record(z.string(), z.unknown()).default({}),
   });
 
-const aggregation = () => {
+const buildAggregationSchema = () => {
   const value = z.number().nullable();
   const bucket = z.object({
     key: z.number(),
@@ -28,16 +28,19 @@ const aggregation = () => {
   return z.object({ times: z.object({ buckets: z.array(bucket) }) });
 };
 
-const VALUE = /^(avg|min|max|sum|p\d+(?:\.\d+)?)\(([\w.@-]+)\)\s+where\s+(.+)$/is;
-const MOST_PODS = 1_000;
+const VALUE_QUERY_SYNTAX = /^(avg|min|max|sum|p\d+(?:\.\d+)?)\(([\w.@-]+)\)\s+where\s+(.+)$/is;
+const MAX_PODS = 1_000;
 
-/** Without phrases, regular expressions and groups of bounds such as `status:(>=500 <600)`. */
-const operatorsOf = (text: string): string =>
+/**
+ * Blanks out phrases, regular expressions and bound groups such as `status:(>=500 <600)`, so that only a Lucene query's
+ * own operators remain.
+ */
+const blankLuceneLiterals = (text: string): string =>
   text.replace(/"(?:\\.|[^"\\])*"|(?<=:)\/(?:\\.|[^/\\])*\/|(?<=:)\(\s*\+?[<>][^()]*\)/g, '""');
 
-const within = ({ text, use }: ProviderQuery, pod: string | undefined): object => {
-  if (use === 'count') return pod ? { pods: { terms: { field: pod, size: MOST_PODS, missing: '' } } } : {};
-  const [, name = '', field] = VALUE.exec(text) ?? [];
+const buildBucketSubAggregation = ({ text, use }: ProviderQuery, pod: string | undefined): object => {
+  if (use === 'count') return pod ? { pods: { terms: { field: pod, size: MAX_PODS, missing: '' } } } : {};
+  const [, name = '', field] = VALUE_QUERY_SYNTAX.exec(text) ?? [];
   return {
     number: /^p/i.test(name)
       ? { percentiles: { field, percents: [Number(name.slice(1))] } }
@@ -46,26 +49,35 @@ const within = ({ text, use }: ProviderQuery, pod: string | undefined): object =
 };
 
 /**
- * On a text field, `checkout` also matches `checkout-canary`. Aggregating such a field fails with advice to use a
- * keyword, so every field that distinguishes the versions is aggregated.
+ * On an Elasticsearch text field, `checkout` also matches `checkout-canary`. Aggregating a text field fails with advice
+ * to use a keyword field, so every field that distinguishes the versions is aggregated as a check.
  */
-const keywords = (written: string): object =>
+const buildKeywordCheckAggregations = (queryTemplate: string): object =>
   Object.fromEntries(
-    [...written.matchAll(/((?:[\w.@]|\\.|(?<=\w)-)+):\s*\(?["/]?[\w.-]*\{\{\s*(?:deployment|service|pods)\b/g)].map(
-      ([, field = ''], index) => [`keyword${index}`, { terms: { field: field.replaceAll('\\', ''), size: 1 } }],
-    ),
+    [
+      ...queryTemplate.matchAll(/((?:[\w.@]|\\.|(?<=\w)-)+):\s*\(?["/]?[\w.-]*\{\{\s*(?:deployment|service|pods)\b/g),
+    ].map(([, field = ''], index) => [`keyword${index}`, { terms: { field: field.replaceAll('\\', ''), size: 1 } }]),
   );
 
-const search = ({ queries, from, to, bucketMs, settings: { pod, time = '' } }: ProviderQueryRange): object => {
+const buildSearchRequestBody = ({
+  queries,
+  from,
+  to,
+  bucketMs,
+  settings: { pod, time = '' },
+}: ProviderQueryRange): object => {
   const filters = queries.map(({ text, use }) => ({
-    query_string: { query: use === 'count' ? text : VALUE.exec(text)?.[3], default_operator: 'AND' },
+    query_string: { query: use === 'count' ? text : VALUE_QUERY_SYNTAX.exec(text)?.[3], default_operator: 'AND' },
   }));
   const histogram = { field: time, fixed_interval: `${bucketMs / 1000}s`, min_doc_count: 1 };
   const aggs = queries.map((query, index) => [
     labelOf(index),
     {
       filter: filters[index],
-      aggs: { times: { date_histogram: histogram, aggs: within(query, pod) }, ...keywords(query.written) },
+      aggs: {
+        times: { date_histogram: histogram, aggs: buildBucketSubAggregation(query, pod) },
+        ...buildKeywordCheckAggregations(query.written),
+      },
     },
   ]);
   const range = { [time]: { gte: from, lt: to, format: 'epoch_millis' } };
@@ -90,24 +102,24 @@ export const elasticsearch: CountProvider = {
     pod: podSetting('kubernetes.pod.name'),
   },
   inCluster: true,
-  // As a GET, more would not fit into the 4 KB of a request line.
+  // A proxied search is sent as a GET, and more queries would not fit into the 4 KB request line.
   perRequest: 4,
   problemOf: ({ text, use }) => {
     if (/^\{\s*"/.test(text))
       return 'must be a Lucene query string, such as `kubernetes.pod.name:/{{pods}}/ AND status:>=500`';
-    if (/(?:^|[\s(])[\w.@-]+(?<!\b(?:AND|OR|NOT))\s*[<>]/.test(operatorsOf(text)))
+    if (/(?:^|[\s(])[\w.@-]+(?<!\b(?:AND|OR|NOT))\s*[<>]/.test(blankLuceneLiterals(text)))
       return 'a comparison without a colon is KQL and would match nothing. Use Lucene syntax, such as `status:>=500`';
-    return use === 'count' || VALUE.test(text)
+    return use === 'count' || VALUE_QUERY_SYNTAX.test(text)
       ? null
       : 'must be `avg`, `min`, `max`, `sum` or a percentile of a field, such as `p99(duration) where kubernetes.pod.name:/{{pods}}/`';
   },
   warningOf: ({ text }) =>
-    /\s(?:and|or|not)\s/.test(operatorsOf(text))
+    /\s(?:and|or|not)\s/.test(blankLuceneLiterals(text))
       ? 'Lucene treats lower-case `and`, `or` and `not` as search terms, so the query may match nothing. Use `AND`, `OR` and `NOT`'
       : null,
-  ask: (question) => {
-    const [path, body] = [`/${question.settings['index']}/_search`, json(search(question))];
-    return question.isProxied
+  ask: (range) => {
+    const [path, body] = [`/${range.settings['index']}/_search`, json(buildSearchRequestBody(range))];
+    return range.isProxied
       ? {
           path,
           parameters: [
@@ -118,23 +130,30 @@ export const elasticsearch: CountProvider = {
       : { path, body };
   },
   read: (body, { queries }) => {
-    const { timed_out: isLate, _shards: shards, _clusters: clusters, aggregations } = answer().parse(JSON.parse(body));
+    const {
+      timed_out: isTimedOut,
+      _shards: shards,
+      _clusters: clusters,
+      aggregations,
+    } = buildResponseSchema().parse(JSON.parse(body));
     if (shards.total === 0) return invalid('no index matches `index` in `store-settings`');
     if (shards.failed > 0) return partial(`${shards.failed} of ${shards.total} shards failed`);
-    // OpenSearch 2.19.1 counts an unassigned shard as neither successful nor failed. Skipped shards count as successful.
+    // OpenSearch 2.19.1 counts an unassigned shard as neither successful nor failed. Skipped shards count as
+    // successful.
     if (shards.successful < shards.total)
       return partial(`${shards.total - shards.successful} of ${shards.total} shards are unavailable`);
-    if (isLate) return partial('the search timed out');
-    // The others are skipped, partial, failed or running: `ClusterStatistics` of elastic/elasticsearch-specification.
+    if (isTimedOut) return partial('the search timed out');
+    // A cluster that is not successful was skipped, is partial, has failed or is still running (`ClusterStatistics` in
+    // elastic/elasticsearch-specification).
     if (clusters !== undefined && clusters.successful < clusters.total)
       return partial(`only ${clusters.successful} of ${clusters.total} clusters returned complete results`);
-    const shape = aggregation();
+    const aggregationSchema = buildAggregationSchema();
     const buckets = queries.flatMap((_, query) =>
-      shape.parse(aggregations[labelOf(query)]).times.buckets.map((one) => ({ ...one, query })),
+      aggregationSchema.parse(aggregations[labelOf(query)]).times.buckets.map((bucket) => ({ ...bucket, query })),
     );
-    if (buckets.some(({ pods }) => pods?.sum_other_doc_count)) return partial(`there are more than ${MOST_PODS} pods`);
+    if (buckets.some(({ pods }) => pods?.sum_other_doc_count)) return partial(`there are more than ${MAX_PODS} pods`);
     return ok(
-      buckets.flatMap(({ query, key: at, doc_count: all, number, pods }): readonly Row[] => {
+      buckets.flatMap(({ query, key: at, doc_count: docCount, number, pods }): readonly Row[] => {
         if (pods !== undefined)
           return pods.buckets.map(({ key, doc_count: value }) => ({ query, pod: key, at, value }));
         return [
@@ -142,7 +161,7 @@ export const elasticsearch: CountProvider = {
             query,
             pod: null,
             at,
-            value: number === undefined ? all : (number.value ?? Object.values(number.values ?? {})[0] ?? null),
+            value: number === undefined ? docCount : (number.value ?? Object.values(number.values ?? {})[0] ?? null),
           },
         ];
       }),

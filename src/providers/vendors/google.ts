@@ -3,9 +3,12 @@ import type { CountProvider } from '../../ports/count-provider.ts';
 import { ok } from '../../util/units.ts';
 import { iso, partial } from './parts.ts';
 
-/** `ListTimeSeriesResponse` of google.monitoring.v3. Its JSON leaves out what is empty or 0, and has whole numbers as text. */
-const answer = () => {
-  const labelled = z.object({ labels: z.record(z.string(), z.string()).optional() }).optional();
+/**
+ * The schema of `ListTimeSeriesResponse` in google.monitoring.v3. Its JSON omits empty and zero fields, and encodes
+ * integers as strings.
+ */
+const buildResponseSchema = () => {
+  const labelsSchema = z.object({ labels: z.record(z.string(), z.string()).optional() }).optional();
   const value = z.union([
     z.object({ int64Value: z.string() }).transform(({ int64Value }) => Number(int64Value)),
     z.object({ doubleValue: z.union([z.number(), z.string()]) }).transform(({ doubleValue }) => Number(doubleValue)),
@@ -15,17 +18,19 @@ const answer = () => {
   ]);
   const points = z.array(z.object({ interval: z.object({ endTime: z.string() }), value })).default([]);
   return z.object({
-    timeSeries: z.array(z.object({ metric: labelled, resource: labelled, points })).default([]),
+    timeSeries: z.array(z.object({ metric: labelsSchema, resource: labelsSchema, points })).default([]),
     nextPageToken: z.string().optional(),
     executionErrors: z.array(z.object({ message: z.string().default('an execution error') })).default([]),
-    // Regions that were out of reach: discovery document of monitoring v3, revision 20260129.
+    // `unreachable` lists the regions that could not be queried (discovery document of monitoring v3, revision
+    // 20260129).
     unreachable: z.array(z.string()).default([]),
-    // Every field is optional, so without this an error body would read as a series without failures.
+    // Every other field is optional, so an error body must be rejected explicitly. It would otherwise parse as a result
+    // without failures.
     error: z.never().optional(),
   });
 };
 
-const VALUE = /^(ALIGN_\w+)\s+(REDUCE_\w+)\s+(.+)$/s;
+const ALIGNER_REDUCER_FILTER = /^(ALIGN_\w+)\s+(REDUCE_\w+)\s+(.+)$/s;
 
 export const google: CountProvider = {
   name: 'google',
@@ -53,16 +58,16 @@ export const google: CountProvider = {
     if (!text.includes('metric.type'))
       return 'must be a monitoring filter with `metric.type = "…"`; for PromQL use `prometheus`';
     if (use === 'count')
-      return VALUE.test(text)
+      return ALIGNER_REDUCER_FILTER.test(text)
         ? 'must be only the filter. `ALIGN_DELTA` and `REDUCE_SUM` are added automatically'
         : null;
-    return VALUE.test(text)
+    return ALIGNER_REDUCER_FILTER.test(text)
       ? null
       : 'must be an aligner, reducer and filter, such as `ALIGN_DELTA REDUCE_PERCENTILE_99 metric.type = "…"`';
   },
   ask: ({ queries: [query], from, to, bucketMs, settings: { project, pod } }) => {
     const text = query?.text ?? '';
-    const [, aligner = 'ALIGN_DELTA', reducer = 'REDUCE_SUM', filter = text] = VALUE.exec(text) ?? [];
+    const [, aligner = 'ALIGN_DELTA', reducer = 'REDUCE_SUM', filter = text] = ALIGNER_REDUCER_FILTER.exec(text) ?? [];
     return {
       path: `/v3/projects/${project}/timeSeries`,
       parameters: [
@@ -82,16 +87,16 @@ export const google: CountProvider = {
       nextPageToken,
       unreachable,
       executionErrors: [error],
-    } = answer().parse(JSON.parse(body));
+    } = buildResponseSchema().parse(JSON.parse(body));
     if (error !== undefined || nextPageToken) return partial(error?.message ?? 'the result has more pages');
     if (unreachable.length > 0) return partial(`unreachable: ${unreachable.join(', ')}`);
-    const [owner, , label = ''] = pod.split('.');
+    const [labelSource, , label = ''] = pod.split('.');
     return ok(
       timeSeries.flatMap(({ metric, resource, points }) => {
-        const name = (owner === 'metric' ? metric : resource)?.labels?.[label] ?? null;
+        const podName = (labelSource === 'metric' ? metric : resource)?.labels?.[label] ?? null;
         return points.map(({ interval, value }) => ({
           query: 0,
-          pod: name,
+          pod: podName,
           at: Date.parse(interval.endTime) - 1,
           value,
         }));

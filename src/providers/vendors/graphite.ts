@@ -4,18 +4,26 @@ import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { ok } from '../../util/units.ts';
 import { indexOf, labelOf, podSetting, tooCoarse } from './parts.ts';
 
-const answer = () =>
+const buildResponseSchema = () =>
   z.array(z.object({ target: z.string(), datapoints: z.array(z.tuple([z.number().nullable(), z.number()])) }));
 
-/** A path has globs, which match a whole node, and no dot within a node. */
-const glob = (expression: string): string =>
+/**
+ * Graphite paths use globs rather than regular expressions. A glob matches a whole path node, and a node cannot contain
+ * a dot.
+ */
+const convertRegexToGraphiteGlob = (expression: string): string =>
   expression
     .replaceAll('[.]', '_')
     .replace(/(\[[^\]]+\])\{(\d+)\}/g, (_, set: string, times: string) => set.repeat(Number(times)))
     .replace(/\(([^()]*)\)/g, (_, names: string) => `{${names.replaceAll('|', ',')}}`);
 
-/** Only a series' name identifies its target. */
-const asked = ({ text, use }: ProviderQuery, label: string, seconds: number, pod: string | undefined): string => {
+/** Each Graphite target gets an alias, because the series name is the only way to map a result back to its query. */
+const buildGraphiteTarget = (
+  { text, use }: ProviderQuery,
+  label: string,
+  seconds: number,
+  pod: string | undefined,
+): string => {
   if (use === 'value') return `alias(summarize(${text},'${seconds}s','avg'),'${label}')`;
   if (!pod) return `alias(${text},'${label}')`;
   return `aliasSub(aliasByTags(${text},${/^\d+$/.test(pod) ? pod : `'${pod}'`}),'^','${label} ')`;
@@ -30,7 +38,7 @@ export const graphite: CountProvider = {
   language: {
     quotes: `"'`,
     bare: (name) => name.replaceAll('.', '_'),
-    barePods: glob,
+    barePods: convertRegexToGraphiteGlob,
     pattern: { within: /=~([^"']*)$/, isWhole: false, example: "seriesByTag('name=requests','pod=~{{pods}}')" },
     partly: /\b(?:grep|exclude)\(.*,\s*["']$/s,
   },
@@ -40,8 +48,11 @@ export const graphite: CountProvider = {
   ask: ({ queries, from, to, bucketMs, settings: { pod } }) => ({
     path: '/render',
     parameters: [
-      ...queries.map((query, index) => ['target', asked(query, labelOf(index), bucketMs / 1000, pod)] as const),
-      // `from` is left out of the answer, and a derivative needs the point before.
+      ...queries.map(
+        (query, index) => ['target', buildGraphiteTarget(query, labelOf(index), bucketMs / 1000, pod)] as const,
+      ),
+      // The range starts one bucket early, because Graphite excludes `from` itself and a derivative needs the preceding
+      // point.
       ['from', (from - bucketMs) / 1000 - 1],
       ['until', to / 1000 - 1],
       ['format', 'json'],
@@ -49,10 +60,10 @@ export const graphite: CountProvider = {
     ],
   }),
   read: (body, { bucketMs }) => {
-    const series = answer().parse(JSON.parse(body));
+    const series = buildResponseSchema().parse(JSON.parse(body));
     const steps = series.flatMap(({ datapoints: [first, second] }) => (first && second ? [second[1] - first[1]] : []));
-    const coarse = steps.find((seconds) => seconds * 1000 > bucketMs);
-    if (coarse !== undefined) return tooCoarse(coarse);
+    const coarseStep = steps.find((seconds) => seconds * 1000 > bucketMs);
+    if (coarseStep !== undefined) return tooCoarse(coarseStep);
     return ok(
       series.flatMap(({ target, datapoints }) =>
         datapoints.map(([value, at]) => ({

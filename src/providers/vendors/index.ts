@@ -1,5 +1,5 @@
 import type { CountProvider } from '../../ports/count-provider.ts';
 import * as vendors from './list.ts';
 
-/** Valid values of the input `store`. */
+/** The vendor adapters that the `store` input can name, sorted by name. */
 export const VENDORS: readonly CountProvider[] = Object.values(vendors).toSorted((a, b) => (a.name < b.name ? -1 : 1));

@@ -5,7 +5,7 @@ import { outsideQuotes } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
 import { invalid, partial, podSetting } from './parts.ts';
 
-const answer = () =>
+const buildResponseSchema = () =>
   z.object({
     results: z.array(
       z.object({
@@ -27,13 +27,18 @@ const answer = () =>
 
 const QUOTES = `"'`;
 
-const asked = ({ text, use }: ProviderQuery, { from, to, bucketMs, settings: { pod } }: ProviderQueryRange): string => {
-  const where = outsideQuotes(text, QUOTES).search(/\swhere\s/i);
-  const head =
-    where < 0 ? `${text}\nWHERE` : `${text.slice(0, where)} WHERE (${text.slice(where + ' where '.length)}\n) AND`;
-  // The difference of a counter is that of one series.
-  const tags = /difference\s*\(/i.test(text) ? ', *' : pod ? `, "${pod}"` : '';
-  return `${head} time >= ${from}ms AND time < ${to}ms GROUP BY time(${bucketMs / 1000}s)${use === 'count' ? tags : ''} fill(none)`;
+const buildInfluxQlStatement = (
+  { text, use }: ProviderQuery,
+  { from, to, bucketMs, settings: { pod } }: ProviderQueryRange,
+): string => {
+  const whereIndex = outsideQuotes(text, QUOTES).search(/\swhere\s/i);
+  const prefix =
+    whereIndex < 0
+      ? `${text}\nWHERE`
+      : `${text.slice(0, whereIndex)} WHERE (${text.slice(whereIndex + ' where '.length)}\n) AND`;
+  // A counter's difference must be computed for each series separately, so such a query is grouped by all tags.
+  const groupByTags = /difference\s*\(/i.test(text) ? ', *' : pod ? `, "${pod}"` : '';
+  return `${prefix} time >= ${from}ms AND time < ${to}ms GROUP BY time(${bucketMs / 1000}s)${use === 'count' ? groupByTags : ''} fill(none)`;
 };
 
 export const influxdb: CountProvider = {
@@ -50,34 +55,38 @@ export const influxdb: CountProvider = {
   inCluster: true,
   perRequest: 12,
   problemOf: ({ text }) => {
-    // Also within quotes: version 1 runs what writes or drops even by GET, and a comment may hide where quotes end.
+    // `;` and `INTO` are rejected even inside quotes. InfluxDB 1 runs statements that write or drop data even on a GET,
+    // and a comment can hide where a quote ends.
     if (!/^select\s/i.test(text) || /;|(?<![a-z_])into\b/i.test(text.replace(/\{\{[^{}]*\}\}/g, '')))
       return 'must be a single InfluxQL `SELECT` without `;` or `INTO`, such as `SELECT sum(value) FROM requests WHERE pod =~ /{{pods}}/`';
     return /\bgroup\s+by\b|\btime\s*[<>]|\$timeFilter|\slimit\s+\d|\(\s*select\s/i.test(outsideQuotes(text, QUOTES))
       ? 'remove time conditions, `GROUP BY`, `LIMIT` and subqueries. The time range and buckets are added automatically'
       : null;
   },
-  ask: (question) => ({
+  ask: (range) => ({
     path: '/query',
     parameters: [
-      ['db', question.settings['database'] ?? ''],
+      ['db', range.settings['database'] ?? ''],
       ['epoch', 'ms'],
-      ['q', question.queries.map((query) => asked(query, question)).join(';')],
+      ['q', range.queries.map((query) => buildInfluxQlStatement(query, range)).join(';')],
     ],
   }),
   read: (body, { queries, settings: { pod = '' } }) => {
-    const { results } = answer().parse(JSON.parse(body));
-    const error = results.find((one) => one.error !== undefined)?.error;
-    // For several statements, InfluxDB 1.6.7 gives no more detail, whatever stopped the first.
+    const { results } = buildResponseSchema().parse(JSON.parse(body));
+    const error = results.find((result) => result.error !== undefined)?.error;
+    // When a request has several statements, InfluxDB 1.6.7 reports only "not executed", whatever stopped the first
+    // one.
     if (error === 'not executed') return invalid('not executed; check `database`, and that each field is a number');
     if (error !== undefined) return invalid(error);
-    const all = results.flatMap(({ statement_id: query, series }) => series.map((one) => ({ ...one, query })));
-    if (results.length < queries.length || [...results, ...all].some((one) => one.partial))
+    const allSeries = results.flatMap(({ statement_id: query, series }) =>
+      series.map((entry) => ({ ...entry, query })),
+    );
+    if (results.length < queries.length || [...results, ...allSeries].some((entry) => entry.partial))
       return partial('the result was truncated at `max-row-limit`');
-    if (all.some(({ values }) => values.some(({ length }) => length > 2)))
+    if (allSeries.some(({ values }) => values.some(({ length }) => length > 2)))
       return invalid('it selects several values instead of one');
     return ok(
-      all.flatMap(({ query, tags, values }) =>
+      allSeries.flatMap(({ query, tags, values }) =>
         values.map(([at, value]) => ({ query, pod: tags?.[pod] ?? null, at, value })),
       ),
     );

@@ -3,7 +3,7 @@ import type { CountProvider } from '../../ports/count-provider.ts';
 import { ok } from '../../util/units.ts';
 import { IDENTIFIER, indexOf, iso, labelOf, partial, podSetting } from './parts.ts';
 
-const answer = () =>
+const buildResponseSchema = () =>
   z.object({
     warnings: z.array(z.string()).nullish(),
     data: z.object({
@@ -14,11 +14,17 @@ const answer = () =>
     }),
   });
 
-/** Tells the queries of one request apart, and keeps `or` from dropping any. */
-const LABEL = 'canary_rollout_query';
+/**
+ * This label identifies each query in a combined Loki request, and stops `or` from dropping series with identical
+ * labels.
+ */
+const QUERY_ID_LABEL = 'canary_rollout_query';
 
-/** Loki 3.7.8, pkg/engine/handler.go. Any other warning may mean that data is missing. */
-const HARMLESS = /^Query was executed using the new experimental query engine/;
+/**
+ * The only Loki warning that is known to be harmless (Loki 3.7.8, pkg/engine/handler.go). Any other warning may mean
+ * that data is missing.
+ */
+const HARMLESS_WARNING = /^Query was executed using the new experimental query engine/;
 
 export const loki: CountProvider = {
   name: 'loki',
@@ -28,7 +34,8 @@ export const loki: CountProvider = {
   delayMs: 30_000,
   language: {
     quotes: '"`',
-    // A matcher of a label is anchored (grafana/loki at 4f27c75, docs/sources/logql/_index.md); a filter of lines is none.
+    // In LogQL, a label matcher's regex is anchored, but a line filter's is not (grafana/loki at 4f27c75,
+    // docs/sources/logql/_index.md).
     pattern: { within: /\w\s*[=!]~\s*["`]([^"`]*)$/, isWhole: true, example: '{pod=~"{{pods}}"}' },
     partly: /\|[=~]\s*["`][^"`]*$/,
     templates: /\|\s*(?:line|label)_format\b[^|]*$/,
@@ -45,16 +52,16 @@ export const loki: CountProvider = {
   },
   ask: ({ queries, from, to, bucketMs, settings: { pod } }) => {
     const step = `${bucketMs / 1000}s`;
-    const all = queries.map(({ text, use }, index) => {
-      // One line that a parser cannot read would fail the whole query.
-      const counted = `sum${pod ? ` by (${pod}) ` : ''}(count_over_time(${text}\n| __error__="" [${step}]))`;
-      return `label_replace(${use === 'count' ? counted : text}\n, "${LABEL}", "${labelOf(index)}", "", "")`;
+    const expressions = queries.map(({ text, use }, index) => {
+      // Lines with parser errors are filtered out, because a single such line would fail the whole Loki query.
+      const countExpression = `sum${pod ? ` by (${pod}) ` : ''}(count_over_time(${text}\n| __error__="" [${step}]))`;
+      return `label_replace(${use === 'count' ? countExpression : text}\n, "${QUERY_ID_LABEL}", "${labelOf(index)}", "", "")`;
     });
     return {
       path: '/loki/api/v1/query_range',
-      // A point covers the time before it.
+      // A Loki point covers the step before its timestamp, so the range starts one bucket later.
       parameters: [
-        ['query', all.join(' or ')],
+        ['query', expressions.join(' or ')],
         ['start', iso(from + bucketMs)],
         ['end', iso(to)],
         ['step', step],
@@ -66,13 +73,13 @@ export const loki: CountProvider = {
       ? { kind: 'denied', words: 'no org id. Add `X-Scope-OrgID: TENANT` to `store-headers`' }
       : null,
   read: (body, { settings: { pod = '' } }) => {
-    const { warnings, data } = answer().parse(JSON.parse(body));
-    const warning = warnings?.find((text) => !HARMLESS.test(text));
+    const { warnings, data } = buildResponseSchema().parse(JSON.parse(body));
+    const warning = warnings?.find((text) => !HARMLESS_WARNING.test(text));
     if (warning !== undefined) return partial(warning);
     return ok(
       data.result.flatMap(({ metric, values }) =>
         values.map(([end, value]) => ({
-          query: indexOf(metric[LABEL]),
+          query: indexOf(metric[QUERY_ID_LABEL]),
           pod: metric[pod] ?? null,
           at: end * 1000 - 1,
           value: Number(value),

@@ -4,7 +4,7 @@ import { outsideQuotes } from '../../rollout/model/query-language.ts';
 import { ok, problem } from '../../util/units.ts';
 import { invalid, json, labelOf, partial, podSetting, tooCoarse } from './parts.ts';
 
-const answer = () => {
+const buildResponseSchema = () => {
   const result = z.looseObject({
     beginTimeSeconds: z.number(),
     endTimeSeconds: z.number(),
@@ -19,9 +19,9 @@ const answer = () => {
 };
 
 /**
- * NerdGraph reports errors with status 200. newrelic-client-go at dc87be3 (internal/http/graphql.go, retry.go,
- * pkg/alerts/policies.go) has these but for `FORBIDDEN`, `ACCESS_DENIED` and `INVALID_INPUT`. Every error discards the
- * answer: the class only chooses the message.
+ * New Relic's NerdGraph API reports errors with HTTP 200. These classes come from newrelic-client-go at dc87be3
+ * (internal/http/graphql.go, retry.go, pkg/alerts/policies.go), except `FORBIDDEN`, `ACCESS_DENIED` and
+ * `INVALID_INPUT`. Any error discards the response, and its class determines how it is reported.
  */
 const ERROR_CLASSES: ReadonlyMap<string, Refusal['kind']> = new Map([
   ['BAD_API_KEY', 'denied'],
@@ -35,10 +35,13 @@ const ERROR_CLASSES: ReadonlyMap<string, Refusal['kind']> = new Map([
 
 const QUOTES = '\'"`';
 
-/** A column is called after its function; `percentile` gives a map. */
-const numbersIn = (value: unknown): readonly number[] => {
+/**
+ * A NRQL result column is named after its function, and `percentile` returns a map, so numbers are collected from any
+ * key and depth.
+ */
+const collectNestedNumbers = (value: unknown): readonly number[] => {
   if (typeof value === 'number') return [value];
-  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(numbersIn) : [];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(collectNestedNumbers) : [];
 };
 
 export const newrelic: CountProvider = {
@@ -56,7 +59,7 @@ export const newrelic: CountProvider = {
     region: { example: 'eu', form: /^(?:us|eu|jp)$/i, default: 'us' },
     pod: podSetting('host'),
   },
-  // newrelic-client-go at dc87be3, pkg/region/region_constants.go
+  // The regional API hosts come from newrelic-client-go at dc87be3, pkg/region/region_constants.go.
   url: ({ region = 'us' }) => `https://api.${/^us$/i.test(region) ? '' : `${region.toLowerCase()}.`}newrelic.com`,
   emptyHint: "New Relic's agents write `appName` and `host`; OpenTelemetry writes `service.name` and `k8s.pod.name`",
   headers: ['Api-Key'],
@@ -64,12 +67,15 @@ export const newrelic: CountProvider = {
   problemOf: ({ text }) => {
     if (!/^(?:select|from)\s/i.test(text))
       return "must be NRQL, such as `SELECT count(*) FROM Log WHERE pod_name RLIKE '{{pods}}'`";
-    const own = /\s(since|until|timeseries|facet|limit|compare with)(?:\s|$)/i.exec(outsideQuotes(text, QUOTES))?.[1];
-    return own === undefined
+    const reservedClause = /\s(since|until|timeseries|facet|limit|compare with)(?:\s|$)/i.exec(
+      outsideQuotes(text, QUOTES),
+    )?.[1];
+    return reservedClause === undefined
       ? null
-      : `remove \`${own}\`. The time range, buckets and grouping by pod are added automatically`;
+      : `remove \`${reservedClause}\`. The time range, buckets and grouping by pod are added automatically`;
   },
-  // newrelic/entity-definitions at e4353fd: golden_metrics.yml of apm-application counts it, that of ext-service sums it.
+  // New Relic counts this error metric for APM applications, but sums it for OpenTelemetry services
+  // (newrelic/entity-definitions at e4353fd: golden_metrics.yml of apm-application and of ext-service).
   warningOf: ({ text }) =>
     /\bcount\(\s*`?apm\.service\.error\.count\b/i.test(text) && /(?<![\w.])service\.name\b/.test(text)
       ? 'for an OpenTelemetry service, New Relic reads errors with `sum(apm.service.error.count)`. `count` may give a different number'
@@ -83,7 +89,7 @@ export const newrelic: CountProvider = {
     return { path: '/graphql', body: json({ query: `{ actor { account(id: ${account}) { ${fields.join(' ')} } } }` }) };
   },
   read: (body, { queries, bucketMs }) => {
-    const { errors: [error] = [], data } = answer().parse(JSON.parse(body));
+    const { errors: [error] = [], data } = buildResponseSchema().parse(JSON.parse(body));
     if (error !== undefined) {
       const { message, extensions } = error;
       const kind = ERROR_CLASSES.get(extensions?.error_code ?? '') ?? ERROR_CLASSES.get(extensions?.errorClass ?? '');
@@ -94,18 +100,18 @@ export const newrelic: CountProvider = {
     }
     const results = queries.map((_, index) => data?.actor?.account?.[labelOf(index)]?.results);
     if (results.includes(undefined)) return partial('a query has no results');
-    const rows = results.flatMap((some = [], query) =>
-      some.map(({ beginTimeSeconds, endTimeSeconds, inspectedCount: _read, facet, ...columns }) => ({
+    const rows = results.flatMap((queryResults = [], query) =>
+      queryResults.map(({ beginTimeSeconds, endTimeSeconds, inspectedCount: _read, facet, ...columns }) => ({
         query,
         pod: facet ?? null,
         at: beginTimeSeconds * 1000,
         seconds: endTimeSeconds - beginTimeSeconds,
-        numbers: numbersIn(columns),
+        numbers: collectNestedNumbers(columns),
       })),
     );
     if (rows.some(({ numbers }) => numbers.length > 1)) return invalid('it selects several values instead of one');
-    const coarse = rows.find(({ seconds }) => seconds * 1000 > bucketMs);
-    if (coarse !== undefined) return tooCoarse(coarse.seconds);
+    const coarseRow = rows.find(({ seconds }) => seconds * 1000 > bucketMs);
+    if (coarseRow !== undefined) return tooCoarse(coarseRow.seconds);
     return ok(rows.map(({ query, pod, at, numbers }) => ({ query, pod, at, value: numbers[0] ?? null })));
   },
 };

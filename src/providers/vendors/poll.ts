@@ -15,14 +15,14 @@ import { baseOf, redactorOf } from '../prometheus/query.ts';
 import { invalid, type QueryProblem } from '../prometheus/response.ts';
 import { targetGroupsOf } from './target-groups.ts';
 
-/** Stores limit what one user runs at a time, Log Analytics to five. */
-const AT_A_TIME = 4;
-/** Stores make buckets coarser, or refuse, beyond a few hundred. */
-const MOST_BUCKETS = 300;
+/** Metrics providers limit how many queries one user may run at once. Azure Log Analytics allows five. */
+const MAX_CONCURRENT_REQUESTS = 4;
+/** Beyond a few hundred buckets, metrics providers lower the resolution or reject the query. */
+const MAX_BUCKETS = 300;
 
-type Side = 'requests' | 'failures' | 'values';
+type QueryRole = 'requests' | 'failures' | 'values';
 export type Point = Pick<Row, 'pod' | 'at' | 'isProvisional'> & { readonly value: number };
-export type Sides = Readonly<Record<Side, readonly Point[]>>;
+export type Sides = Readonly<Record<QueryRole, readonly Point[]>>;
 
 export interface Polled {
   readonly query: BoundQuery;
@@ -34,12 +34,12 @@ export interface Span {
   readonly to: Ms;
 }
 
-interface Part extends ProviderQuery {
+interface SubQuery extends ProviderQuery {
   readonly written: string;
-  readonly side: Side;
+  readonly side: QueryRole;
 }
 
-const textsOf = (query: BoundQuery): readonly (readonly [Side, string])[] => {
+const listQueryTextsByRole = (query: BoundQuery): readonly (readonly [QueryRole, string])[] => {
   if (query.kind === 'measured') return [['values', query.query]];
   return query.kind === 'counted'
     ? [
@@ -49,54 +49,57 @@ const textsOf = (query: BoundQuery): readonly (readonly [Side, string])[] => {
     : [];
 };
 
-const partsOf = async (
+const bindVendorSubQueries = async (
   { vendor, spec, cluster }: SendOptions,
   query: BoundQuery,
   signal: AbortSignal,
-): Promise<Result<readonly Part[], ProviderProblem>> => {
+): Promise<Result<readonly SubQuery[], ProviderProblem>> => {
   const { store } = query;
   if (store === undefined || !isSameProvider(store, spec))
     return invalid(
       'the rollout started with a different `store`, `bucket` or `delay`. Use the same values as the run that started it',
     );
-  const hasGroup = (text: string): boolean => placeholdersIn(text).some(({ name }) => name === TARGET_GROUP);
-  const texts = textsOf(query);
-  const groups = texts.some(([, text]) => hasGroup(text))
+  const usesTargetGroup = (text: string): boolean => placeholdersIn(text).some(({ name }) => name === TARGET_GROUP);
+  const texts = listQueryTextsByRole(query);
+  const targetGroups = texts.some(([, text]) => usesTargetGroup(text))
     ? await targetGroupsOf(cluster, store.values, signal)
     : ok([]);
-  if (!groups.ok) return invalid(groups.problem);
-  const parts: Part[] = [];
+  if (!targetGroups.ok) return invalid(targetGroups.problem);
+  const parts: SubQuery[] = [];
   for (const [side, written] of texts) {
     const role = { use: side === 'values' ? 'value' : 'count', isFailures: side === 'failures' } as const;
-    // The query may come from the saved state, which more people can write than have the provider's credentials.
-    const wrong = vendor.problemOf?.({ text: written, ...role }) ?? null;
-    if (wrong !== null) return invalid(wrong);
-    for (const group of hasGroup(written) ? groups.value : ['']) {
+    // The query is validated again because it may come from the saved state. More people can write that state than have
+    // the provider's credentials.
+    const validationError = vendor.problemOf?.({ text: written, ...role }) ?? null;
+    if (validationError !== null) return invalid(validationError);
+    for (const group of usesTargetGroup(written) ? targetGroups.value : ['']) {
       const values = { ...store.values, window: `${spec.bucketMs / 1000}s`, [TARGET_GROUP]: group };
-      const bound = bindIn(vendor.language, written, values);
-      if (!bound.ok) return invalid(bound.problem);
-      parts.push({ side, ...role, written, text: bound.value });
+      const boundText = bindIn(vendor.language, written, values);
+      if (!boundText.ok) return invalid(boundText.problem);
+      parts.push({ side, ...role, written, text: boundText.value });
     }
   }
   return ok(parts);
 };
 
-type Answers = ReadonlyMap<Part, Result<readonly Point[], ProviderProblem>>;
+type SubQueryResults = ReadonlyMap<SubQuery, Result<readonly Point[], ProviderProblem>>;
 
-/** Requests without their failures would be a pass: a query has all of its parts, or no answer. */
-const sidesOf = (parts: readonly Part[], answers: Answers): Polled['answer'] => {
-  const sides: Record<Side, readonly Point[]> = { requests: [], failures: [], values: [] };
+/**
+ * A query fails as a whole if any of its parts fails, because requests without their failures would look like a pass.
+ */
+const collectPointsByRole = (parts: readonly SubQuery[], results: SubQueryResults): Polled['answer'] => {
+  const sides: Record<QueryRole, readonly Point[]> = { requests: [], failures: [], values: [] };
   for (const part of parts) {
-    const answer = answers.get(part) ?? invalid('the query was not sent');
-    if (!answer.ok) return answer;
-    if (part.use === 'count' && !answer.value.every(({ value }) => value >= 0 && value <= Number.MAX_SAFE_INTEGER))
+    const result = results.get(part) ?? invalid('the query was not sent');
+    if (!result.ok) return result;
+    if (part.use === 'count' && !result.value.every(({ value }) => value >= 0 && value <= Number.MAX_SAFE_INTEGER))
       return invalid(`\`${part.side}\` returned a negative or non-numeric count`);
-    sides[part.side] = [...sides[part.side], ...answer.value];
+    sides[part.side] = [...sides[part.side], ...result.value];
   }
   return ok(sides);
 };
 
-/** Runs all queries for one time range in as few requests as possible. Never rejects. */
+/** Runs all queries for one time range in as few HTTP requests as possible. The promise never rejects. */
 export const look = async (
   options: SendOptions,
   queries: readonly BoundQuery[],
@@ -104,44 +107,47 @@ export const look = async (
   signal: AbortSignal,
 ): Promise<readonly Polled[]> => {
   const { bucketMs, settings, address } = options.spec;
-  const from = Math.max(span.from, span.to - MOST_BUCKETS * bucketMs);
-  const question = { from, to: span.to, bucketMs, settings, isProxied: address.kind === 'service' };
-  const bound = await Promise.all(
-    queries.map(async (query) => ({ query, parts: await partsOf(options, query, signal) })),
+  const from = Math.max(span.from, span.to - MAX_BUCKETS * bucketMs);
+  const range = { from, to: span.to, bucketMs, settings, isProxied: address.kind === 'service' };
+  const boundQueries = await Promise.all(
+    queries.map(async (query) => ({ query, parts: await bindVendorSubQueries(options, query, signal) })),
   );
-  const ask = bounded(async (parts: readonly Part[]) => {
-    const rows = await send(options, { ...question, queries: parts }, signal);
-    return parts.map((part, index) => [part, rows.ok ? ok(pointsOf(rows.value, index)) : rows] as const);
-  }, AT_A_TIME);
-  const requests = inRequests(
+  const runBatch = bounded(async (parts: readonly SubQuery[]) => {
+    const rows = await fetchVendorRows(options, { ...range, queries: parts }, signal);
+    return parts.map((part, index) => [part, rows.ok ? ok(extractQueryPoints(rows.value, index)) : rows] as const);
+  }, MAX_CONCURRENT_REQUESTS);
+  const batches = inRequests(
     options.vendor,
-    bound.flatMap(({ parts }) => (parts.ok ? parts.value : [])),
+    boundQueries.flatMap(({ parts }) => (parts.ok ? parts.value : [])),
   );
-  const answers: Answers = new Map((await Promise.all(requests.map((parts) => ask(parts)))).flat());
-  return bound.map(({ query, parts }) => ({ query, answer: parts.ok ? sidesOf(parts.value, answers) : parts }));
+  const results: SubQueryResults = new Map((await Promise.all(batches.map((parts) => runBatch(parts)))).flat());
+  return boundQueries.map(({ query, parts }) => ({
+    query,
+    answer: parts.ok ? collectPointsByRole(parts.value, results) : parts,
+  }));
 };
 
-const pointsOf = (rows: readonly Row[], index: number): readonly Point[] =>
+const extractQueryPoints = (rows: readonly Row[], index: number): readonly Point[] =>
   rows.flatMap(({ query, pod, value, ...rest }) =>
     query === index && value !== null ? [{ ...rest, pod: pod || null, value }] : [],
   );
 
-/** One side of one pod. */
-interface Running {
-  /** The highest count seen for each bucket start. A falling total would look like a counter reset. */
+/** The running total of either the requests or the failures of one pod. */
+interface RunningTotal {
+  /** The highest count seen for each bucket, by its start time. A total that fell would look like a counter reset. */
   readonly counts: ReadonlyMap<Ms, number>;
-  /** Once handed on, a point never changes. */
+  /** The cumulative points. A point never changes once it has been reported. */
   readonly points: Series['points'];
 }
 
-type ByPod = ReadonlyMap<string | null, Running>;
+type TotalsByPod = ReadonlyMap<string | null, RunningTotal>;
 
-/** Counts by bucket as running totals, of one metric and arm. */
+/** The bucket counts of one metric and version, accumulated into running totals. */
 export interface Totals {
-  /** The end of the newest bucket in which anything was counted; null: there is none. */
+  /** The end of the newest bucket with a non-zero count. Null if there is no such bucket. */
   readonly until: Ms | null;
-  readonly requests: ByPod;
-  readonly failures: ByPod;
+  readonly requests: TotalsByPod;
+  readonly failures: TotalsByPod;
 }
 
 export const NO_TOTALS: Totals = { until: null, requests: new Map(), failures: new Map() };
@@ -156,45 +162,57 @@ export const sumsByBucket = (points: readonly Point[], bucketMs: Ms): ReadonlyMa
 };
 
 /**
- * Totals end at the last non-zero bucket. Many providers report 0 before data arrives, which must not look like a
- * period without failures. Late data for an earlier bucket is added to the next one.
+ * Adds newly polled bucket counts to the running totals. The totals end at the last non-zero bucket, because many
+ * providers report 0 before data arrives, which must not look like a period without failures. Late data for an earlier
+ * bucket is added to the next point.
  */
-export const withAnswer = (before: Totals, sides: Sides, bucketMs: Ms): Totals => {
-  const counting = (side: readonly Point[]): readonly Point[] => side.filter(({ value }) => value > 0);
-  const starts = [...sumsByBucket(counting([...sides.requests, ...sides.failures]), bucketMs).keys()];
-  if (starts.length === 0) return before;
-  const until = Math.max(before.until ?? 0, Math.max(...starts) + bucketMs);
-  const goOn = (known: ByPod, told: readonly Point[]): ByPod => {
-    const byPod = Map.groupBy(counting(told), ({ pod }) => pod);
+export const withAnswer = (previousTotals: Totals, sides: Sides, bucketMs: Ms): Totals => {
+  const keepPositive = (points: readonly Point[]): readonly Point[] => points.filter(({ value }) => value > 0);
+  const starts = [...sumsByBucket(keepPositive([...sides.requests, ...sides.failures]), bucketMs).keys()];
+  if (starts.length === 0) return previousTotals;
+  const until = Math.max(previousTotals.until ?? 0, Math.max(...starts) + bucketMs);
+  const accumulate = (previousByPod: TotalsByPod, newPoints: readonly Point[]): TotalsByPod => {
+    const byPod = Map.groupBy(keepPositive(newPoints), ({ pod }) => pod);
     return new Map(
-      [...new Set([...known.keys(), ...byPod.keys()])].map((pod) => {
-        const counts = new Map(known.get(pod)?.counts);
+      [...new Set([...previousByPod.keys(), ...byPod.keys()])].map((pod) => {
+        const counts = new Map(previousByPod.get(pod)?.counts);
         for (const [start, sum] of sumsByBucket(byPod.get(pod) ?? [], bucketMs))
           counts.set(start, Math.max(sum, counts.get(start) ?? 0));
-        // Without a point 0 before it, the first bucket would only be where counting starts.
-        const points = known.get(pod)?.points ?? [[Math.max(before.until ?? 0, Math.min(...counts.keys())), 0]];
-        return [pod, { counts, points: extended({ counts, points }, until, bucketMs) }];
+        // A new series starts with a zero point. Otherwise its first bucket would only set the baseline, and not be
+        // counted.
+        const points = previousByPod.get(pod)?.points ?? [
+          [Math.max(previousTotals.until ?? 0, Math.min(...counts.keys())), 0],
+        ];
+        return [pod, { counts, points: extendCumulativePoints({ counts, points }, until, bucketMs) }];
       }),
     );
   };
-  return { until, requests: goOn(before.requests, sides.requests), failures: goOn(before.failures, sides.failures) };
+  return {
+    until,
+    requests: accumulate(previousTotals.requests, sides.requests),
+    failures: accumulate(previousTotals.failures, sides.failures),
+  };
 };
 
-const extended = ({ counts, points }: Running, until: Ms, bucketMs: Ms): Series['points'] => {
+const extendCumulativePoints = ({ counts, points }: RunningTotal, until: Ms, bucketMs: Ms): Series['points'] => {
   const last = points.at(-1)?.[0] ?? until;
   let total = [...counts].reduce((sum, [start, count]) => (start < last ? sum + count : sum), 0);
-  const more: (readonly [Ms, number])[] = [];
+  const newPoints: (readonly [Ms, number])[] = [];
   for (let start = last; start < until; start += bucketMs) {
     total += counts.get(start) ?? 0;
-    more.push([start + bucketMs, Math.round(total)]);
+    newPoints.push([start + bucketMs, Math.round(total)]);
   }
-  return [...points, ...more];
+  return [...points, ...newPoints];
 };
 
-export const seriesOf = (side: ByPod): readonly Series[] =>
-  [...side].map(([pod, { points }]) => ({ id: JSON.stringify(pod === null ? [] : [['pod', pod]]), pod, points }));
+export const seriesOf = (totalsByPod: TotalsByPod): readonly Series[] =>
+  [...totalsByPod].map(([pod, { points }]) => ({
+    id: JSON.stringify(pod === null ? [] : [['pod', pod]]),
+    pod,
+    points,
+  }));
 
-/** Shorter than the poll timeout, so that the error names the provider. */
+/** The request timeout is shorter than the poll timeout, so that the error names the provider. */
 const TIMEOUT_MS: Ms = 9_500;
 
 export interface SendOptions {
@@ -208,12 +226,17 @@ export interface ProviderProblem extends Omit<QueryProblem, 'code'> {
   readonly code: QueryProblem['code'] | 'metric-not-found';
 }
 
-type Rows = Result<readonly Row[], ProviderProblem>;
+type RowsResult = Result<readonly Row[], ProviderProblem>;
 
-const trouble = (code: ProviderProblem['code'], message: string, retryAfterMs: Ms | null = null): Rows =>
-  problem({ code, message, retryAfterMs });
+const createProviderProblem = (
+  code: ProviderProblem['code'],
+  message: string,
+  retryAfterMs: Ms | null = null,
+): RowsResult => problem({ code, message, retryAfterMs });
 
-const REFUSALS: Readonly<Record<Refusal['kind'], readonly [code: ProviderProblem['code'], state: string]>> = {
+const PROBLEM_BY_ERROR_KIND: Readonly<
+  Record<Refusal['kind'], readonly [code: ProviderProblem['code'], state: string]>
+> = {
   partial: ['metrics-unreachable', 'returned a partial response'],
   invalid: ['metric-invalid', 'rejected the query'],
   'not-found': ['metric-not-found', 'could not find the metric'],
@@ -221,93 +244,116 @@ const REFUSALS: Readonly<Record<Refusal['kind'], readonly [code: ProviderProblem
   limited: ['metrics-unreachable', 'is rate limiting requests'],
 };
 
-const refusal = (
+const toVendorProblem = (
   { title }: CountProvider,
   kind: Refusal['kind'],
   detail: string,
   retryAfterMs: Ms | null = null,
-): Rows => trouble(REFUSALS[kind][0], `${title} ${REFUSALS[kind][1]}${detail}`, retryAfterMs);
+): RowsResult =>
+  createProviderProblem(
+    PROBLEM_BY_ERROR_KIND[kind][0],
+    `${title} ${PROBLEM_BY_ERROR_KIND[kind][1]}${detail}`,
+    retryAfterMs,
+  );
 
-/** One request. Never rejects. The provider's error text is truncated, on one line and redacted. */
-const send = async (options: SendOptions, question: ProviderQueryRange, signal: AbortSignal): Promise<Rows> => {
+/**
+ * Sends one request to the vendor and parses its rows. The promise never rejects. The vendor's error text is redacted
+ * and cut to one line.
+ */
+const fetchVendorRows = async (
+  options: SendOptions,
+  range: ProviderQueryRange,
+  signal: AbortSignal,
+): Promise<RowsResult> => {
   const { vendor, spec } = options;
   const redact = redactorOf(spec);
-  const answer = await deliver(options, vendor.ask(question), signal);
-  if (answer.kind === 'unreachable') return trouble('metrics-unreachable', redact(answer.message));
-  const said = (text: string): string => {
+  const response = await sendVendorHttpRequest(options, vendor.ask(range), signal);
+  if (response.kind === 'unreachable') return createProviderProblem('metrics-unreachable', redact(response.message));
+  const formatErrorSuffix = (text: string): string => {
     const words = wordsOf(JSON.stringify(redact(text)));
     return words === null ? '' : `: ${words}`;
   };
-  if (answer.status >= 300 || answer.status === 206) {
-    const own = vendor.refusalOf?.(answer.status, redact(answer.body)) ?? null;
-    const detail = ` (${answer.status})${said(own?.words ?? reasonIn(redact(answer.body)))}`;
-    return own === null ? refused(vendor, answer, detail) : refusal(vendor, own.kind, detail);
+  if (response.status >= 300 || response.status === 206) {
+    const vendorError = vendor.refusalOf?.(response.status, redact(response.body)) ?? null;
+    const detail = ` (${response.status})${formatErrorSuffix(vendorError?.words ?? extractVendorErrorReason(redact(response.body)))}`;
+    return vendorError === null
+      ? classifyHttpError(vendor, response, detail)
+      : toVendorProblem(vendor, vendorError.kind, detail);
   }
-  const read = readSafely(vendor, answer.body, question);
-  if (read === null)
-    return trouble('metrics-unreachable', `the response is not from the ${vendor.title} API. Check \`store-url\``);
-  if (read.ok) return ok(read.value.filter(({ at }) => at >= question.from && at < question.to));
-  return refusal(vendor, read.problem.kind, said(read.problem.words));
+  const parsed = tryParseVendorResponse(vendor, response.body, range);
+  if (parsed === null)
+    return createProviderProblem(
+      'metrics-unreachable',
+      `the response is not from the ${vendor.title} API. Check \`store-url\``,
+    );
+  if (parsed.ok) return ok(parsed.value.filter(({ at }) => at >= range.from && at < range.to));
+  return toVendorProblem(vendor, parsed.problem.kind, formatErrorSuffix(parsed.problem.words));
 };
 
-/** A row that belongs to no query or no time might be the failures: the whole answer is then none. */
-const readSafely = (
+/** A row without a known query or a valid time could hold the failures, so the whole response is then discarded. */
+const tryParseVendorResponse = (
   vendor: CountProvider,
   body: string,
-  question: ProviderQueryRange,
+  range: ProviderQueryRange,
 ): ReturnType<CountProvider['read']> | null => {
-  const isPlaced = ({ query, at }: Row): boolean => question.queries[query] !== undefined && Number.isFinite(at);
+  const hasQueryAndTime = ({ query, at }: Row): boolean => range.queries[query] !== undefined && Number.isFinite(at);
   try {
-    const read = vendor.read(body, question);
-    return read.ok && !read.value.every(isPlaced) ? null : read;
+    const parsed = vendor.read(body, range);
+    return parsed.ok && !parsed.value.every(hasQueryAndTime) ? null : parsed;
   } catch {
     return null;
   }
 };
 
-/** Vendors nest their reason in lists and causes. */
-const reasonIn = (body: string): string => {
-  const found = /"(?:reason|text|Message|errors)"\s*:\s*\[?\s*("(?:\\.|[^"\\])*")/.exec(body.slice(0, 8_192))?.[1];
-  const innermost = [...body.slice(0, 8_192).matchAll(/"message"\s*:\s*("(?:\\.|[^"\\])*")/g)].at(-1)?.[1];
-  return wordsOf(found ?? innermost ?? body) ?? '';
+/** Vendors nest their error reason inside lists and causes, so it is found by pattern rather than by path. */
+const extractVendorErrorReason = (body: string): string => {
+  const reason = /"(?:reason|text|Message|errors)"\s*:\s*\[?\s*("(?:\\.|[^"\\])*")/.exec(body.slice(0, 8_192))?.[1];
+  const innermostMessage = [...body.slice(0, 8_192).matchAll(/"message"\s*:\s*("(?:\\.|[^"\\])*")/g)].at(-1)?.[1];
+  return wordsOf(reason ?? innermostMessage ?? body) ?? '';
 };
 
-const refused = (vendor: CountProvider, answer: HttpAnswer & { readonly kind: 'answer' }, detail: string): Rows => {
-  const { status, body, retryAfterMs } = answer;
-  // AWS says both with a 400.
+const classifyHttpError = (
+  vendor: CountProvider,
+  response: HttpAnswer & { readonly kind: 'answer' },
+  detail: string,
+): RowsResult => {
+  const { status, body, retryAfterMs } = response;
+  // AWS reports both throttling and denied access as HTTP 400, and distinguishes them in `__type`.
   const type = /"__type"\s*:\s*"([^"]*)"/.exec(body)?.[1] ?? '';
-  if (status === 429 || type.includes('Throttling')) return refusal(vendor, 'limited', detail, retryAfterMs);
-  if (status === 401 || status === 403 || type.includes('AccessDenied')) return refusal(vendor, 'denied', detail);
-  if (status === 400 || status === 422) return refusal(vendor, 'invalid', detail);
-  if (status === 206) return refusal(vendor, 'partial', detail);
-  const what = status < 400 ? 'a redirect, which is not followed' : 'an error';
-  return trouble('metrics-unreachable', `${vendor.title} returned ${what}${detail}`, retryAfterMs);
+  if (status === 429 || type.includes('Throttling')) return toVendorProblem(vendor, 'limited', detail, retryAfterMs);
+  if (status === 401 || status === 403 || type.includes('AccessDenied'))
+    return toVendorProblem(vendor, 'denied', detail);
+  if (status === 400 || status === 422) return toVendorProblem(vendor, 'invalid', detail);
+  if (status === 206) return toVendorProblem(vendor, 'partial', detail);
+  const outcome = status < 400 ? 'a redirect, which is not followed' : 'an error';
+  return createProviderProblem('metrics-unreachable', `${vendor.title} returned ${outcome}${detail}`, retryAfterMs);
 };
 
-/** An address that was copied with the beginning of the API's own path has it once. */
-const joined = (base: string, path: string): string => {
+/** If the user's URL already ends with the start of the API path, that part is not repeated. */
+const joinBaseAndApiPath = (base: string, path: string): string => {
   const parts = path.split('/');
-  const heads = parts.map((_, index) => parts.slice(0, parts.length - index).join('/'));
-  return base + path.slice(heads.find((head) => base.endsWith(head))?.length ?? 0);
+  const prefixes = parts.map((_, index) => parts.slice(0, parts.length - index).join('/'));
+  return base + path.slice(prefixes.find((prefix) => base.endsWith(prefix))?.length ?? 0);
 };
 
-const deliver = async (
-  { spec: { address, headers: given, ca }, http, cluster }: SendOptions,
-  { path, parameters = [], headers: own = [], body }: ProviderRequest,
+const sendVendorHttpRequest = async (
+  { spec: { address, headers: userHeaders, ca }, http, cluster }: SendOptions,
+  { path, parameters = [], headers: vendorHeaders = [], body }: ProviderRequest,
   signal: AbortSignal,
 ): Promise<HttpAnswer> => {
   const url = baseOf(address);
-  url.pathname = joined(url.pathname.replace(/\/+$/, ''), path);
+  url.pathname = joinBaseAndApiPath(url.pathname.replace(/\/+$/, ''), path);
   for (const [name, value] of parameters) url.searchParams.append(name, String(value));
-  const headers = [...given.filter(([name]) => name.toLowerCase() !== 'content-type'), ...own];
+  const headers = [...userHeaders.filter(([name]) => name.toLowerCase() !== 'content-type'), ...vendorHeaders];
   if (address.kind === 'service') {
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
-    const answer = await cluster.proxy(address, `${url.pathname}${url.search}`, deadline, headers);
-    return answer.kind === 'ok'
-      ? { kind: 'answer', retryAfterMs: null, ...answer.value }
-      : { kind: 'unreachable', message: `API server proxy: ${answer.message}` };
+    const response = await cluster.proxy(address, `${url.pathname}${url.search}`, deadline, headers);
+    return response.kind === 'ok'
+      ? { kind: 'answer', retryAfterMs: null, ...response.value }
+      : { kind: 'unreachable', message: `API server proxy: ${response.message}` };
   }
-  // A connection that lay idle for a bucket may have been closed; a question changes nothing, also as a POST.
+  // One retry is allowed, because an idle connection may have been closed since the last poll. A query changes nothing,
+  // even as a POST.
   const options = { headers, ca, timeoutMs: TIMEOUT_MS, signal, retries: 1 };
   return body === undefined
     ? http.get(url.href, options)

@@ -22,93 +22,109 @@ import {
   withAnswer,
 } from './poll.ts';
 
-/** So many buckets are asked for again with each look, for what came late. */
-const REQUERIED = 10;
-const CHECKED_MS: Ms = 15 * 60_000;
+/** Each poll queries this many earlier buckets again, to pick up data that arrived late. */
+const REQUERIED_BUCKETS = 10;
+const PREFLIGHT_RANGE_MS: Ms = 15 * 60_000;
 
 export type StoreOptions = SendOptions & { readonly clock: Pick<Clock, 'now'> };
 
-/** Adapts a provider of bucketed counts to cumulative counters. */
+/** Wraps a vendor that returns counts per time bucket as a metrics provider with cumulative counters. */
 export const createVendorProvider = (options: StoreOptions): MetricsProvider => ({
-  check: (queries, signal) => check(options, queries, signal),
-  sample: sampler(options),
+  check: (queries, signal) => checkVendorQueries(options, queries, signal),
+  sample: createVendorSampler(options),
   history: async (queries, from, to, signal) => {
     const { spec } = options;
     const span = { from: trustedUntil(spec, from), to: trustedUntil(spec, to) };
-    const counted = queries.filter(({ kind }) => kind === 'counted');
-    if (span.from >= span.to) return counted.map((query) => noData(query, 'empty'));
-    return (await look(options, counted, span, signal)).map((one) => toSample(one, NO_TOTALS, spec.bucketMs).sample);
+    const countedQueries = queries.filter(({ kind }) => kind === 'counted');
+    if (span.from >= span.to) return countedQueries.map((query) => noData(query, 'empty'));
+    return (await look(options, countedQueries, span, signal)).map(
+      (result) => convertPollResultToSample(result, NO_TOTALS, spec.bucketMs).sample,
+    );
   },
 });
 
-const isInvalid = ({ answer }: Polled): boolean => !answer.ok && answer.problem.code !== 'metrics-unreachable';
+const isQueryRejected = ({ answer }: Polled): boolean => !answer.ok && answer.problem.code !== 'metrics-unreachable';
 
-const check = async (
+const checkVendorQueries = async (
   options: StoreOptions,
   queries: readonly BoundQuery[],
   signal: AbortSignal,
 ): Promise<SourceCheck> => {
   const { spec, clock } = options;
-  const span = { from: trustedUntil(spec, clock.now() - CHECKED_MS), to: trustedUntil(spec, clock.now()) };
-  const together = await look(options, queries, span, signal);
-  const polled: Polled[] = [];
-  // One invalid query fails the whole batch, so each is retried alone.
-  for (const one of together)
-    polled.push(...(isInvalid(one) && queries.length > 1 ? await look(options, [one.query], span, signal) : [one]));
-  const findings = polled.flatMap((one) => findingsOf(options, one, span));
-  const once = new Map(findings.map((finding) => [`${finding.where} ${finding.message}`, finding]));
-  return { findings: [...once.values()], scrapeIntervalMs: null, paceMs: spec.bucketMs };
+  const span = { from: trustedUntil(spec, clock.now() - PREFLIGHT_RANGE_MS), to: trustedUntil(spec, clock.now()) };
+  const batchResults = await look(options, queries, span, signal);
+  const results: Polled[] = [];
+  // One invalid query fails the whole batch, so each rejected query is retried alone.
+  for (const result of batchResults)
+    results.push(
+      ...(isQueryRejected(result) && queries.length > 1 ? await look(options, [result.query], span, signal) : [result]),
+    );
+  const findings = results.flatMap((result) => checkVendorPollResult(options, result, span));
+  const uniqueFindings = new Map(findings.map((finding) => [`${finding.where} ${finding.message}`, finding]));
+  return { findings: [...uniqueFindings.values()], scrapeIntervalMs: null, paceMs: spec.bucketMs };
 };
 
-/** A sweep asks about several rollouts. */
-const keyOf = ({ metric, arm, store }: BoundQuery): string =>
+/** The key includes the namespace and Deployment, because `command: sweep` queries several rollouts. */
+const getQueryCacheKey = ({ metric, arm, store }: BoundQuery): string =>
   JSON.stringify([metric, arm, store?.values.namespace, store?.values.deployment]);
 
-/** A query for the series behind a value, which only Prometheus supports. */
-const isRaw = (query: BoundQuery): boolean => query.kind === 'measured' && (query.counters ?? query.points) === true;
+/** True if the query requests the raw series behind a value, which only Prometheus supports. */
+const isRawSeriesQuery = (query: BoundQuery): boolean =>
+  query.kind === 'measured' && (query.counters ?? query.points) === true;
 
-/** Queries the provider once per bucket however often it is called, and backs off while rate limited. */
-const sampler = (options: StoreOptions): MetricsProvider['sample'] => {
+/**
+ * Queries the vendor only once per bucket, however often the sampler is called, and backs off while it is rate limited.
+ */
+const createVendorSampler = (options: StoreOptions): MetricsProvider['sample'] => {
   const { spec } = options;
-  const known = new Map<string, Sampled & { readonly askedFor: Ms }>();
-  let peace: (ProviderProblem & { readonly until: Ms }) | null = null;
+  const cache = new Map<string, SampleWithTotals & { readonly askedFor: Ms }>();
+  let backoff: (ProviderProblem & { readonly until: Ms }) | null = null;
   return async (queries, since, now, signal): Promise<readonly Sample[]> => {
-    const waiting = peace;
-    if (waiting !== null && now < waiting.until) return queries.map((query) => errorOf(query, waiting));
+    const activeBackoff = backoff;
+    if (activeBackoff !== null && now < activeBackoff.until)
+      return queries.map((query) => errorOf(query, activeBackoff));
     const to = trustedUntil(spec, now);
-    const due = queries.filter((query) => !isRaw(query) && known.get(keyOf(query))?.askedFor !== to);
-    const ends = due.map((query) => known.get(keyOf(query))?.totals.until ?? trustedUntil(spec, since));
-    const from = Math.min(to, ...ends) - REQUERIED * spec.bucketMs;
-    const polled = await look(options, due, { from, to }, signal);
-    for (const one of polled) {
-      const key = keyOf(one.query);
-      known.set(key, { ...toSample(one, known.get(key)?.totals ?? NO_TOTALS, spec.bucketMs), askedFor: to });
-      if (!one.answer.ok && one.answer.problem.retryAfterMs !== null)
-        peace = { ...one.answer.problem, until: now + one.answer.problem.retryAfterMs };
+    const dueQueries = queries.filter(
+      (query) => !isRawSeriesQuery(query) && cache.get(getQueryCacheKey(query))?.askedFor !== to,
+    );
+    const totalEnds = dueQueries.map(
+      (query) => cache.get(getQueryCacheKey(query))?.totals.until ?? trustedUntil(spec, since),
+    );
+    const from = Math.min(to, ...totalEnds) - REQUERIED_BUCKETS * spec.bucketMs;
+    const results = await look(options, dueQueries, { from, to }, signal);
+    for (const result of results) {
+      const key = getQueryCacheKey(result.query);
+      cache.set(key, {
+        ...convertPollResultToSample(result, cache.get(key)?.totals ?? NO_TOTALS, spec.bucketMs),
+        askedFor: to,
+      });
+      if (!result.answer.ok && result.answer.problem.retryAfterMs !== null)
+        backoff = { ...result.answer.problem, until: now + result.answer.problem.retryAfterMs };
     }
     return queries.map(
-      (query) => (isRaw(query) ? undefined : known.get(keyOf(query))?.sample) ?? noData(query, 'empty'),
+      (query) =>
+        (isRawSeriesQuery(query) ? undefined : cache.get(getQueryCacheKey(query))?.sample) ?? noData(query, 'empty'),
     );
   };
 };
 
 type Warning = readonly [rule: RuleId, message: string, advice: string];
 
-/** Traffic does not rise so many times in a row by chance. */
-const RISING_BUCKETS = 10;
-/** With so many requests in a usual bucket, an empty one is no chance. */
-const BUSY = 20;
+/** Real traffic does not rise in this many consecutive buckets by chance, so such counts are probably cumulative. */
+const MIN_RISING_BUCKETS = 10;
+/** If the median bucket has this many requests, an empty latest bucket indicates delayed data rather than chance. */
+const MIN_BUSY_BUCKET_REQUESTS = 20;
 
-/** Findings about one query, from stable's recent data. */
-const findingsOf = ({ vendor, spec }: SendOptions, polled: Polled, span: Span): readonly Finding[] => {
-  const { query, answer } = polled;
+/** Builds the pre-flight findings for one vendor query, from stable's recent data. */
+const checkVendorPollResult = ({ vendor, spec }: SendOptions, result: Polled, span: Span): readonly Finding[] => {
+  const { query, answer } = result;
   const where = whereOf(query);
   if (!answer.ok) {
     const { code, message } = answer.problem;
-    const [rule, advice] = problemRule(code, vendor.title);
+    const [rule, advice] = selectRuleAndAdvice(code, vendor.title);
     return [finding(rule, rule === 'metrics-provider-unreachable' ? 'store' : where, `${message}.`, advice, { code })];
   }
-  const { sample } = toSample(polled, NO_TOTALS, spec.bucketMs);
+  const { sample } = convertPollResultToSample(result, NO_TOTALS, spec.bucketMs);
   if (sample.kind === 'no-data' && sample.why === 'several')
     return [
       finding(
@@ -130,11 +146,11 @@ const findingsOf = ({ vendor, spec }: SendOptions, polled: Polled, span: Span): 
       ),
     ];
   }
-  const warnings = query.kind === 'measured' ? [] : warningsOf(answer.value, span, spec.bucketMs);
+  const warnings = query.kind === 'measured' ? [] : detectSuspiciousCounts(answer.value, span, spec.bucketMs);
   return warnings.map(([rule, message, advice]) => finding(rule, where, message, advice));
 };
 
-const problemRule = (code: Finding['code'], vendor: string): readonly [rule: RuleId, advice: string] => {
+const selectRuleAndAdvice = (code: Finding['code'], vendor: string): readonly [rule: RuleId, advice: string] => {
   if (code === 'metric-not-found')
     return [
       'query-no-data',
@@ -145,10 +161,14 @@ const problemRule = (code: Finding['code'], vendor: string): readonly [rule: Rul
     : ['metrics-provider-unreachable', 'Check `store-url`, `store-settings`, and `store-headers` or `store-login`.'];
 };
 
-const warningsOf = ({ requests, failures }: Sides, { from, to }: Span, bucketMs: Ms): readonly Warning[] => {
+const detectSuspiciousCounts = (
+  { requests, failures }: Sides,
+  { from, to }: Span,
+  bucketMs: Ms,
+): readonly Warning[] => {
   const buckets = [...sumsByBucket(requests, bucketMs)].filter(([, sum]) => sum > 0).sort(([a], [b]) => a - b);
   const sums = buckets.map(([, sum]) => sum);
-  const behind = to - bucketMs - (buckets.at(-1)?.[0] ?? 0);
+  const lagMs = to - bucketMs - (buckets.at(-1)?.[0] ?? 0);
   const warnings: Warning[] = [];
   if (!failures.some(({ value }) => value > 0))
     warnings.push([
@@ -156,7 +176,7 @@ const warningsOf = ({ requests, failures }: Sides, { from, to }: Span, bucketMs:
       `\`failures\` matched nothing for stable in ${formatDuration(to - from)}. Either nothing failed, or the query never matches and every release would pass.`,
       'Run the query in your metrics provider over a period with known failures.',
     ]);
-  if (sums.length >= RISING_BUCKETS && sums.every((sum, index) => sum > (sums[index - 1] ?? 0)))
+  if (sums.length >= MIN_RISING_BUCKETS && sums.every((sum, index) => sum > (sums[index - 1] ?? 0)))
     warnings.push([
       'counter-running-total',
       '`requests` increased in every bucket, like a cumulative counter. The same requests would be counted repeatedly.',
@@ -168,36 +188,42 @@ const warningsOf = ({ requests, failures }: Sides, { from, to }: Span, bucketMs:
       '`requests` returns fractions, like a rate or an average. Canary analysis needs counts.',
       'Query the number of requests.',
     ]);
-  if (behind > 0 && (sums.toSorted((a, b) => a - b)[Math.floor(sums.length / 2)] ?? 0) >= BUSY)
+  if (lagMs > 0 && (sums.toSorted((a, b) => a - b)[Math.floor(sums.length / 2)] ?? 0) >= MIN_BUSY_BUCKET_REQUESTS)
     warnings.push([
       'metrics-provider-delay',
-      `Stable's latest data lags ${formatDuration(behind)} more than \`delay\` allows, so steps will take longer than planned.`,
+      `Stable's latest data lags ${formatDuration(lagMs)} more than \`delay\` allows, so steps will take longer than planned.`,
       'Increase `delay` in `store-settings` by that amount.',
     ]);
   return warnings;
 };
 
-/** Without the time to come back: the source keeps it itself, and other sources are not to wait with it. */
+/**
+ * `retryAfterMs` is dropped, because the vendor's sampler backs off by itself and other providers should not wait with
+ * it.
+ */
 export const errorOf = (query: BoundQuery, { code, message }: Pick<ProviderProblem, 'code' | 'message'>): Sample =>
   errorSample(query, { code, message });
 
-/** The value of the latest non-empty bucket, timed at the bucket's end. */
-const newestValue = (query: BoundQuery, values: readonly Point[], bucketMs: Ms): Sample => {
+/** Returns the value of the latest non-empty bucket, timestamped at the bucket's end. */
+const sampleLatestBucketValue = (query: BoundQuery, values: readonly Point[], bucketMs: Ms): Sample => {
   const { metric, arm } = query;
   const start = bucketStart(
     { bucketMs },
-    values.reduce((most, { at }) => Math.max(most, at), 0),
+    values.reduce((latest, { at }) => Math.max(latest, at), 0),
   );
-  const [one, ...others] = values.filter(({ at }) => at >= start);
-  if (one === undefined) return noData(query, 'empty');
+  const [point, ...others] = values.filter(({ at }) => at >= start);
+  if (point === undefined) return noData(query, 'empty');
   if (others.length > 0) return noData(query, 'several');
-  return Number.isFinite(one.value)
-    ? { metric, arm, kind: 'value', value: one.value, at: start + bucketMs }
+  return Number.isFinite(point.value)
+    ? { metric, arm, kind: 'value', value: point.value, at: start + bucketMs }
     : noData(query, 'nan');
 };
 
-/** Totals never fall, and requests without their failures would be a pass: both sides end before a provisional count. */
-const settled = (sides: Sides, bucketMs: Ms): Sides => {
+/**
+ * Cuts off both requests and failures before the first provisional failure count. A running total cannot be lowered
+ * later, and requests without their failures would look like a pass.
+ */
+const dropProvisionalBuckets = (sides: Sides, bucketMs: Ms): Sides => {
   const starts = sides.failures.flatMap(({ at, isProvisional }) =>
     isProvisional ? bucketStart({ bucketMs }, at) : [],
   );
@@ -206,67 +232,87 @@ const settled = (sides: Sides, bucketMs: Ms): Sides => {
   return { ...sides, requests: sides.requests.filter(isBefore), failures: sides.failures.filter(isBefore) };
 };
 
-interface Sampled {
+interface SampleWithTotals {
   readonly sample: Sample;
   readonly totals: Totals;
 }
 
-/** An answer as a sample, going on from the totals so far. */
-const toSample = ({ query, answer }: Polled, before: Totals, bucketMs: Ms): Sampled => {
-  if (!answer.ok) return { sample: errorOf(query, answer.problem), totals: before };
-  if (query.kind === 'measured') return { sample: newestValue(query, answer.value.values, bucketMs), totals: before };
-  const totals = withAnswer(before, settled(answer.value, bucketMs), bucketMs);
+/** Converts a poll result to a sample, and adds its counts to the previous running totals. */
+const convertPollResultToSample = (
+  { query, answer }: Polled,
+  previousTotals: Totals,
+  bucketMs: Ms,
+): SampleWithTotals => {
+  if (!answer.ok) return { sample: errorOf(query, answer.problem), totals: previousTotals };
+  if (query.kind === 'measured')
+    return { sample: sampleLatestBucketValue(query, answer.value.values, bucketMs), totals: previousTotals };
+  const totals = withAnswer(previousTotals, dropProvisionalBuckets(answer.value, bucketMs), bucketMs);
   if (totals.requests.size === 0) return { sample: noData(query, 'empty'), totals };
   const sides = { requests: seriesOf(totals.requests), failures: seriesOf(totals.failures) };
   return { sample: { metric: query.metric, arm: query.arm, kind: 'counters', ...sides }, totals };
 };
 
-/** For a job that resumes a rollout without the provider's inputs. */
-const absent = (inputs: string): MetricsProvider => {
-  const lack = { code: 'metrics-unreachable', message: `this job is missing ${inputs}` } as const;
-  const answer = async (queries: readonly BoundQuery[]): Promise<readonly Sample[]> =>
-    queries.map((query) => errorOf(query, lack));
+/**
+ * A placeholder provider that reports an error for every query. It is used when a job resumes a rollout without the
+ * provider's inputs.
+ */
+const createMissingInputsProvider = (inputs: string): MetricsProvider => {
+  const problem = { code: 'metrics-unreachable', message: `this job is missing ${inputs}` } as const;
+  const returnErrors = async (queries: readonly BoundQuery[]): Promise<readonly Sample[]> =>
+    queries.map((query) => errorOf(query, problem));
   return {
     check: async (queries) => ({
       findings: queries.map(({ metric }) =>
-        finding('metrics-provider-missing', whereOf({ metric }), lack.message, null, { code: lack.code }),
+        finding('metrics-provider-missing', whereOf({ metric }), problem.message, null, { code: problem.code }),
       ),
       scrapeIntervalMs: null,
       paceMs: 5_000,
     }),
-    sample: answer,
-    history: answer,
+    sample: returnErrors,
+    history: returnErrors,
   };
 };
 
-/** Sends vendor queries only to the vendor, and all others to `rest`. */
-export const withVendor = (rest: MetricsProvider | null, store: MetricsProvider | null): MetricsProvider | null => {
-  if (rest === null && store === null) return null;
-  const [others, own] = [rest ?? absent('`prometheus` or `scrape`'), store ?? absent('`store`')];
-  const split = (queries: readonly BoundQuery[]): readonly [readonly BoundQuery[], readonly BoundQuery[]] => [
+/** Sends vendor queries only to the vendor, and all other queries to `fallback`. */
+export const withVendor = (
+  fallback: MetricsProvider | null,
+  vendor: MetricsProvider | null,
+): MetricsProvider | null => {
+  if (fallback === null && vendor === null) return null;
+  const [fallbackProvider, vendorProvider] = [
+    fallback ?? createMissingInputsProvider('`prometheus` or `scrape`'),
+    vendor ?? createMissingInputsProvider('`store`'),
+  ];
+  const splitQueries = (queries: readonly BoundQuery[]): readonly [readonly BoundQuery[], readonly BoundQuery[]] => [
     queries.filter((query) => query.store === undefined),
     queries.filter((query) => query.store !== undefined),
   ];
-  const both =
-    (verb: 'sample' | 'history'): MetricsProvider['sample'] =>
-    async (queries, ...when) => {
-      const [theirs, its] = split(queries);
-      if (its.length === 0) return others[verb](theirs, ...when);
+  const createDispatcher =
+    (method: 'sample' | 'history'): MetricsProvider['sample'] =>
+    async (queries, ...args) => {
+      const [fallbackQueries, vendorQueries] = splitQueries(queries);
+      if (vendorQueries.length === 0) return fallbackProvider[method](fallbackQueries, ...args);
       return (
-        await Promise.all([theirs.length === 0 ? [] : others[verb](theirs, ...when), own[verb](its, ...when)])
+        await Promise.all([
+          fallbackQueries.length === 0 ? [] : fallbackProvider[method](fallbackQueries, ...args),
+          vendorProvider[method](vendorQueries, ...args),
+        ])
       ).flat();
     };
   return {
-    ...others,
-    sample: both('sample'),
-    history: both('history'),
+    ...fallbackProvider,
+    sample: createDispatcher('sample'),
+    history: createDispatcher('history'),
     check: async (queries, signal) => {
-      const [theirs, its] = split(queries);
-      if (its.length === 0) return others.check(theirs, signal);
-      if (theirs.length === 0) return own.check(its, signal);
-      // The plan's timings come from `rest`. A vendor metric carries its own.
-      const [first, second] = await Promise.all([others.check(theirs, signal), own.check(its, signal)]);
-      return { ...first, findings: [...first.findings, ...second.findings] };
+      const [fallbackQueries, vendorQueries] = splitQueries(queries);
+      if (vendorQueries.length === 0) return fallbackProvider.check(fallbackQueries, signal);
+      if (fallbackQueries.length === 0) return vendorProvider.check(vendorQueries, signal);
+      // The plan's timings come from the non-vendor provider, because a vendor metric carries its own timings.
+      const [fallbackCheck, vendorCheck] = await Promise.all([
+        fallbackProvider.check(fallbackQueries, signal),
+        vendorProvider.check(vendorQueries, signal),
+      ]);
+      return { ...fallbackCheck, findings: [...fallbackCheck.findings, ...vendorCheck.findings] };
     },
   };
 };

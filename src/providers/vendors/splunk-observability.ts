@@ -4,8 +4,11 @@ import { outsideQuotes } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
 import { indexOf, invalid, labelOf, partial, podSetting, tooCoarse } from './parts.ts';
 
-/** The messages of one type, of server-sent events: signalfx/signalflow-client-python at 7efde83, src/signalfx/signalflow/messages.py */
-const messagesOf = <Shape extends z.ZodRawShape>(
+/**
+ * Parses the messages of one type from SignalFlow's server-sent events (signalfx/signalflow-client-python at 7efde83,
+ * src/signalfx/signalflow/messages.py).
+ */
+const parseSignalFlowMessages = <Shape extends z.ZodRawShape>(
   body: string,
   type: string,
   shape: Shape,
@@ -16,8 +19,8 @@ const messagesOf = <Shape extends z.ZodRawShape>(
 };
 
 const QUOTES = `"'`;
-const COUNTS = /\brollup\s*=\s*["'](?:sum|delta)["']|^histogram\(.*\.count\(/s;
-const ROLLUPS = "add `rollup='sum'` to `data(…)`, or `rollup='delta'` for a cumulative counter";
+const COUNTING_STREAM = /\brollup\s*=\s*["'](?:sum|delta)["']|^histogram\(.*\.count\(/s;
+const ROLLUP_ADVICE = "add `rollup='sum'` to `data(…)`, or `rollup='delta'` for a cumulative counter";
 
 export const splunkObservability: CountProvider = {
   name: 'splunk-observability',
@@ -33,15 +36,18 @@ export const splunkObservability: CountProvider = {
   problemOf: ({ text, use }) => {
     if (/\bpublish\s*\(|^\w+\s*=/.test(text))
       return 'must be a single unnamed stream without `.publish()`, which is added automatically';
-    if (use === 'value' || COUNTS.test(text)) return null;
-    // docs.signalfx.com/en/latest/concepts/rollups-resolutions.html
+    if (use === 'value' || COUNTING_STREAM.test(text)) return null;
+    // The `count` rollup counts data points rather than requests
+    // (docs.signalfx.com/en/latest/concepts/rollups-resolutions.html).
     if (/\brollup\s*=\s*["']count["']/.test(text))
-      return `\`rollup='count'\` counts data points, not requests; ${ROLLUPS}`;
+      return `\`rollup='count'\` counts data points, not requests; ${ROLLUP_ADVICE}`;
     const isPlainData = text.startsWith('data(') && !/\)\s*[-.*/+]/.test(outsideQuotes(text, QUOTES));
-    return isPlainData ? `must be a count; ${ROLLUPS}` : null;
+    return isPlainData ? `must be a count; ${ROLLUP_ADVICE}` : null;
   },
   warningOf: ({ text, use }) =>
-    use === 'value' || COUNTS.test(text) ? null : `the stream may return a rate instead of a count; ${ROLLUPS}`,
+    use === 'value' || COUNTING_STREAM.test(text)
+      ? null
+      : `the stream may return a rate instead of a count; ${ROLLUP_ADVICE}`,
   ask: ({ queries, from, to, bucketMs, settings: { pod } }) => {
     const sum = pod ? `.sum(by=['${pod}'], allow_missing=True)` : '.sum()';
     const lines = queries.map(
@@ -59,25 +65,28 @@ export const splunkObservability: CountProvider = {
     };
   },
   read: (body, { bucketMs, settings: { pod = '' } }) => {
-    const [error] = messagesOf(body, 'error', { errors: z.array(z.object({ code: z.string() })) });
+    const [error] = parseSignalFlowMessages(body, 'error', { errors: z.array(z.object({ code: z.string() })) });
     if (error !== undefined) return invalid(error.errors.map(({ code }) => code).join(', '));
-    const ends = messagesOf(body, 'control-message', { event: z.string() }).some(
+    const isFinished = parseSignalFlowMessages(body, 'control-message', { event: z.string() }).some(
       ({ event }) => event === 'END_OF_CHANNEL',
     );
-    if (!ends) return partial('the computation did not finish');
+    if (!isFinished) return partial('the computation did not finish');
     const contents = z.object({ resolutionMs: z.number().optional() }).nullish();
-    for (const { message } of messagesOf(body, 'message', {
+    for (const { message } of parseSignalFlowMessages(body, 'message', {
       message: z.object({ messageCode: z.string(), contents }),
     })) {
       if (message.messageCode === 'FIND_LIMITED_RESULT_SET') return partial('too many series match');
       const resolutionMs = message.contents?.resolutionMs ?? 0;
       if (resolutionMs > bucketMs) return tooCoarse(resolutionMs / 1000);
     }
-    const about = messagesOf(body, 'metadata', { tsId: z.string(), properties: z.record(z.string(), z.unknown()) });
-    const series = new Map(about.map(({ tsId, properties }) => [tsId, properties]));
+    const metadata = parseSignalFlowMessages(body, 'metadata', {
+      tsId: z.string(),
+      properties: z.record(z.string(), z.unknown()),
+    });
+    const series = new Map(metadata.map(({ tsId, properties }) => [tsId, properties]));
     const data = z.array(z.object({ tsId: z.string(), value: z.number().nullable() }));
     return ok(
-      messagesOf(body, 'data', { logicalTimestampMs: z.number(), data }).flatMap(
+      parseSignalFlowMessages(body, 'data', { logicalTimestampMs: z.number(), data }).flatMap(
         ({ logicalTimestampMs: end, data: points }) =>
           points.map(({ tsId, value }) => {
             const { sf_streamLabel: label, [pod]: name } = series.get(tsId) ?? {};

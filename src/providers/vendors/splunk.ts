@@ -4,7 +4,7 @@ import { outsideQuotes } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
 import { asItIs, invalid, partial, podSetting } from './parts.ts';
 
-const answer = () =>
+const buildResponseSchema = () =>
   z.object({
     preview: z.boolean().default(false),
     messages: z.array(z.object({ type: z.string(), text: z.string() })).default([]),
@@ -18,26 +18,31 @@ const answer = () =>
     ),
   });
 
-const STATS = /\|\s*stats\s+\w+(?:\([\w.]+\))?$/i;
-/** Others send mail, write and delete, and a pull request can change a query. Macros and subsearches could hide them. */
-const NOT_ONLY_READING = /[`[\]"\\]|\|(?!\s*(?:search|where|regex|rex|eval|spath|fields|rename)\s|\s*spath$)/i;
+const TRAILING_STATS = /\|\s*stats\s+\w+(?:\([\w.]+\))?$/i;
+/**
+ * Only read-only Splunk commands are allowed, because others can send mail, write or delete, and a pull request can
+ * change a query. Macros and subsearches are rejected too, because they could hide such commands.
+ */
+const UNSAFE_SEARCH_SYNTAX = /[`[\]"\\]|\|(?!\s*(?:search|where|regex|rex|eval|spath|fields|rename)\s|\s*spath$)/i;
 
-const search = ({ queries, bucketMs, settings: { pod } }: ProviderQueryRange): string => {
+const buildSplunkSearch = ({ queries, bucketMs, settings: { pod } }: ProviderQueryRange): string => {
   const bucket = `eval cr_at=floor(_time/${bucketMs / 1000})*${bucketMs / 1000}`;
-  const all = queries.map(
-    ({ text }, index) => `search ${text.replace(/^search\s+/i, '').replace(STATS, '')} | eval cr_query=${index}`,
+  const searches = queries.map(
+    ({ text }, index) =>
+      `search ${text.replace(/^search\s+/i, '').replace(TRAILING_STATS, '')} | eval cr_query=${index}`,
   );
-  const events = all.length === 1 ? all.join('') : `| multisearch ${all.map((one) => `[${one}]`).join(' ')}`;
-  const stats = STATS.exec(queries[0]?.text ?? '')?.[0];
+  const events =
+    searches.length === 1 ? searches.join('') : `| multisearch ${searches.map((search) => `[${search}]`).join(' ')}`;
+  const stats = TRAILING_STATS.exec(queries[0]?.text ?? '')?.[0];
   if (stats !== undefined) return `${events} | ${bucket} ${stats} as cr_value by cr_query cr_at`;
-  const [named, by] = pod ? [`, cr_pod=coalesce('${pod}', "-")`, ' cr_pod'] : ['', ''];
-  return `${events} | ${bucket}${named} | stats count as cr_value by cr_query cr_at${by}`;
+  const [podField, podGrouping] = pod ? [`, cr_pod=coalesce('${pod}', "-")`, ' cr_pod'] : ['', ''];
+  return `${events} | ${bucket}${podField} | stats count as cr_value by cr_query cr_at${podGrouping}`;
 };
 
 export const splunk: CountProvider = {
   name: 'splunk',
   title: 'Splunk',
-  // Each look is a search job, of which a user may run few.
+  // Buckets default to a minute, because each poll is a Splunk search job and a user may run only a few.
   bucketMs: 60_000,
   finestMs: 10_000,
   delayMs: 60_000,
@@ -58,19 +63,19 @@ export const splunk: CountProvider = {
   perRequest: 20,
   isAlone: ({ use }) => use === 'value',
   problemOf: ({ text, use }) => {
-    if (use === 'value' && !STATS.test(text))
+    if (use === 'value' && !TRAILING_STATS.test(text))
       return 'must end in one function without `as` or `by`, such as `| stats p99(duration)`';
-    const plain = outsideQuotes(use === 'value' ? text.replace(STATS, '') : text, '"');
-    if (/\b(?:earliest|latest)\s*=/i.test(plain))
+    const unquotedText = outsideQuotes(use === 'value' ? text.replace(TRAILING_STATS, '') : text, '"');
+    if (/\b(?:earliest|latest)\s*=/i.test(unquotedText))
       return 'remove `earliest` and `latest`. The time range is added automatically';
-    return NOT_ONLY_READING.test(plain)
+    return UNSAFE_SEARCH_SYNTAX.test(unquotedText)
       ? 'must return raw events, which the action counts. After `|`, only `search`, `where`, `regex`, `rex`, `eval`, `spath`, `fields` and `rename` are supported, without macros or subsearches'
       : null;
   },
-  ask: (question) => {
-    const time = { earliest_time: `${question.from / 1000}`, latest_time: `${question.to / 1000}` };
+  ask: (range) => {
+    const time = { earliest_time: `${range.from / 1000}`, latest_time: `${range.to / 1000}` };
     const form = new URLSearchParams({
-      search: search(question),
+      search: buildSplunkSearch(range),
       exec_mode: 'oneshot',
       output_mode: 'json',
       count: '0',
@@ -82,9 +87,9 @@ export const splunk: CountProvider = {
     };
   },
   read: (body) => {
-    const { preview, messages, results } = answer().parse(JSON.parse(body));
-    const said = messages.find(({ type }) => ['FATAL', 'ERROR', 'WARN'].includes(type));
-    if (said !== undefined) return (said.type === 'FATAL' ? invalid : partial)(said.text);
+    const { preview, messages, results } = buildResponseSchema().parse(JSON.parse(body));
+    const problemMessage = messages.find(({ type }) => ['FATAL', 'ERROR', 'WARN'].includes(type));
+    if (problemMessage !== undefined) return (problemMessage.type === 'FATAL' ? invalid : partial)(problemMessage.text);
     if (preview) return partial('the results are a preview');
     return ok(
       results.map((row) => ({

@@ -3,29 +3,37 @@ import { listRef, type Permission } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
-const BINDINGS = { apiVersion: 'elbv2.k8s.aws/v1beta1', kind: 'TargetGroupBinding', plural: 'targetgroupbindings' };
+const TARGET_GROUP_BINDING_KIND = {
+  apiVersion: 'elbv2.k8s.aws/v1beta1',
+  kind: 'TargetGroupBinding',
+  plural: 'targetgroupbindings',
+};
 
 export const LIST_BINDINGS: Permission = {
   group: 'elbv2.k8s.aws',
-  resource: BINDINGS.plural,
+  resource: TARGET_GROUP_BINDING_KIND.plural,
   verbs: ['list'],
   why: 'find the target group of each version',
 };
 
-/** `TargetGroupBindingSpec` of the AWS Load Balancer Controller. */
-const binding = () => z.object({ targetGroupARN: z.string(), serviceRef: z.object({ name: z.string() }) });
+/** The fields that are read from the AWS Load Balancer Controller's `TargetGroupBindingSpec`. */
+const buildBindingSpecSchema = () =>
+  z.object({ targetGroupARN: z.string(), serviceRef: z.object({ name: z.string() }) });
 
-/** CloudWatch names (`targetgroup/NAME/ID`), one for each port and Ingress that routes to the Service. */
+/**
+ * Finds a Service's target groups, named as in CloudWatch (`targetgroup/NAME/ID`). There is one for each port and
+ * Ingress that routes to the Service.
+ */
 export const targetGroupsOf = async (
   cluster: Pick<Cluster, 'list'>,
   { namespace, service }: { readonly namespace: string; readonly service: string },
   signal: AbortSignal,
 ): Promise<Result<readonly string[], string>> => {
-  const listed = await cluster.list(listRef(BINDINGS, namespace), signal);
-  if (listed.kind !== 'ok')
-    return problem(`\`{{target-group}}\` could not list TargetGroupBindings in ${namespace}: ${listed.message}`);
-  const groups = listed.value.flatMap(({ spec }) => {
-    const { data } = binding().safeParse(spec);
+  const listResult = await cluster.list(listRef(TARGET_GROUP_BINDING_KIND, namespace), signal);
+  if (listResult.kind !== 'ok')
+    return problem(`\`{{target-group}}\` could not list TargetGroupBindings in ${namespace}: ${listResult.message}`);
+  const groups = listResult.value.flatMap(({ spec }) => {
+    const { data } = buildBindingSpecSchema().safeParse(spec);
     return data?.serviceRef.name === service ? (/targetgroup\/.+$/.exec(data.targetGroupARN)?.[0] ?? []) : [];
   });
   return groups.length > 0

@@ -21,45 +21,63 @@ import { invalid, type QueryProblem, unreachable } from '../prometheus/response.
 import { LOOKBACK_MS } from '../prometheus/sample.ts';
 import { errorSample, type NoDataReason, noData } from '../samples.ts';
 
-const isOwn = ({ endpoint }: Pick<BoundQuery, 'endpoint'>): boolean => endpoint !== undefined;
-const othersOf = (queries: readonly BoundQuery[]): readonly BoundQuery[] => queries.filter((query) => !isOwn(query));
+const isEndpointQuery = ({ endpoint }: Pick<BoundQuery, 'endpoint'>): boolean => endpoint !== undefined;
+const listNonEndpointQueries = (queries: readonly BoundQuery[]): readonly BoundQuery[] =>
+  queries.filter((query) => !isEndpointQuery(query));
 
 /** The scrape interval that a plan assumes if the provider reports none. */
-const USUAL_SCRAPE_MS = 15_000;
+const DEFAULT_SCRAPE_INTERVAL_MS = 15_000;
 
-/** The slower one says when a value is of a weight; counters keep the pace of the rest. */
-const joined = (rest: SourceCheck, own: SourceCheck): SourceCheck => {
-  const findings = [...rest.findings, ...own.findings];
-  const theirs = rest.scrapeIntervalMs ?? USUAL_SCRAPE_MS;
-  if ((own.scrapeIntervalMs ?? 0) <= theirs) return { ...rest, findings };
-  return { counterIntervalMs: theirs, ...rest, findings, scrapeIntervalMs: own.scrapeIntervalMs };
+/**
+ * The slower scrape interval determines when a value reflects a new weight. Counters keep the interval of the base
+ * provider.
+ */
+const mergeProviderChecks = (baseCheck: SourceCheck, endpointCheck: SourceCheck): SourceCheck => {
+  const findings = [...baseCheck.findings, ...endpointCheck.findings];
+  const baseIntervalMs = baseCheck.scrapeIntervalMs ?? DEFAULT_SCRAPE_INTERVAL_MS;
+  if ((endpointCheck.scrapeIntervalMs ?? 0) <= baseIntervalMs) return { ...baseCheck, findings };
+  return {
+    counterIntervalMs: baseIntervalMs,
+    ...baseCheck,
+    findings,
+    scrapeIntervalMs: endpointCheck.scrapeIntervalMs,
+  };
 };
 
-/** Metrics that say themselves where they are read go there, and all others to the rest. */
-export const withEndpoints = (rest: MetricsProvider | null, options: EndpointOptions): MetricsProvider => {
-  const own = createEndpoints(options);
-  const both =
-    (verb: 'sample' | 'history'): MetricsProvider['sample'] =>
-    async (queries, ...when) => {
-      if (!queries.some(isOwn)) return rest?.[verb](queries, ...when) ?? [];
-      const theirs = queries.every(isOwn) ? [] : (rest?.[verb](othersOf(queries), ...when) ?? []);
-      return (await Promise.all([theirs, own[verb](queries.filter(isOwn), ...when)])).flat();
+/**
+ * Sends metrics that name their own endpoint (a web URL or the External Metrics API) there, and all others to the base
+ * provider.
+ */
+export const withEndpoints = (baseProvider: MetricsProvider | null, options: EndpointOptions): MetricsProvider => {
+  const endpointProvider = createEndpoints(options);
+  const createDispatcher =
+    (method: 'sample' | 'history'): MetricsProvider['sample'] =>
+    async (queries, ...args) => {
+      if (!queries.some(isEndpointQuery)) return baseProvider?.[method](queries, ...args) ?? [];
+      const baseSamples = queries.every(isEndpointQuery)
+        ? []
+        : (baseProvider?.[method](listNonEndpointQueries(queries), ...args) ?? []);
+      return (
+        await Promise.all([baseSamples, endpointProvider[method](queries.filter(isEndpointQuery), ...args)])
+      ).flat();
     };
   return {
-    ...rest,
+    ...baseProvider,
     readAhead: async (queries, signal) =>
-      queries.every(isOwn) ? null : (rest?.readAhead?.(othersOf(queries), signal) ?? null),
-    sample: both('sample'),
-    history: both('history'),
+      queries.every(isEndpointQuery)
+        ? null
+        : (baseProvider?.readAhead?.(listNonEndpointQueries(queries), signal) ?? null),
+    sample: createDispatcher('sample'),
+    history: createDispatcher('history'),
     check: async (queries, signal) => {
-      if (rest !== null && !queries.some(isOwn)) return rest.check(queries, signal);
-      const its = own.check(queries.filter(isOwn), signal);
-      return rest === null || queries.every(isOwn)
-        ? its
-        : joined(await rest.check(othersOf(queries), signal), await its);
+      if (baseProvider !== null && !queries.some(isEndpointQuery)) return baseProvider.check(queries, signal);
+      const endpointCheck = endpointProvider.check(queries.filter(isEndpointQuery), signal);
+      return baseProvider === null || queries.every(isEndpointQuery)
+        ? endpointCheck
+        : mergeProviderChecks(await baseProvider.check(listNonEndpointQueries(queries), signal), await endpointCheck);
     },
     lacks: (metrics) => {
-      if (rest === null && !metrics.every(isOwn)) return '`prometheus` or `scrape`';
+      if (baseProvider === null && !metrics.every(isEndpointQuery)) return '`prometheus` or `scrape`';
       return metrics.some(({ endpoint }) => endpoint?.kind === 'web' && wholeUrl(endpoint.url, options.web) === null)
         ? '`web`'
         : null;
@@ -67,62 +85,76 @@ export const withEndpoints = (rest: MetricsProvider | null, options: EndpointOpt
   };
 };
 
-/** A name with a placeholder is not known before the cluster is. */
+/**
+ * Lists the RBAC permissions that web and external metrics need. A name that contains a placeholder is not known yet,
+ * so its permission covers every name.
+ */
 export const endpointPermissions = (
   { metrics, sources }: Pick<Spec, 'metrics' | 'sources'>,
   namespace: string,
 ): readonly Permission[] => {
-  const all = metrics.flatMap((metric): readonly Permission[] => {
+  const permissions = metrics.flatMap((metric): readonly Permission[] => {
     const { endpoint } = metric;
     if (endpoint?.kind === 'external' && metric.kind === 'measured') {
       const resource = metric.query.includes('{{') ? '*' : metric.query;
-      return [{ group: EXTERNAL_GROUP, resource, verbs: ['list'], why: 'read external metrics' }];
+      return [{ group: EXTERNAL_METRICS_GROUP, resource, verbs: ['list'], why: 'read external metrics' }];
     }
     const url = endpoint?.kind === 'web' ? wholeUrl(bindUrl(endpoint.url, { namespace }), sources.web) : null;
     const service = serviceAddress(url?.replace(/\{\{.*?\}\}/g, 'any') ?? '');
     if (service === null) return [];
-    const elsewhere = service.namespace !== namespace && { namespace: service.namespace };
-    const named = serviceProxyPermission(service, 'query a web endpoint through the API server');
-    const { name: _unknown, ...ofEveryService } = named;
-    const isKnown = !/^service:\/\/[^/]*\/[^/?]*\{\{/.test(url ?? '');
-    return [{ ...(isKnown ? named : ofEveryService), ...elsewhere }];
+    const namespaceField = service.namespace !== namespace && { namespace: service.namespace };
+    const namedPermission = serviceProxyPermission(service, 'query a web endpoint through the API server');
+    const { name: _unknown, ...anyServicePermission } = namedPermission;
+    const isServiceNameKnown = !/^service:\/\/[^/]*\/[^/?]*\{\{/.test(url ?? '');
+    return [{ ...(isServiceNameKnown ? namedPermission : anyServicePermission), ...namespaceField }];
   });
-  return [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
+  return [...new Map(permissions.map((permission) => [JSON.stringify(permission), permission])).values()];
 };
 
-export type EndpointOptions = PageOptions & ExternalOptions & { readonly clock: Pick<Clock, 'now'> };
+export type EndpointOptions = WebRequestOptions & ExternalOptions & { readonly clock: Pick<Clock, 'now'> };
 
-/** Two requests every two seconds are no load for somebody's own server. */
-const WEB_EVERY_MS: Ms = 2_000;
-/** An adapter may stamp values with the query time although they come from an earlier scrape. */
-const EXTERNAL_LATE_MS: Ms = 15_000;
-/** Before the start, to see whether several pods take turns in answering. */
-const FURTHER_POLLS = 4;
+/** At this interval, the two requests for stable and the canary put no real load on the user's server. */
+const WEB_POLL_INTERVAL_MS: Ms = 2_000;
+/**
+ * A metrics adapter may timestamp a value with the query time although it comes from an earlier scrape, so at least
+ * this delay is assumed.
+ */
+const MIN_EXTERNAL_METRIC_DELAY_MS: Ms = 15_000;
+/**
+ * Pre-flight polls a counter this many more times, to detect several pods taking turns to respond with their own
+ * counts.
+ */
+const EXTRA_PREFLIGHT_POLLS = 4;
 
-type Read = readonly [BoundQuery, Reading];
-type Poller = (queries: readonly BoundQuery[], at: Ms, counts: Counts, signal: AbortSignal) => Promise<readonly Read[]>;
+type QueryWithResult = readonly [BoundQuery, SampleResult];
+type Poller = (
+  queries: readonly BoundQuery[],
+  at: Ms,
+  counts: CountHistory,
+  signal: AbortSignal,
+) => Promise<readonly QueryWithResult[]>;
 
-/** One request for each address, however many metrics and arms read it. */
-const pollerOf =
+/** Each poll sends one request for each URL, however many metrics and versions read it. */
+const createEndpointPoller =
   (options: EndpointOptions): Poller =>
   (queries, at, counts, signal) => {
-    const pages = new Map<string, Promise<Page>>();
-    const read = async (query: BoundQuery): Promise<Reading> => {
+    const responseByUrl = new Map<string, Promise<JsonResult>>();
+    const readQuery = async (query: BoundQuery): Promise<SampleResult> => {
       if (query.kind === 'measured' && (query.counters || query.points))
         return problem({ why: 'empty', message: 'the underlying request counts are not available' });
-      if (query.endpoint?.kind !== 'web') return readExternal(options, query, at, signal);
+      if (query.endpoint?.kind !== 'web') return readExternalMetric(options, query, at, signal);
       const { url } = query.endpoint;
-      const asked = pages.get(url) ?? readPage(options, url, signal);
-      pages.set(url, asked);
-      const page = await asked;
-      return page.ok ? readWeb(query, page.value, at, counts) : page;
+      const pendingResponse = responseByUrl.get(url) ?? fetchEndpointJson(options, url, signal);
+      responseByUrl.set(url, pendingResponse);
+      const response = await pendingResponse;
+      return response.ok ? evaluateWebQuery(query, response.value, at, counts) : response;
     };
-    return Promise.all(queries.map(async (query): Promise<Read> => [query, await read(query)]));
+    return Promise.all(queries.map(async (query): Promise<QueryWithResult> => [query, await readQuery(query)]));
   };
 
-const fallsOf = ([query, reading]: Read): readonly Finding[] => {
+const checkCountersNeverDecrease = ([query, result]: QueryWithResult): readonly Finding[] => {
   const series =
-    reading.ok && reading.value.kind === 'counters' ? [...reading.value.requests, ...reading.value.failures] : [];
+    result.ok && result.value.kind === 'counters' ? [...result.value.requests, ...result.value.failures] : [];
   if (!series.some(({ points }) => points.some(([, value], index) => value < (points[index - 1]?.[1] ?? 0)))) return [];
   const advice =
     'Return a cumulative total for all pods of a version. Use `scrape` for per-pod counters, or `query` for a value over a recent window.';
@@ -130,133 +162,151 @@ const fallsOf = ([query, reading]: Read): readonly Finding[] => {
   return [finding('counter-decreases', whereOf(query), message, advice)];
 };
 
-/** The delay between a weight change and the first value that can reflect it. */
-const lateOf = ([query, reading]: Read, now: Ms): Ms => {
-  if (query.endpoint?.kind === 'web') return WEB_EVERY_MS;
-  return Math.max(EXTERNAL_LATE_MS, reading.ok && reading.value.kind === 'value' ? now - reading.value.at : 0);
+/** Estimates the delay between a weight change and the first value that can reflect it. */
+const estimateMetricDelay = ([query, result]: QueryWithResult, now: Ms): Ms => {
+  if (query.endpoint?.kind === 'web') return WEB_POLL_INTERVAL_MS;
+  return Math.max(MIN_EXTERNAL_METRIC_DELAY_MS, result.ok && result.value.kind === 'value' ? now - result.value.at : 0);
 };
 
-const check = async (
+const checkEndpointQueries = async (
   poll: Poller,
   queries: readonly BoundQuery[],
   now: Ms,
   signal: AbortSignal,
 ): Promise<SourceCheck> => {
-  const counts: Counts = new Map();
-  const first = await poll(queries, now, counts, signal);
-  let last: readonly Read[] = first;
-  for (let turn = 1; turn <= FURTHER_POLLS; turn += 1) {
-    const counted = last.flatMap(([query, reading]) => (reading.ok && query.kind === 'counted' ? [query] : []));
-    last = await poll(counted, now + turn, counts, signal);
+  const counts: CountHistory = new Map();
+  const firstResults = await poll(queries, now, counts, signal);
+  let lastResults: readonly QueryWithResult[] = firstResults;
+  for (let pollNumber = 1; pollNumber <= EXTRA_PREFLIGHT_POLLS; pollNumber += 1) {
+    const countedQueries = lastResults.flatMap(([query, result]) =>
+      result.ok && query.kind === 'counted' ? [query] : [],
+    );
+    lastResults = await poll(countedQueries, now + pollNumber, counts, signal);
   }
-  const found = first.flatMap(([query, reading]) => (reading.ok ? [] : [findingOf(query, reading.problem)]));
-  const once = found.filter(
-    (one) => one.code !== 'metrics-unreachable' || one === found.find(({ message }) => message === one.message),
+  const findings = firstResults.flatMap(([query, result]) =>
+    result.ok ? [] : [buildMissingValueFinding(query, result.problem)],
+  );
+  const uniqueFindings = findings.filter(
+    (candidate) =>
+      candidate.code !== 'metrics-unreachable' ||
+      candidate === findings.find(({ message }) => message === candidate.message),
   );
   return {
-    findings: [...once, ...last.flatMap(fallsOf)],
-    scrapeIntervalMs: Math.max(WEB_EVERY_MS, ...first.map((one) => lateOf(one, now))),
-    paceMs: WEB_EVERY_MS,
+    findings: [...uniqueFindings, ...lastResults.flatMap(checkCountersNeverDecrease)],
+    scrapeIntervalMs: Math.max(WEB_POLL_INTERVAL_MS, ...firstResults.map((entry) => estimateMetricDelay(entry, now))),
+    paceMs: WEB_POLL_INTERVAL_MS,
   };
 };
 
-/** Web endpoints and the External Metrics API, which have current values but no history. */
+/** Creates the provider for web endpoints and the External Metrics API, which have current values but no history. */
 export const createEndpoints = (options: EndpointOptions): MetricsProvider => {
-  const poll = pollerOf(options);
-  const counts: Counts = new Map();
+  const poll = createEndpointPoller(options);
+  const counts: CountHistory = new Map();
   return {
-    check: (queries, signal) => check(poll, queries, options.clock.now(), signal),
+    check: (queries, signal) => checkEndpointQueries(poll, queries, options.clock.now(), signal),
     sample: async (queries, _from, to, signal) => {
-      // Stable alone is asked before the start. Counted from then, it would have minutes that the canary has not.
-      const kept = queries.some(({ arm }) => arm === 'canary') ? counts : new Map();
-      return (await poll(queries, to, kept, signal)).map((one) => sampleOf(...one));
+      // Counts from before the rollout, when only stable is polled, are not kept. Stable would otherwise have minutes
+      // of data that the canary lacks.
+      const history = queries.some(({ arm }) => arm === 'canary') ? counts : new Map();
+      return (await poll(queries, to, history, signal)).map((entry) => convertResultToSample(...entry));
     },
     history: async (queries) =>
       queries.filter(({ kind }) => kind !== 'measured').map((query) => noData(query, 'empty')),
   };
 };
 
-interface PageOptions {
+interface WebRequestOptions {
   readonly web: WebSpec | undefined;
   readonly http: Pick<Http, 'get'>;
   readonly cluster: Pick<Cluster, 'proxy'>;
   readonly timeoutMs?: number;
 }
 
-type Page = Result<unknown, Lack>;
+type JsonResult = Result<unknown, MissingValue>;
 
-const LARGEST_BYTES = 2 * 1024 * 1024;
-const USUAL: WebSpec['headers'] = [
+const MAX_RESPONSE_BYTES = 2 * 1024 * 1024;
+const DEFAULT_HEADERS: WebSpec['headers'] = [
   ['accept', 'application/json'],
   ['cache-control', 'no-cache'],
 ];
 
-const get = async (
-  { web, http, cluster, timeoutMs = TIMEOUT_MS }: PageOptions,
+const sendWebRequest = async (
+  { web, http, cluster, timeoutMs = TIMEOUT_MS }: WebRequestOptions,
   url: string,
   signal: AbortSignal,
 ): Promise<HttpAnswer> => {
-  const { headers: own = [], ca = null } = web !== undefined && isBelow(url, web) ? web : {};
+  const { headers: userHeaders = [], ca = null } = web !== undefined && isBelow(url, web) ? web : {};
   const service = serviceAddress(url);
   if (service === null) {
-    const headers = [...USUAL.filter(([usual]) => !own.some(([name]) => name.toLowerCase() === usual)), ...own];
-    return http.get(url, { headers, ca, timeoutMs, signal, largestBytes: LARGEST_BYTES });
+    const headers = [
+      ...DEFAULT_HEADERS.filter(([defaultName]) => !userHeaders.some(([name]) => name.toLowerCase() === defaultName)),
+      ...userHeaders,
+    ];
+    return http.get(url, { headers, ca, timeoutMs, signal, largestBytes: MAX_RESPONSE_BYTES });
   }
-  const answer = await cluster.proxy(
+  const response = await cluster.proxy(
     service,
     service.path,
     AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
-    own,
+    userHeaders,
   );
-  return answer.kind === 'ok'
-    ? { kind: 'answer', retryAfterMs: null, ...answer.value }
-    : { kind: 'unreachable', message: `API server proxy: ${answer.message}` };
+  return response.kind === 'ok'
+    ? { kind: 'answer', retryAfterMs: null, ...response.value }
+    : { kind: 'unreachable', message: `API server proxy: ${response.message}` };
 };
 
-const refusalOf = (status: number): string => {
+const describeHttpErrorStatus = (status: number): string => {
   if (status === 401 || status === 403)
     return `rejected the credentials (HTTP ${status}). \`web-headers\` are sent only to URLs under \`web\``;
   if (status === 206) return 'returned a partial response (HTTP 206)';
   return `returned HTTP ${status}${status >= 300 && status < 400 ? ': redirects are not followed' : ''}`;
 };
 
-/** No text of an answer is quoted: a pull request may have chosen the address, and would read it in its comment. */
-const readPage = async (options: PageOptions, given: string, signal: AbortSignal): Promise<Page> => {
-  const url = wholeUrl(given, options.web);
+/**
+ * Errors never quote the response. A pull request may have chosen the URL, and its author could read the response in
+ * the PR comment.
+ */
+const fetchEndpointJson = async (
+  options: WebRequestOptions,
+  configuredUrl: string,
+  signal: AbortSignal,
+): Promise<JsonResult> => {
+  const url = wholeUrl(configuredUrl, options.web);
   if (url === null) return invalid('`url` is a relative path, but `web` is not set in this job');
-  // Once more: it may come from a saved state.
+  // The URL is checked for `..` again, because it may come from the saved state.
   if (climbs(url)) return invalid('`url` has `..` in its path');
-  const answer = await get(options, url, signal);
-  if (answer.kind === 'unreachable') return unreachable(`the endpoint did not respond: ${answer.message}`);
-  if (answer.status !== 200) return unreachable(`the endpoint ${refusalOf(answer.status)}`, answer.retryAfterMs);
+  const response = await sendWebRequest(options, url, signal);
+  if (response.kind === 'unreachable') return unreachable(`the endpoint did not respond: ${response.message}`);
+  if (response.status !== 200)
+    return unreachable(`the endpoint ${describeHttpErrorStatus(response.status)}`, response.retryAfterMs);
   try {
-    return ok(JSON.parse(answer.body.trim()));
+    return ok(JSON.parse(response.body.trim()));
   } catch {
     return unreachable("the endpoint's response is not JSON");
   }
 };
 
-type Count = readonly [at: Ms, requests: number, failures: number];
+type CountSnapshot = readonly [at: Ms, requests: number, failures: number];
 
-/** The last counts by metric and arm, which the analysis needs to detect counter resets. */
-type Counts = Map<string, readonly Count[]>;
+/** The recent counts of each metric and version, which the analysis needs in order to detect counter resets. */
+type CountHistory = Map<string, readonly CountSnapshot[]>;
 
-const KEPT = 30;
+const MAX_KEPT_SNAPSHOTS = 30;
 
-const numberAt = (content: unknown, text: string): Result<number, Lack> => {
+const readNumberAtJsonPath = (content: unknown, text: string): Result<number, MissingValue> => {
   const path = parseJsonPath(text);
   if (!path.ok) return invalid(`\`${text}\` is not a valid JSON path`);
-  const near = meantKey(content, path.value.steps);
+  const suggestedKey = meantKey(content, path.value.steps);
   const advice =
-    near === null
+    suggestedKey === null
       ? 'Use the path of a single number in the response, or compare a string: `$.status == "ok"`.'
-      : `Did you mean \`${near}\`?`;
-  return onlyNumber(numbersAt(content, path.value), `\`${text}\``, advice);
+      : `Did you mean \`${suggestedKey}\`?`;
+  return requireSingleNumber(numbersAt(content, path.value), `\`${text}\``, advice);
 };
 
-const countAt = (content: unknown, text: string): Result<number, Lack> => {
-  const found = numberAt(content, text);
-  if (!found.ok || (Number.isSafeInteger(found.value) && found.value >= 0)) return found;
+const readCountAtJsonPath = (content: unknown, text: string): Result<number, MissingValue> => {
+  const parsed = readNumberAtJsonPath(content, text);
+  if (!parsed.ok || (Number.isSafeInteger(parsed.value) && parsed.value >= 0)) return parsed;
   return problem({
     why: 'nan',
     message: `\`${text}\` is not a request count`,
@@ -264,118 +314,146 @@ const countAt = (content: unknown, text: string): Result<number, Lack> => {
   });
 };
 
-/** Evaluates a query on a response. Missing failures are not 0, because the new version may have renamed them. */
-const readWeb = (query: BoundQuery, content: unknown, at: Ms, counts: Counts): Reading => {
+/**
+ * Evaluates a query against a JSON response. A missing failure count is not treated as 0, because the new version may
+ * have renamed the field.
+ */
+const evaluateWebQuery = (query: BoundQuery, content: unknown, at: Ms, counts: CountHistory): SampleResult => {
   const { metric, arm } = query;
   if (query.kind === 'latency') return invalid('web endpoints do not support histograms');
   if (query.kind === 'measured') {
-    const found = numberAt(content, query.query);
-    return found.ok ? ok({ metric, arm, kind: 'value', value: found.value, at }) : found;
+    const parsed = readNumberAtJsonPath(content, query.query);
+    return parsed.ok ? ok({ metric, arm, kind: 'value', value: parsed.value, at }) : parsed;
   }
-  const [requests, failures] = [countAt(content, query.requests), countAt(content, query.failures)];
+  const [requests, failures] = [
+    readCountAtJsonPath(content, query.requests),
+    readCountAtJsonPath(content, query.failures),
+  ];
   if (!requests.ok) return requests;
   if (!failures.ok) return failures;
   const key = JSON.stringify([metric, arm, query.pods, query.requests]);
-  const earlier = (counts.get(key) ?? []).filter(([then]) => then < at);
-  const all: readonly Count[] = [...earlier.slice(-KEPT), [at, requests.value, failures.value]];
-  counts.set(key, all);
-  const series = (side: 1 | 2): readonly Series[] => [
-    { id: '[]', pod: null, points: all.map((one) => [one[0], one[side]]) },
+  const earlierSnapshots = (counts.get(key) ?? []).filter(([time]) => time < at);
+  const snapshots: readonly CountSnapshot[] = [
+    ...earlierSnapshots.slice(-MAX_KEPT_SNAPSHOTS),
+    [at, requests.value, failures.value],
   ];
-  return ok({ metric, arm, kind: 'counters', requests: series(1), failures: series(2) });
+  counts.set(key, snapshots);
+  const toSeries = (column: 1 | 2): readonly Series[] => [
+    { id: '[]', pod: null, points: snapshots.map((snapshot) => [snapshot[0], snapshot[column]]) },
+  ];
+  return ok({ metric, arm, kind: 'counters', requests: toSeries(1), failures: toSeries(2) });
 };
 
-const EXTERNAL_GROUP = 'external.metrics.k8s.io';
+const EXTERNAL_METRICS_GROUP = 'external.metrics.k8s.io';
 
-/** k8s.io/metrics v0.36.3, pkg/apis/external_metrics/v1beta1/types.go. Each metric is a resource of its own. */
-const VALUES = { apiVersion: `${EXTERNAL_GROUP}/v1beta1`, kind: 'ExternalMetricValue' } as const;
+/**
+ * In the External Metrics API, each metric is a separate resource (k8s.io/metrics v0.36.3,
+ * pkg/apis/external_metrics/v1beta1/types.go).
+ */
+const EXTERNAL_METRIC_VALUE_KIND = {
+  apiVersion: `${EXTERNAL_METRICS_GROUP}/v1beta1`,
+  kind: 'ExternalMetricValue',
+} as const;
 
 interface ExternalOptions {
   readonly cluster: Pick<Cluster, 'list'>;
   readonly timeoutMs?: number;
 }
 
-const refused = (name: string, trouble: CallProblem): Reading => {
-  const words = wordsOf(trouble.message) ?? trouble.kind;
-  if (trouble.kind === 'missing') {
-    const advice = `Run \`kubectl get --raw /apis/${VALUES.apiVersion}\` to check that an adapter is installed and lists the metric.`;
+const classifyExternalMetricError = (name: string, failure: CallProblem): SampleResult => {
+  const errorText = wordsOf(failure.message) ?? failure.kind;
+  if (failure.kind === 'missing') {
+    const advice = `Run \`kubectl get --raw /apis/${EXTERNAL_METRIC_VALUE_KIND.apiVersion}\` to check that an adapter is installed and lists the metric.`;
     return problem({ why: 'empty', message: `the cluster has no external metric \`${name}\``, advice });
   }
-  if (trouble.kind === 'invalid') return invalid(`the External Metrics API rejected the request: ${words}`);
-  if (trouble.kind === 'forbidden' || trouble.kind === 'unauthorised')
+  if (failure.kind === 'invalid') return invalid(`the External Metrics API rejected the request: ${errorText}`);
+  if (failure.kind === 'forbidden' || failure.kind === 'unauthorised')
     return unreachable(
-      `the API server rejected the credentials, which need \`list\` on \`${name}\` in the API group ${EXTERNAL_GROUP}: ${words}`,
+      `the API server rejected the credentials, which need \`list\` on \`${name}\` in the API group ${EXTERNAL_METRICS_GROUP}: ${errorText}`,
     );
   return unreachable(
-    `the External Metrics API did not respond: ${words}`,
-    trouble.kind === 'throttled' ? trouble.retryAfterMs : null,
+    `the External Metrics API did not respond: ${errorText}`,
+    failure.kind === 'throttled' ? failure.retryAfterMs : null,
   );
 };
 
-/** Several series are not added up, as an autoscaler would: a sum of ratios means nothing. */
-const readExternal = async (
+/**
+ * Unlike an autoscaler, this does not add up several series of an external metric, because a sum of ratios is
+ * meaningless.
+ */
+const readExternalMetric = async (
   { cluster, timeoutMs = TIMEOUT_MS }: ExternalOptions,
   query: BoundQuery,
   now: Ms,
   signal: AbortSignal,
-): Promise<Reading> => {
+): Promise<SampleResult> => {
   if (query.kind !== 'measured' || query.endpoint?.kind !== 'external')
     return invalid('an external metric is a single value');
   const { metric, arm, query: name, endpoint, pods } = query;
-  const ref = listRef({ ...VALUES, plural: name }, pods.namespace, endpoint.labels);
-  const answer = await cluster.list(ref, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
-  if (answer.kind !== 'ok') return refused(name, answer);
-  const what = `the external metric \`${name}\`${endpoint.labels === '' ? '' : ` with \`${endpoint.labels}\``}`;
-  const numbers = answer.value.map(({ value }) => quantityOf(value) ?? Number.NaN);
-  const found = onlyNumber(numbers, what, 'Check that `labels` selects one series per version.');
-  if (!found.ok) return found;
-  const told = Date.parse(textOf(answer.value[0]?.['timestamp']) ?? '');
-  const at = told < now ? told : now;
+  const ref = listRef({ ...EXTERNAL_METRIC_VALUE_KIND, plural: name }, pods.namespace, endpoint.labels);
+  const response = await cluster.list(ref, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
+  if (response.kind !== 'ok') return classifyExternalMetricError(name, response);
+  const subject = `the external metric \`${name}\`${endpoint.labels === '' ? '' : ` with \`${endpoint.labels}\``}`;
+  const numbers = response.value.map(({ value }) => quantityOf(value) ?? Number.NaN);
+  const parsed = requireSingleNumber(numbers, subject, 'Check that `labels` selects one series per version.');
+  if (!parsed.ok) return parsed;
+  const reportedAt = Date.parse(textOf(response.value[0]?.['timestamp']) ?? '');
+  const at = reportedAt < now ? reportedAt : now;
   if (now - at > LOOKBACK_MS)
     return problem({
       why: 'stale',
-      message: `${what} is ${formatDuration(now - at)} old`,
+      message: `${subject} is ${formatDuration(now - at)} old`,
       advice: 'Check that the adapter can reach its metrics backend.',
     });
-  // `9m` must not be above `max: 0.009`.
-  return ok({ metric, arm, kind: 'value', value: Number(found.value.toPrecision(15)), at });
+  // Floating-point error is rounded away, so that the quantity `9m` does not exceed `max: 0.009`.
+  return ok({ metric, arm, kind: 'value', value: Number(parsed.value.toPrecision(15)), at });
 };
 
-/** Why there is no value. `message` is a clause, and `advice` is shown in pre-flight. */
-type Lack = (QueryProblem | { readonly why: NoDataReason; readonly message: string }) & {
+/** The reason why a query has no value. `message` is a clause, and `advice` is shown in pre-flight. */
+type MissingValue = (QueryProblem | { readonly why: NoDataReason; readonly message: string }) & {
   readonly advice?: string;
 };
 
-type Reading = Result<Sample, Lack>;
+type SampleResult = Result<Sample, MissingValue>;
 
 const TIMEOUT_MS: Ms = 8_000;
 
-/** `what` names what was asked. */
-const onlyNumber = (numbers: readonly number[], what: string, advice: string): Result<number, Lack> => {
-  const [only, ...others] = numbers;
-  if (only === undefined) return problem({ why: 'empty', message: `${what} matches no series`, advice });
+/**
+ * Returns the value if there is exactly one finite number. `subject` names the JSON path or metric in the error
+ * message.
+ */
+const requireSingleNumber = (
+  numbers: readonly number[],
+  subject: string,
+  advice: string,
+): Result<number, MissingValue> => {
+  const [firstNumber, ...others] = numbers;
+  if (firstNumber === undefined) return problem({ why: 'empty', message: `${subject} matches no series`, advice });
   if (others.length > 0)
-    return problem({ why: 'several', message: `${what} matches ${numbers.length} series instead of one`, advice });
-  return Number.isFinite(only) ? ok(only) : problem({ why: 'nan', message: `${what} is not a number`, advice });
+    return problem({ why: 'several', message: `${subject} matches ${numbers.length} series instead of one`, advice });
+  return Number.isFinite(firstNumber)
+    ? ok(firstNumber)
+    : problem({ why: 'nan', message: `${subject} is not a number`, advice });
 };
 
-const sampleOf = (query: BoundQuery, reading: Reading): Sample => {
-  if (reading.ok) return reading.value;
-  return 'why' in reading.problem ? noData(query, reading.problem.why) : errorSample(query, reading.problem);
+const convertResultToSample = (query: BoundQuery, result: SampleResult): Sample => {
+  if (result.ok) return result.value;
+  return 'why' in result.problem ? noData(query, result.problem.why) : errorSample(query, result.problem);
 };
 
-const ruleOf = (lack: Lack): RuleId => {
-  if (!('why' in lack)) return lack.code === 'metric-invalid' ? 'query-rejected' : 'metrics-provider-unreachable';
-  return lack.why === 'several' ? 'query-several-series' : 'query-no-data';
+const selectRuleForMissingValue = (missingValue: MissingValue): RuleId => {
+  if (!('why' in missingValue))
+    return missingValue.code === 'metric-invalid' ? 'query-rejected' : 'metrics-provider-unreachable';
+  return missingValue.why === 'several' ? 'query-several-series' : 'query-no-data';
 };
 
-const findingOf = (query: BoundQuery, lack: Lack): Finding => {
-  // A ratio is no number while there is no traffic; a counter always is one.
-  const isIdle = 'why' in lack && lack.why === 'nan' && query.kind === 'measured';
+const buildMissingValueFinding = (query: BoundQuery, missingValue: MissingValue): Finding => {
+  // A ratio is NaN while there is no traffic, but a counter must always be a number.
+  const isIdle = 'why' in missingValue && missingValue.why === 'nan' && query.kind === 'measured';
   return finding(
-    isIdle ? 'query-nan' : ruleOf(lack),
+    isIdle ? 'query-nan' : selectRuleForMissingValue(missingValue),
     whereOf(query),
-    `Could not read the metric for stable: ${lack.message}.`,
-    lack.advice,
+    `Could not read the metric for stable: ${missingValue.message}.`,
+    missingValue.advice,
   );
 };

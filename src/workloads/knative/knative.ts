@@ -57,15 +57,15 @@ import {
 
 export const TITLE = 'Knative Service';
 
-const discoveryReads = ({ namespace, deployment }: WorkloadRequest): readonly ReadRef[] => [
+const listKnativeDiscoveryReads = ({ namespace, deployment }: WorkloadRequest): readonly ReadRef[] => [
   objectRef(KNATIVE, namespace, deployment),
   listRef(REVISION, namespace, `${SERVICE_LABEL}=${deployment}`),
 ];
 
-const serviceIn = (cache: ObjectCache, { namespace, deployment }: WorkloadRequest): KubeObject | null =>
+const findKnativeService = (cache: ObjectCache, { namespace, deployment }: WorkloadRequest): KubeObject | null =>
   objectIn(cache, objectRef(KNATIVE, namespace, deployment));
 
-const refusalOf =
+const createServiceFindingBuilder =
   ({ namespace, deployment }: WorkloadRequest) =>
   (rule: RuleId, text: string, advice: string): Finding => {
     const where = `${TITLE} ${namespace}/${deployment}`;
@@ -73,63 +73,70 @@ const refusalOf =
   };
 
 /**
- * What Knative will call the next revision: the Service's name and a number that each new template raises by one
- * (pkg/reconciler/configuration/resources/revision.go). null: the last one is called otherwise.
+ * Predicts the name of the next Knative revision: the Service's name plus a number that each new template raises by one
+ * (pkg/reconciler/configuration/resources/revision.go). Returns null if the latest revision's name does not follow this
+ * pattern.
  */
 export const nextRevision = (service: KubeObject): string | null => {
   const { name } = service.metadata;
-  const last = latestCreated(service);
-  const number = last.startsWith(`${name}-`) ? last.slice(name.length + 1) : '';
-  return /^\d{5,10}$/.test(number) ? `${name}-${String(Number(number) + 1).padStart(5, '0')}` : null;
+  const latestRevision = latestCreated(service);
+  const sequenceNumber = latestRevision.startsWith(`${name}-`) ? latestRevision.slice(name.length + 1) : '';
+  return /^\d{5,10}$/.test(sequenceNumber) ? `${name}-${String(Number(sequenceNumber) + 1).padStart(5, '0')}` : null;
 };
 
-/** So that `NAME-00001-deployment` is no longer than a name may be: a longer one is cut, and gets a hash. */
-const NAME_LIMIT = 46;
+/** Keeps `NAME-00001-deployment` within 63 characters. Knative truncates a longer name and adds a hash. */
+const MAX_SERVICE_NAME_LENGTH = 46;
 
-const healthFindings = (service: KubeObject, request: WorkloadRequest): readonly Finding[] => {
-  const refuse = refusalOf(request);
+const checkKnativeServiceReleasable = (service: KubeObject, request: WorkloadRequest): readonly Finding[] => {
+  const buildFinding = createServiceFindingBuilder(request);
   const { name, deletionTimestamp } = service.metadata;
-  if (deletionTimestamp !== undefined) return [refuse('stable-terminating', 'is being deleted', 'Recreate it first.')];
+  if (deletionTimestamp !== undefined)
+    return [buildFinding('stable-terminating', 'is being deleted', 'Recreate it first.')];
   if (!isTrue(conditionNow(service, 'Ready'))) {
-    const why = complaintOf(service, 'Ready');
-    const text = `is not ready${why === null ? '' : ` (${why})`}`;
-    return [refuse('stable-not-ready', text, 'Wait until it is ready, or fix it first.')];
+    const reason = complaintOf(service, 'Ready');
+    const text = `is not ready${reason === null ? '' : ` (${reason})`}`;
+    return [buildFinding('stable-not-ready', text, 'Wait until it is ready, or fix it first.')];
   }
   if (textOf(fieldsOf(templateOf(service)['metadata'])['name']) !== null)
     return [
-      refuse(
+      buildFinding(
         'knative-revision-name',
         'sets its own revision name (spec.template.metadata.name), which a new revision cannot reuse',
         'Remove that field, so that Knative generates revision names.',
       ),
     ];
-  if (name.length > NAME_LIMIT || nextRevision(service) === null)
+  if (name.length > MAX_SERVICE_NAME_LENGTH || nextRevision(service) === null)
     return [
-      refuse(
+      buildFinding(
         'knative-revision-name',
         `has the latest revision ${latestCreated(service) || 'none'}, from which the next revision's name cannot be derived`,
-        `Keep the Service name within ${NAME_LIMIT} characters, and deploy once without a revision name so that Knative generates it.`,
+        `Keep the Service name within ${MAX_SERVICE_NAME_LENGTH} characters, and deploy once without a revision name so that Knative generates it.`,
       ),
     ];
   return [];
 };
 
-/** What `kn` wrote the image into, to know what its user asked for (knative/client, pkg/serving/config_changes.go). */
-const USER_IMAGE = 'client.knative.dev/user-image';
+/**
+ * The `kn` CLI records the image that the user requested in this annotation (knative/client,
+ * pkg/serving/config_changes.go).
+ */
+const USER_IMAGE_ANNOTATION = 'client.knative.dev/user-image';
 
-const withImages = (template: Fields, images: readonly ContainerImage[]): Fields => {
+const withTemplateImages = (template: Fields, images: readonly ContainerImage[]): Fields => {
   const metadata = fieldsOf(template['metadata']);
   const annotations = texts(metadata['annotations']);
-  const [first] = images;
-  const isNoted = first !== undefined && annotations[USER_IMAGE] !== undefined;
+  const [firstImage] = images;
+  const hasUserImageAnnotation = firstImage !== undefined && annotations[USER_IMAGE_ANNOTATION] !== undefined;
   return {
     ...template,
-    ...(isNoted ? { metadata: { ...metadata, annotations: { ...annotations, [USER_IMAGE]: first.image } } } : {}),
+    ...(hasUserImageAnnotation
+      ? { metadata: { ...metadata, annotations: { ...annotations, [USER_IMAGE_ANNOTATION]: firstImage.image } } }
+      : {}),
     spec: podSpecWithImages(fieldsOf(template['spec']), images),
   };
 };
 
-const choiceOf = (service: KubeObject, { version }: WorkloadRequest) =>
+const assignImagesToKnativeContainers = (service: KubeObject, { version }: WorkloadRequest) =>
   chooseImages(
     {
       name: service.metadata.name,
@@ -139,16 +146,23 @@ const choiceOf = (service: KubeObject, { version }: WorkloadRequest) =>
     version.kind === 'images' ? version.images : [],
   );
 
-/** The revision that serves is not the last one that was deployed: what that changed is released with the image. */
-const olderFindings = (service: KubeObject, request: WorkloadRequest): readonly Finding[] => {
-  const [serving, created] = [servingRevision(service), latestCreated(service)];
-  if (serving === created) return [];
+/**
+ * Reports that the serving revision is not the latest one. The latest revision's template changes are then released
+ * along with the image.
+ */
+const checkLatestRevisionIsServing = (service: KubeObject, request: WorkloadRequest): readonly Finding[] => {
+  const [servingName, latestCreatedName] = [servingRevision(service), latestCreated(service)];
+  if (servingName === latestCreatedName) return [];
   const where = `${TITLE} ${request.namespace}/${request.deployment}`;
-  const message = `${where} serves revision ${serving}, but the new version is based on the template of ${created}. That revision's changes are released too.`;
+  const message = `${where} serves revision ${servingName}, but the new version is based on the template of ${latestCreatedName}. That revision's changes are released too.`;
   return [finding('knative-older-revision', where, message)];
 };
 
-const targetOf = (service: KubeObject, request: WorkloadRequest, images: readonly ContainerImage[]): UnroutedTarget => {
+const buildKnativeTarget = (
+  service: KubeObject,
+  request: WorkloadRequest,
+  images: readonly ContainerImage[],
+): UnroutedTarget => {
   const template = templateOf(service);
   return {
     rolloutId: request.rolloutId,
@@ -168,37 +182,48 @@ const targetOf = (service: KubeObject, request: WorkloadRequest, images: readonl
       title: TITLE,
       stable: servingRevision(service),
       before: toJson(template),
-      released: toJson(withImages(template, images)),
+      released: toJson(withTemplateImages(template, images)),
     },
     annotations: request.annotations,
   };
 };
 
-const resolve: Workload['resolve'] = (cache, request) => {
-  const service = serviceIn(cache, request);
+const resolveKnativeTarget: Workload['resolve'] = (cache, request) => {
+  const service = findKnativeService(cache, request);
   if (service === null) {
     const advice = `Check \`kubectl -n ${request.namespace} get ksvc\`. For a Deployment, omit the \`ksvc/\` prefix.`;
-    return { target: null, findings: [refusalOf(request)('deployment-missing', 'does not exist', advice)] };
+    return {
+      target: null,
+      findings: [createServiceFindingBuilder(request)('deployment-missing', 'does not exist', advice)],
+    };
   }
-  const health = healthFindings(service, request);
-  if (health.length > 0) return { target: null, findings: health };
-  const { images, findings } = choiceOf(service, request);
+  const healthProblems = checkKnativeServiceReleasable(service, request);
+  if (healthProblems.length > 0) return { target: null, findings: healthProblems };
+  const { images, findings } = assignImagesToKnativeContainers(service, request);
   if (findings.length > 0) return { target: null, findings };
-  return { target: targetOf(service, request, images), findings: olderFindings(service, request) };
+  return {
+    target: buildKnativeTarget(service, request, images),
+    findings: checkLatestRevisionIsServing(service, request),
+  };
 };
 
-/** Its latest revision has these images, is ready, and has the traffic. */
-const isUnchanged: Workload['isUnchanged'] = (cache, request) => {
-  const service = serviceIn(cache, request);
+/** True if the Knative Service's latest revision has the requested images, is ready and serves the traffic. */
+const isRequestedVersionServing: Workload['isUnchanged'] = (cache, request) => {
+  const service = findKnativeService(cache, request);
   if (service === null || !isTrue(conditionNow(service, 'Ready'))) return false;
-  const [serving, ready] = [servingRevision(service), latestReady(service)];
-  if (serving !== latestCreated(service) || serving !== ready) return false;
-  const { images, findings } = choiceOf(service, request);
+  const [servingName, latestReadyName] = [servingRevision(service), latestReady(service)];
+  if (servingName !== latestCreated(service) || servingName !== latestReadyName) return false;
+  const { images, findings } = assignImagesToKnativeContainers(service, request);
   const containers = containersOf(fieldsOf(templateOf(service)['spec']));
   return findings.length === 0 && images.length > 0 && runsImages(containers, images);
 };
 
-const patch = (service: KubeObject, target: Target, guard: Guard, operations: readonly Operation[]): Requests => {
+const buildGuardedServicePatch = (
+  service: KubeObject,
+  target: Target,
+  guard: Guard,
+  operations: readonly Operation[],
+): Requests => {
   const ref = knativeRef(target);
   return ok([
     jsonPatch(ref, [
@@ -210,89 +235,101 @@ const patch = (service: KubeObject, target: Target, guard: Guard, operations: re
   ]);
 };
 
-/** Names the revision that has the traffic: `latestRevision: true` gives a new one everything as soon as it is ready. */
-const planPin = (service: KubeObject, target: Target, guard: Guard): Requests => {
+/**
+ * Pins the traffic to the serving revision by name. With `latestRevision: true`, a new revision would get all traffic
+ * as soon as it is ready.
+ */
+const planPinTrafficToStable = (service: KubeObject, target: Target, guard: Guard): Requests => {
   const entries = trafficOf(service);
   if (entries === null) return problem(`${refText(knativeRef(target))}: spec.traffic cannot be parsed`);
   if (isPinned(service, target)) return ok([]);
   const tag = entries.find(({ percent }) => percent > 0)?.tag ?? '';
   const { stable } = placesIn(entries, target, tag);
-  const list = entries.map(
+  const traffic = entries.map(
     (entry, index): Json =>
       index === stable ? pinned(entry, target.succeeds?.stable ?? '', entry.percent) : toJson(entry.fields),
   );
-  return patch(service, target, guard, [addAt('/spec/traffic', list)]);
+  return buildGuardedServicePatch(service, target, guard, [addAt('/spec/traffic', traffic)]);
 };
 
-const replace = (service: KubeObject, target: Target, guard: Guard, template: Json): Requests =>
-  patch(service, target, guard, [
+const planTemplateReplacement = (service: KubeObject, target: Target, guard: Guard, template: Json): Requests =>
+  buildGuardedServicePatch(service, target, guard, [
     testOf('/spec/template', toJson(templateOf(service))),
     addAt('/spec/template', template),
   ]);
 
-const planCanary = (service: KubeObject, target: Target, guard: Guard): Requests => {
+const planCanaryRevision = (service: KubeObject, target: Target, guard: Guard): Requests => {
   const where = refText(knativeRef(target));
-  const now = templateOf(service);
-  if (isSameTemplate(now, target.succeeds?.released)) return ok([]);
-  // Before the rollout locks the Service, this is only a dry run, so a different template is a webhook's rewrite of
-  // ours.
+  const currentTemplate = templateOf(service);
+  if (isSameTemplate(currentTemplate, target.succeeds?.released)) return ok([]);
+  // These checks apply only once the rollout has locked the Service. Before that, the write is a dry run, and a
+  // different template is a webhook's rewrite of the released one.
   if (markOn(service, guard.holder) === guard.holder.value) {
-    if (!isSameTemplate(now, target.succeeds?.before))
+    if (!isSameTemplate(currentTemplate, target.succeeds?.before))
       return problem(`the template of ${where} was changed outside this rollout`);
     if (!isPinned(service, target))
       return problem(
         `${where} would send all traffic to a new revision, because \`latestRevision: true\` was restored outside this rollout`,
       );
   }
-  return replace(service, target, guard, target.succeeds?.released ?? null);
+  return planTemplateReplacement(service, target, guard, target.succeeds?.released ?? null);
 };
 
-/** Keeps anything that someone else deployed in the meantime. */
-const planWithdrawal = (service: KubeObject, target: Target, guard: Guard): Requests =>
+/**
+ * Restores the old template only if the Service still has the released one, so that a newer deployment by someone else
+ * is kept.
+ */
+const planOldTemplateRestore = (service: KubeObject, target: Target, guard: Guard): Requests =>
   isSameTemplate(templateOf(service), target.succeeds?.released)
-    ? replace(service, target, guard, target.succeeds?.before ?? null)
+    ? planTemplateReplacement(service, target, guard, target.succeeds?.before ?? null)
     : ok([]);
 
-/** Requests that bring the stage about. Knative makes, scales and removes everything but the Service itself. */
-const plan = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
+/**
+ * Plans the requests for a stage. Only the Knative Service is written, because Knative creates, scales and removes
+ * everything else.
+ */
+const planKnativeStage = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
   const service = objectIn(cache, knativeRef(target));
   if (service === null) return problem(`${refText(knativeRef(target))} does not exist.`);
   switch (stage.kind) {
     case 'pin':
-      return planPin(service, target, guard);
+      return planPinTrafficToStable(service, target, guard);
     case 'canary':
-      return planCanary(service, target, guard);
+      return planCanaryRevision(service, target, guard);
     case 'withdraw':
-      return planWithdrawal(service, target, guard);
+      return planOldTemplateRestore(service, target, guard);
     default:
       return ok([]);
   }
 };
 
 /**
- * Of the Service: the old template, or the new one, is what this rollout has deployed; another is a change by somebody else.
- * Where only the revision was read, that never changes.
+ * Hashes the Knative Service's template in order to detect outside changes. The released template hashes as the
+ * original, because this rollout deployed it. The original is also assumed if the Service was not read.
  */
-const stableTemplate = (cache: ObjectCache, target: Target): string => {
+const hashStableTemplate = (cache: ObjectCache, target: Target): string => {
   const service = objectIn(cache, knativeRef(target));
-  const now = service === null ? null : templateOf(service);
-  const isOurs = now === null || isSameTemplate(now, target.succeeds?.released);
-  return templateHash(isOurs ? fieldsOf(target.succeeds?.before) : now);
+  const currentTemplate = service === null ? null : templateOf(service);
+  const isReleasedOrUnknown = currentTemplate === null || isSameTemplate(currentTemplate, target.succeeds?.released);
+  return templateHash(isReleasedOrUnknown ? fieldsOf(target.succeeds?.before) : currentTemplate);
 };
 
-const problemOf = (revision: KubeObject, pods: readonly KubeObject[]): string | null => {
+const describeRevisionProblem = (revision: KubeObject, pods: readonly KubeObject[]): string | null => {
   if (isTrue(conditionNow(revision, 'Ready'))) return null;
-  const complaint = complaintOf(revision, 'Ready');
-  return worstPod(pods) ?? (complaint === null ? null : plain(complaint));
+  const conditionFailure = complaintOf(revision, 'Ready');
+  return worstPod(pods) ?? (conditionFailure === null ? null : plain(conditionFailure));
 };
 
-/** As one pod that is ready while the revision is: how many there are, and that there may be none, is Knative's to say. */
-const observeArm = (cache: ObjectCache, target: Target, arm: Arm): ArmStatus | null => {
-  const revision = objectIn(cache, revisionRef(target, arm));
+/**
+ * Reports a revision as a single pod that is ready whenever the revision is. Knative decides the real pod count, which
+ * may be zero.
+ */
+const readRevisionStatus = (cache: ObjectCache, target: Target, version: Arm): ArmStatus | null => {
+  const revision = objectIn(cache, revisionRef(target, version));
   if (revision === null || cache.objects.get(refKey(knativeRef(target))) === null) return null;
   const isReady = isTrue(conditionNow(revision, 'Ready'));
-  const pods = podsIn(cache, target, arm);
-  const wereRead = cache.lists.has(refKey(podsOf(cache, target, arm)));
+  const pods = podsIn(cache, target, version);
+  const werePodsRead = cache.lists.has(refKey(podsOf(cache, target, version)));
   const digests = items(fieldsOf(revision['status'])['containerStatuses']).map(({ imageDigest }) =>
     textOf(imageDigest),
   );
@@ -303,93 +340,105 @@ const observeArm = (cache: ObjectCache, target: Target, arm: Arm): ArmStatus | n
     ready: isReady ? 1 : 0,
     endpoints: null,
     rolledOut: isReady,
-    template: arm === 'stable' ? stableTemplate(cache, target) : templateHash({ spec }),
+    template: version === 'stable' ? hashStableTemplate(cache, target) : templateHash({ spec }),
     images: containersOf(spec).map(({ name, image }) => ({ container: name, image })),
     imageIds: digests.filter((digest) => digest !== null && digest !== '').sort() as readonly string[],
-    problem: problemOf(revision, pods),
-    lives: wereRead ? livesOf(pods) : null,
+    problem: describeRevisionProblem(revision, pods),
+    lives: werePodsRead ? livesOf(pods) : null,
   };
 };
 
-const observe = (cache: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>> => ({
-  stable: observeArm(cache, target, 'stable'),
-  canary: observeArm(cache, target, 'canary'),
+const observeKnativeRevisions = (cache: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>> => ({
+  stable: readRevisionStatus(cache, target, 'stable'),
+  canary: readRevisionStatus(cache, target, 'canary'),
 });
 
-const pinProgress = (service: KubeObject, target: Target): Progress =>
+const getTrafficPinProgress = (service: KubeObject, target: Target): Progress =>
   isPinned(service, target) && isTrue(conditionNow(service, 'RoutesReady')) && isPinnedByStatus(service)
     ? DONE
     : pending(`Knative to pin traffic to revision ${target.succeeds?.stable}`);
 
-/** Reasons with which a revision will not come up (pkg/apis/serving/v1/revision_lifecycle.go). */
-const FINAL = new Set(['ContainerMissing', 'ProgressDeadlineExceeded']);
+/**
+ * Condition reasons that mean a Knative revision will never become ready (pkg/apis/serving/v1/revision_lifecycle.go).
+ */
+const FATAL_REVISION_REASONS = new Set(['ContainerMissing', 'ProgressDeadlineExceeded']);
 
 /**
- * What Knative called the revision of the new template; null: it has still to look at that, which it says by a reason
- * (MarkConfigurationNotReconciled in pkg/apis/serving/v1/service_lifecycle.go).
+ * Returns the name of the revision that Knative created for the released template. Returns null until Knative has
+ * reconciled that template, which the reason `OutOfDate` indicates (MarkConfigurationNotReconciled in
+ * pkg/apis/serving/v1/service_lifecycle.go).
  */
-const madeOf = (service: KubeObject, target: Target): string | null => {
-  const configured = conditionNow(service, 'ConfigurationsReady');
-  const isNew = isSameTemplate(templateOf(service), target.succeeds?.released);
-  return isNew && configured !== null && configured['reason'] !== 'OutOfDate' ? latestCreated(service) : null;
+const findCreatedRevisionName = (service: KubeObject, target: Target): string | null => {
+  const configurationsReady = conditionNow(service, 'ConfigurationsReady');
+  const hasReleasedTemplate = isSameTemplate(templateOf(service), target.succeeds?.released);
+  return hasReleasedTemplate && configurationsReady !== null && configurationsReady['reason'] !== 'OutOfDate'
+    ? latestCreated(service)
+    : null;
 };
 
-const canaryProgress = (cache: ObjectCache, service: KubeObject, target: Target): Progress => {
+const getCanaryRevisionProgress = (cache: ObjectCache, service: KubeObject, target: Target): Progress => {
   const revision = objectIn(cache, revisionRef(target, 'canary'));
   const name = target.canaryDeployment;
   if (revision === null) {
-    const made = madeOf(service, target);
-    return made === null || made === name
+    const createdName = findCreatedRevisionName(service, target);
+    return createdName === null || createdName === name
       ? pending(`Knative to create revision ${name}`)
-      : { kind: 'failed', code: 'canary-not-ready', reason: `Knative created revision ${made} instead of ${name}` };
+      : {
+          kind: 'failed',
+          code: 'canary-not-ready',
+          reason: `Knative created revision ${createdName} instead of ${name}`,
+        };
   }
-  const ready = conditionNow(revision, 'Ready');
-  if (isTrue(ready)) return DONE;
-  const why = problemOf(revision, podsIn(cache, target, 'canary')) ?? 'it is starting';
-  return ready?.['status'] === 'False' && FINAL.has(textOf(ready['reason']) ?? '')
-    ? { kind: 'failed', code: 'canary-not-ready', reason: `Revision ${name} cannot start: ${why}` }
-    : pending(`revision ${name} to be ready: ${why}`);
+  const readyCondition = conditionNow(revision, 'Ready');
+  if (isTrue(readyCondition)) return DONE;
+  const reason = describeRevisionProblem(revision, podsIn(cache, target, 'canary')) ?? 'it is starting';
+  return readyCondition?.['status'] === 'False' && FATAL_REVISION_REASONS.has(textOf(readyCondition['reason']) ?? '')
+    ? { kind: 'failed', code: 'canary-not-ready', reason: `Revision ${name} cannot start: ${reason}` }
+    : pending(`revision ${name} to be ready: ${reason}`);
 };
 
-/** Until another revision is the latest that is ready, `latestRevision: true` would lead to the refused one. */
-const withdrawProgress = (service: KubeObject, target: Target): Progress => {
+/**
+ * The rollback waits until another revision is the latest ready one. Until then, `latestRevision: true` would route to
+ * the rejected canary.
+ */
+const getTemplateRestoreProgress = (service: KubeObject, target: Target): Progress => {
   if (isSameTemplate(templateOf(service), target.succeeds?.released)) return pending('the old template to be restored');
-  const [created, ready] = [latestCreated(service), latestReady(service)];
-  const isReady = isTrue(conditionNow(service, 'ConfigurationsReady')) && created === ready;
-  if (isReady && ready !== target.canaryDeployment) return DONE;
-  const why = complaintOf(service, 'ConfigurationsReady');
-  return pending(`a revision of the old version to be ready${why === null ? '' : `: ${plain(why)}`}`);
+  const [latestCreatedName, latestReadyName] = [latestCreated(service), latestReady(service)];
+  const isReady = isTrue(conditionNow(service, 'ConfigurationsReady')) && latestCreatedName === latestReadyName;
+  if (isReady && latestReadyName !== target.canaryDeployment) return DONE;
+  const reason = complaintOf(service, 'ConfigurationsReady');
+  return pending(`a revision of the old version to be ready${reason === null ? '' : `: ${plain(reason)}`}`);
 };
 
-const progress = (cache: ObjectCache, target: Target, stage: WorkloadStage): Progress => {
+const getKnativeStageProgress = (cache: ObjectCache, target: Target, stage: WorkloadStage): Progress => {
   const service = objectIn(cache, knativeRef(target));
   if (service === null) return pending(`${refText(knativeRef(target))} to exist`);
   switch (stage.kind) {
     case 'pin':
-      return pinProgress(service, target);
+      return getTrafficPinProgress(service, target);
     case 'canary':
-      return canaryProgress(cache, service, target);
+      return getCanaryRevisionProgress(cache, service, target);
     case 'withdraw':
-      return withdrawProgress(service, target);
+      return getTemplateRestoreProgress(service, target);
     default:
       return DONE;
   }
 };
 
-const GROUP = 'serving.knative.dev';
+const KNATIVE_API_GROUP = 'serving.knative.dev';
 
-const permissions: readonly Permission[] = [
+const KNATIVE_PERMISSIONS: readonly Permission[] = [
   {
-    group: GROUP,
+    group: KNATIVE_API_GROUP,
     resource: 'services',
     verbs: ['get', 'patch'],
     why: 'deploy the new version, and restore the old one',
   },
   {
-    group: GROUP,
+    group: KNATIVE_API_GROUP,
     resource: 'revisions',
     verbs: ['get', 'list'],
-    // Without it a canary that dies is seen up to five seconds later.
+    // Without `watch`, a crashed canary is noticed up to five seconds later.
     optional: ['watch'],
     why: 'check that a revision is ready',
   },
@@ -401,20 +450,20 @@ const permissions: readonly Permission[] = [
   },
 ];
 
-/** Fields of a revision that no pod has (pkg/apis/serving/v1/revision_types.go). */
-const NOT_OF_PODS = new Set([
+/** Fields of a Knative revision's spec that a pod spec does not have (pkg/apis/serving/v1/revision_types.go). */
+const REVISION_ONLY_FIELDS = new Set([
   'containerConcurrency',
   'timeoutSeconds',
   'responseStartTimeoutSeconds',
   'idleTimeoutSeconds',
 ]);
 
-/** A pod's name is its host name. */
-const POD_NAME_LIMIT = 63;
+/** A pod's name is also its hostname, which is limited to 63 characters. */
+const MAX_POD_NAME_LENGTH = 63;
 
-const samplePod = ({ namespace, canaryDeployment, succeeds }: Target): Request => {
+const buildSamplePodRequest = ({ namespace, canaryDeployment, succeeds }: Target): Request => {
   const { metadata, spec } = fieldsOf(succeeds?.released);
-  const ref = objectRef(POD, namespace, fitName(`${canaryDeployment}-sample`, POD_NAME_LIMIT));
+  const ref = objectRef(POD, namespace, fitName(`${canaryDeployment}-sample`, MAX_POD_NAME_LENGTH));
   const { labels, annotations } = fieldsOf(metadata);
   return {
     verb: 'create',
@@ -424,31 +473,31 @@ const samplePod = ({ namespace, canaryDeployment, succeeds }: Target): Request =
       apiVersion: POD.apiVersion,
       kind: POD.kind,
       metadata: { name: ref.name, namespace, labels: texts(labels), annotations: texts(annotations) },
-      spec: toJson(without(fieldsOf(spec), NOT_OF_PODS)),
+      spec: toJson(without(fieldsOf(spec), REVISION_ONLY_FIELDS)),
     },
   };
 };
 
 /**
- * Services of Knative. Its revisions are the versions: the new template makes one, `spec.traffic` splits between them, and the
- * canary is the next stable. Pure.
+ * The workload adapter for Knative Services. A new template creates the canary revision, `spec.traffic` splits requests
+ * between revisions, and the canary becomes the next stable. All its methods are pure.
  */
 export const knativeWorkload: Workload = {
   name: 'knative',
-  permissions,
-  discoveryReads,
+  permissions: KNATIVE_PERMISSIONS,
+  discoveryReads: listKnativeDiscoveryReads,
   sameNameWorkloads: () => [],
   offer: () => ({ write: null, findings: [] }),
   services: () => [],
-  resolve,
-  isUnchanged,
+  resolve: resolveKnativeTarget,
+  isUnchanged: isRequestedVersionServing,
   reads,
-  plan,
-  samplePod: (_cache, target) => samplePod(target),
-  // How many pods a revision has follows its requests.
+  plan: planKnativeStage,
+  samplePod: (_cache, target) => buildSamplePodRequest(target),
+  // Peak capacity cannot be predicted, because Knative scales each revision with its traffic.
   peak: () => null,
-  progress,
-  observe,
+  progress: getKnativeStageProgress,
+  observe: observeKnativeRevisions,
   podsExpression,
   podsOf,
   isAsleep,

@@ -3,56 +3,69 @@ import { labelsOf, type Series } from '../../../rollout/model/sample.ts';
 import type { CounterQuery } from '../counters.ts';
 import { type Told, twinsOf } from './twins.ts';
 
-/** A counter this low may have started after the last Prometheus scrape. */
-const JUST_BEGUN = 3;
+/** A counter up to this value may have started after Prometheus's last scrape, so Prometheus need not have it yet. */
+const MAX_NEW_COUNTER_VALUE = 3;
 
-export const requestsIn = (told: Told): readonly Series[] =>
-  told.kind === 'counters' ? told.requests : told.buckets.filter(({ bound }) => !Number.isFinite(bound));
+export const requestsIn = (sample: Told): readonly Series[] =>
+  sample.kind === 'counters' ? sample.requests : sample.buckets.filter(({ bound }) => !Number.isFinite(bound));
 
 export const lastOf = ({ points }: Series): Series['points'][number] => points.at(-1) ?? [0, 0];
 
-/** The series present in their pod's latest scrape. */
-const currentIn = (series: readonly Series[]): readonly Series[] =>
-  [...Map.groupBy(series, ({ pod }) => pod).values()].flatMap((ofPod) => {
-    const newest = Math.max(...ofPod.map((one) => lastOf(one)[0]));
-    return ofPod.filter((one) => lastOf(one)[0] === newest);
+/** Keeps only the series that were present in their pod's latest scrape. */
+const filterSeriesInLatestScrape = (series: readonly Series[]): readonly Series[] =>
+  [...Map.groupBy(series, ({ pod }) => pod).values()].flatMap((podSeries) => {
+    const latestTime = Math.max(...podSeries.map((podCounter) => lastOf(podCounter)[0]));
+    return podSeries.filter((podCounter) => lastOf(podCounter)[0] === latestTime);
   });
 
 /**
- * Whether the pods, scraped after Prometheus was queried, expose the same counters. Relabelling, dropped or duplicated
- * series would give the selector a different meaning.
+ * True if the pods, scraped after Prometheus was queried, expose the same counters as Prometheus has. Relabelled,
+ * dropped or duplicated series would give the selector a different meaning.
  */
-export const agree = (query: CounterQuery, stored: Told, read: Told): boolean => {
-  const [inStore, onPages] = [stored, read].map((told) => new Set(requestsIn(told).map(({ pod }) => pod)));
-  const isShared = ({ pod }: Series): boolean => inStore?.has(pod) === true && onPages?.has(pod) === true;
-  const [theirs, own] = [requestsIn(stored).filter(isShared), requestsIn(read).filter(isShared)];
-  const twins = twinsOf(theirs, own);
-  const paired = new Set(twins.values());
-  const values = new Map(own.map((one) => [one.id, lastOf(one)[1]]));
-  const asked = labelsMatched(query);
-  const isAlike = (one: Series): boolean => {
-    const twin = twins.get(one.id);
-    if (twin === undefined || (values.get(twin) ?? 0) < lastOf(one)[1]) return false;
-    const [a, b] = [labelsOf(one.id), labelsOf(twin)];
-    return asked.every((label) => a.get(label) === b.get(label));
+export const agree = (query: CounterQuery, prometheusSample: Told, scrapedSample: Told): boolean => {
+  const [prometheusPods, scrapedPods] = [prometheusSample, scrapedSample].map(
+    (sample) => new Set(requestsIn(sample).map(({ pod }) => pod)),
+  );
+  const isFromSharedPod = ({ pod }: Series): boolean =>
+    prometheusPods?.has(pod) === true && scrapedPods?.has(pod) === true;
+  const [prometheusSeries, scrapedSeries] = [
+    requestsIn(prometheusSample).filter(isFromSharedPod),
+    requestsIn(scrapedSample).filter(isFromSharedPod),
+  ];
+  const scrapedIdByPrometheusId = twinsOf(prometheusSeries, scrapedSeries);
+  const pairedIds = new Set(scrapedIdByPrometheusId.values());
+  const values = new Map(scrapedSeries.map((series) => [series.id, lastOf(series)[1]]));
+  const matcherLabels = listMatcherLabelNames(query);
+  const hasConsistentMatch = (series: Series): boolean => {
+    const scrapedId = scrapedIdByPrometheusId.get(series.id);
+    if (scrapedId === undefined || (values.get(scrapedId) ?? 0) < lastOf(series)[1]) return false;
+    const [a, b] = [labelsOf(series.id), labelsOf(scrapedId)];
+    return matcherLabels.every((label) => a.get(label) === b.get(label));
   };
   return (
-    twins.size > 0 &&
-    paired.size === twins.size &&
-    currentIn(theirs).every(isAlike) &&
-    own.every((one) => paired.has(one.id) || lastOf(one)[1] <= JUST_BEGUN) &&
-    hasFailures(stored, read, isShared)
+    scrapedIdByPrometheusId.size > 0 &&
+    pairedIds.size === scrapedIdByPrometheusId.size &&
+    filterSeriesInLatestScrape(prometheusSeries).every(hasConsistentMatch) &&
+    scrapedSeries.every((series) => pairedIds.has(series.id) || lastOf(series)[1] <= MAX_NEW_COUNTER_VALUE) &&
+    hasScrapedFailureSeries(prometheusSample, scrapedSample, isFromSharedPod)
   );
 };
 
-/** Failures may be another metric, which somebody else counts. */
-const hasFailures = (stored: Told, read: Told, isShared: (series: Series) => boolean): boolean => {
-  if (stored.kind !== 'counters' || read.kind !== 'counters') return true;
-  const theirs = stored.failures.filter((one) => one.pod === null || isShared(one));
-  return theirs.length === 0 || twinsOf(theirs, read.failures).size > 0;
+/**
+ * `failures` may be a different metric that another component exports. If Prometheus has failure series, the pods must
+ * expose at least one of them.
+ */
+const hasScrapedFailureSeries = (
+  prometheusSample: Told,
+  scrapedSample: Told,
+  isFromSharedPod: (series: Series) => boolean,
+): boolean => {
+  if (prometheusSample.kind !== 'counters' || scrapedSample.kind !== 'counters') return true;
+  const prometheusSeries = prometheusSample.failures.filter((series) => series.pod === null || isFromSharedPod(series));
+  return prometheusSeries.length === 0 || twinsOf(prometheusSeries, scrapedSample.failures).size > 0;
 };
 
-const labelsMatched = (query: CounterQuery): readonly string[] =>
+const listMatcherLabelNames = (query: CounterQuery): readonly string[] =>
   (query.kind === 'latency' ? [query.histogram] : [query.requests, query.failures])
     .map(readSelector)
     .flatMap((selector) => (selector.ok ? selector.value.matchers.map(({ label }) => label) : []));

@@ -25,89 +25,109 @@ import { createPodReader, type Endpoint, endpointOf, type PodReader, type Where 
 import { agree, lastOf, requestsIn } from './agreement.ts';
 import { isTold, type Told, twinsOf } from './twins.ts';
 
-const CHOOSE_MS: Ms = 5_000;
-/** The longest that a Prometheus result waits for the pods. */
-const READ_MS: Ms = 1_500;
-/** An arm of which no pod answered so many times in a row is left alone for a while. */
-const SILENT = { looks: 3, ms: 15_000 } as const;
+const SETUP_TIMEOUT_MS: Ms = 5_000;
+/** The longest time that a Prometheus result waits for the direct scrape of the pods. */
+const SCRAPE_TIMEOUT_MS: Ms = 1_500;
+/**
+ * If none of a version's pods responds in this many consecutive polls, direct scrapes of that version pause for `ms`.
+ */
+const UNRESPONSIVE_BACKOFF = { looks: 3, ms: 15_000 } as const;
 
-const within = (ms: Ms, signal: AbortSignal): AbortSignal => AbortSignal.any([signal, AbortSignal.timeout(ms)]);
+const withTimeoutSignal = (ms: Ms, signal: AbortSignal): AbortSignal =>
+  AbortSignal.any([signal, AbortSignal.timeout(ms)]);
 
-/** Vendors and web endpoints have their own query languages. */
-const isOfPrometheus = (query: BoundQuery): query is CounterQuery =>
+/** Queries for vendors and web endpoints are excluded, because they are not written in PromQL. */
+const isPrometheusCounterQuery = (query: BoundQuery): query is CounterQuery =>
   isOfCounters(query) && !('store' in query) && !('from' in query);
 
 /**
- * The default when `scrape` is not set: extends Prometheus counters with direct scrapes. Prometheus is still queried,
- * and fills gaps such as the time between two jobs or an unresponsive pod.
+ * Extends Prometheus counters with direct scrapes of the pods, which is the default when `scrape` is not set.
+ * Prometheus is still queried, and fills gaps such as the time between two jobs or an unresponsive pod.
  */
 export const withDirectScrape = (
-  store: MetricsProvider,
+  provider: MetricsProvider,
   sources: SourcesSpec,
   options: DirectScrapeOptions,
 ): MetricsProvider => {
   const { prometheus, scrape, scrapeRouter, scrapeOff } = sources;
-  if (prometheus === null || scrape !== null || scrapeRouter !== null || scrapeOff === true) return store;
-  let isTried = false;
-  let chosen: { readonly metrics: readonly string[]; readonly source: MetricsProvider } = {
+  if (prometheus === null || scrape !== null || scrapeRouter !== null || scrapeOff === true) return provider;
+  let hasTriedDirectScrape = false;
+  let directScrape: { readonly metrics: readonly string[]; readonly source: MetricsProvider } = {
     metrics: [],
-    source: store,
+    source: provider,
   };
   const readAhead: NonNullable<MetricsProvider['readAhead']> = async (queries, signal) => {
-    const ofStable = queries.filter(isOfPrometheus).filter(({ arm }) => arm === 'stable');
-    if (ofStable.length === 0) return null;
-    isTried = true;
-    const { metrics, how, pods } = await choose(store, ofStable, options, within(CHOOSE_MS, signal));
-    chosen = { metrics, source: pods === null ? store : checkingLabels(joined(store, pods, options)) };
+    const stableQueries = queries.filter(isPrometheusCounterQuery).filter(({ arm }) => arm === 'stable');
+    if (stableQueries.length === 0) return null;
+    hasTriedDirectScrape = true;
+    const { metrics, how, pods } = await choose(
+      provider,
+      stableQueries,
+      options,
+      withTimeoutSignal(SETUP_TIMEOUT_MS, signal),
+    );
+    directScrape = {
+      metrics,
+      source: pods === null ? provider : checkingLabels(combinePrometheusAndScrapes(provider, pods, options)),
+    };
     return { metrics, how };
   };
   return {
-    ...store,
+    ...provider,
     readAhead,
     sample: async (queries, from, to, signal) => {
       const isRollout = queries.some(({ arm }) => arm === 'canary');
-      // A job that resumes a rollout has run no pre-flight, and may have different permissions. Polls do not wait for
-      // this.
-      if (isRollout && !isTried) readAhead(queries, signal).catch(() => null);
-      const quick = isRollout ? queries.filter(({ metric }) => chosen.metrics.includes(metric)) : [];
-      if (quick.length === 0) return store.sample(queries, from, to, signal);
-      const rest = queries.filter((query) => !quick.includes(query));
-      const answers = await Promise.all([
-        chosen.source.sample(quick, from, to, signal),
-        rest.length === 0 ? [] : store.sample(rest, from, to, signal),
+      // A job that resumes a rollout has run no pre-flight and may have different permissions, so direct scraping is
+      // set up here. Polls do not wait for the setup.
+      if (isRollout && !hasTriedDirectScrape) readAhead(queries, signal).catch(() => null);
+      const directQueries = isRollout ? queries.filter(({ metric }) => directScrape.metrics.includes(metric)) : [];
+      if (directQueries.length === 0) return provider.sample(queries, from, to, signal);
+      const otherQueries = queries.filter((query) => !directQueries.includes(query));
+      const samples = await Promise.all([
+        directScrape.source.sample(directQueries, from, to, signal),
+        otherQueries.length === 0 ? [] : provider.sample(otherQueries, from, to, signal),
       ]);
-      return queries.flatMap((query) => answerTo(query, answers.flat()) ?? []);
+      return queries.flatMap((query) => findSampleForQuery(query, samples.flat()) ?? []);
     },
   };
 };
 
-const answerTo = ({ metric, arm }: Pick<Sample, 'metric' | 'arm'>, samples: readonly Sample[]): Sample | undefined =>
-  samples.find((one) => one.metric === metric && one.arm === arm);
+const findSampleForQuery = (
+  { metric, arm }: Pick<Sample, 'metric' | 'arm'>,
+  samples: readonly Sample[],
+): Sample | undefined => samples.find((sample) => sample.metric === metric && sample.arm === arm);
 
-const joined = (store: MetricsProvider, pods: MetricsProvider, { clock }: DirectScrapeOptions): MetricsProvider => {
-  const slow = throttle(store, clock);
-  const joinings = new Map<string, Joining>();
-  const silent: Record<Arm, { looks: number; at: Ms }> = { stable: { looks: 0, at: 0 }, canary: { looks: 0, at: 0 } };
-  const isAsked = ({ arm }: BoundQuery): boolean =>
-    silent[arm].looks < SILENT.looks || clock.now() - silent[arm].at >= SILENT.ms;
+const combinePrometheusAndScrapes = (
+  provider: MetricsProvider,
+  scraper: MetricsProvider,
+  { clock }: DirectScrapeOptions,
+): MetricsProvider => {
+  const throttledProvider = throttle(provider, clock);
+  const mergers = new Map<string, MergeSamples>();
+  const failedPolls: Record<Arm, { looks: number; at: Ms }> = {
+    stable: { looks: 0, at: 0 },
+    canary: { looks: 0, at: 0 },
+  };
+  const shouldScrape = ({ arm }: BoundQuery): boolean =>
+    failedPolls[arm].looks < UNRESPONSIVE_BACKOFF.looks || clock.now() - failedPolls[arm].at >= UNRESPONSIVE_BACKOFF.ms;
   return {
-    ...store,
+    ...provider,
     sample: async (queries, from, to, signal) => {
-      const areHeard = (): boolean => silent.stable.looks + silent.canary.looks === 0;
-      const [stored, read] = await Promise.all([
-        (areHeard() ? slow : store).sample(queries, from, to, signal),
-        pods.sample(queries.filter(isAsked), from, to, within(READ_MS, signal)),
+      const arePodsResponding = (): boolean => failedPolls.stable.looks + failedPolls.canary.looks === 0;
+      const [storedSamples, scrapedSamples] = await Promise.all([
+        (arePodsResponding() ? throttledProvider : provider).sample(queries, from, to, signal),
+        scraper.sample(queries.filter(shouldScrape), from, to, withTimeoutSignal(SCRAPE_TIMEOUT_MS, signal)),
       ]);
-      for (const [arm, samples] of Map.groupBy(read, (one) => one.arm)) {
-        const isSilent = !samples.some(isTold) && samples.some(({ kind }) => kind === 'error');
-        silent[arm] = { looks: isSilent ? silent[arm].looks + 1 : 0, at: clock.now() };
+      for (const [arm, samples] of Map.groupBy(scrapedSamples, (sample) => sample.arm)) {
+        const isUnresponsive = !samples.some(isTold) && samples.some(({ kind }) => kind === 'error');
+        failedPolls[arm] = { looks: isUnresponsive ? failedPolls[arm].looks + 1 : 0, at: clock.now() };
       }
-      const isAhead = Math.max(silent.stable.looks, silent.canary.looks) < SILENT.looks;
-      return stored.map((sample) => {
+      const isAhead = Math.max(failedPolls.stable.looks, failedPolls.canary.looks) < UNRESPONSIVE_BACKOFF.looks;
+      return storedSamples.map((sample) => {
         const key = `${sample.arm} ${sample.metric}`;
-        const join = joinings.get(key) ?? createJoining();
-        joinings.set(key, join);
-        return { ...join(sample, answerTo(sample, read), from), ...(isAhead && { isAhead }) };
+        const merge = mergers.get(key) ?? createJoining();
+        mergers.set(key, merge);
+        return { ...merge(sample, findSampleForQuery(sample, scrapedSamples), from), ...(isAhead && { isAhead }) };
       });
     },
   };
@@ -115,100 +135,141 @@ const joined = (store: MetricsProvider, pods: MetricsProvider, { clock }: Direct
 
 type Points = Series['points'];
 
-/** One directly scraped counter. `series` keeps the readings that may still be queried, and always the last. */
-interface Track<Kind> {
+/**
+ * The history of one directly scraped counter. `series` keeps the points that may still be queried, and always the
+ * latest one.
+ */
+interface ScrapedCounterHistory<Kind> {
   readonly series: Kind;
   readonly first: Points[number];
 }
 
-/** Tolerated clock skew between Prometheus and the runner. Within it, an out-of-order point is not a counter reset. */
-const SKEW_MS: Ms = 10_000;
+/**
+ * The tolerated clock skew between Prometheus and the runner. Within it, an out-of-order point is not treated as a
+ * counter reset.
+ */
+const MAX_CLOCK_SKEW_MS: Ms = 10_000;
 
-/** Prometheus points before the first and after the last direct reading, with the readings between. */
-const spliced = (stored: Points, { series: { points }, first }: Track<Series>): Points => {
+/** Uses the directly scraped points for the period that they cover, and Prometheus's points before and after it. */
+const mergeStoredAndScrapedPoints = (
+  storedPoints: Points,
+  { series: { points }, first }: ScrapedCounterHistory<Series>,
+): Points => {
   const last = points.at(-1) ?? first;
   return [
-    ...stored.filter(([at, value]) => at < first[0] - (value > first[1] ? SKEW_MS : 0)),
+    ...storedPoints.filter(([at, value]) => at < first[0] - (value > first[1] ? MAX_CLOCK_SKEW_MS : 0)),
     ...points,
-    ...stored.filter(([at, value]) => at > last[0] + (value < last[1] ? SKEW_MS : 0)),
+    ...storedPoints.filter(([at, value]) => at > last[0] + (value < last[1] ? MAX_CLOCK_SKEW_MS : 0)),
   ];
 };
 
-const withReading = <Kind extends Series>(track: Track<Kind> | undefined, read: Kind, from: Ms): Track<Kind> => {
-  if (track === undefined) return { series: read, first: read.points[0] ?? [0, 0] };
-  const known = track.series.points;
-  const all = [...known, ...read.points.filter(([at]) => at > (known.at(-1)?.[0] ?? 0))];
-  const start = all.findLastIndex(([at]) => at <= from);
-  return { ...track, series: { ...read, points: all.slice(Math.max(0, start)) } };
+const appendScrapedPoints = <Kind extends Series>(
+  track: ScrapedCounterHistory<Kind> | undefined,
+  scraped: Kind,
+  from: Ms,
+): ScrapedCounterHistory<Kind> => {
+  if (track === undefined) return { series: scraped, first: scraped.points[0] ?? [0, 0] };
+  const knownPoints = track.series.points;
+  const allPoints = [...knownPoints, ...scraped.points.filter(([at]) => at > (knownPoints.at(-1)?.[0] ?? 0))];
+  const start = allPoints.findLastIndex(([at]) => at <= from);
+  return { ...track, series: { ...scraped, points: allPoints.slice(Math.max(0, start)) } };
 };
 
-const keyOf = (id: string, one: Series | BucketSeries): string => ('bound' in one ? `${one.bound} ${id}` : id);
+const getSeriesKey = (id: string, series: Series | BucketSeries): string =>
+  'bound' in series ? `${series.bound} ${id}` : id;
 
-type Join<Kind> = (stored: readonly Kind[], read: readonly Kind[], from: Ms) => readonly Kind[];
+type MergeSeries<Kind> = (stored: readonly Kind[], read: readonly Kind[], from: Ms) => readonly Kind[];
 
-/** A counter keeps the id that it was first handed on by: under a second one all of it would count again. */
-const createSide = <Kind extends Series>(): Join<Kind> => {
-  const tracks = new Map<string, Track<Kind>>();
-  /** Maps Prometheus ids to pod ids, and pod ids to the ids that are reported. */
-  const [twins, names] = [new Map<string, string>(), new Map<string, string>()];
-  return (stored, read, from) => {
-    for (const one of read) tracks.set(keyOf(one.id, one), withReading(tracks.get(keyOf(one.id, one)), one, from));
-    const [strangers, paired] = [stored.filter(({ id }) => !twins.has(id)), new Set(twins.values())];
-    const single = [...tracks.values()].map(({ series }) => series).filter(({ id }) => !paired.has(id));
-    for (const [id, own] of twinsOf(strangers, single)) {
-      twins.set(id, own);
-      names.set(own, names.get(own) ?? id);
+/**
+ * Merges Prometheus series with scraped series. A counter keeps the ID under which it was first reported, because under
+ * a new ID its whole value would be counted again.
+ */
+const createSeriesMerger = <Kind extends Series>(): MergeSeries<Kind> => {
+  const tracks = new Map<string, ScrapedCounterHistory<Kind>>();
+  /**
+   * The first map pairs Prometheus series IDs with scraped IDs. The second gives the reported ID for each scraped ID.
+   */
+  const [scrapedIdByStoredId, reportedIdByScrapedId] = [new Map<string, string>(), new Map<string, string>()];
+  return (stored, scraped, from) => {
+    for (const series of scraped)
+      tracks.set(
+        getSeriesKey(series.id, series),
+        appendScrapedPoints(tracks.get(getSeriesKey(series.id, series)), series, from),
+      );
+    const [unpairedStored, pairedIds] = [
+      stored.filter(({ id }) => !scrapedIdByStoredId.has(id)),
+      new Set(scrapedIdByStoredId.values()),
+    ];
+    const unpairedScraped = [...tracks.values()].map(({ series }) => series).filter(({ id }) => !pairedIds.has(id));
+    for (const [id, scrapedId] of twinsOf(unpairedStored, unpairedScraped)) {
+      scrapedIdByStoredId.set(id, scrapedId);
+      reportedIdByScrapedId.set(scrapedId, reportedIdByScrapedId.get(scrapedId) ?? id);
     }
-    for (const { id } of read) names.set(id, names.get(id) ?? id);
-    const joined = new Map(stored.map((one) => [keyOf(twins.get(one.id) ?? one.id, one), one]));
+    for (const { id } of scraped) reportedIdByScrapedId.set(id, reportedIdByScrapedId.get(id) ?? id);
+    const mergedByKey = new Map(
+      stored.map((series) => [getSeriesKey(scrapedIdByStoredId.get(series.id) ?? series.id, series), series]),
+    );
     for (const [key, track] of tracks) {
       const { series } = track;
-      const theirs = joined.get(key);
-      if (theirs !== undefined || (series.points.at(-1)?.[0] ?? 0) >= from)
-        joined.set(key, {
+      const storedSeries = mergedByKey.get(key);
+      if (storedSeries !== undefined || (series.points.at(-1)?.[0] ?? 0) >= from)
+        mergedByKey.set(key, {
           ...series,
-          id: names.get(series.id) ?? series.id,
-          points: spliced(theirs?.points ?? [], track),
+          id: reportedIdByScrapedId.get(series.id) ?? series.id,
+          points: mergeStoredAndScrapedPoints(storedSeries?.points ?? [], track),
         });
     }
-    return [...joined.values()];
+    return [...mergedByKey.values()];
   };
 };
 
-type Joining = (stored: Sample, read: Sample | undefined, from: Ms) => Sample;
+type MergeSamples = (stored: Sample, read: Sample | undefined, from: Ms) => Sample;
 
-/** For one metric of one arm, joins the Prometheus result with what the pods have counted since. */
-export const createJoining = (): Joining => {
-  const [requests, failures, buckets] = [createSide<Series>(), createSide<Series>(), createSide<BucketSeries>()];
-  const sums = createSide<Series>();
-  return (stored, read, from) => {
+/**
+ * Creates a merger for one metric of one version. It extends the Prometheus sample with the newer counts scraped from
+ * the pods.
+ */
+export const createJoining = (): MergeSamples => {
+  const [mergeRequests, mergeFailures, mergeBuckets] = [
+    createSeriesMerger<Series>(),
+    createSeriesMerger<Series>(),
+    createSeriesMerger<BucketSeries>(),
+  ];
+  const mergeSums = createSeriesMerger<Series>();
+  return (stored, scraped, from) => {
     const { metric, arm } = stored;
-    const { kind } = stored.kind === 'no-data' && isTold(read) ? read : stored;
-    const [theirs, own] = [sidesOf(stored), sidesOf(read)];
+    const { kind } = stored.kind === 'no-data' && isTold(scraped) ? scraped : stored;
+    const [storedLists, scrapedLists] = [toSeriesLists(stored), toSeriesLists(scraped)];
     if (kind === 'buckets') {
-      const joined = sums(theirs.sums, own.sums, from);
-      const found = joined.length > 0 ? { sums: joined } : {};
-      return { metric, arm, kind, buckets: buckets(theirs.buckets, own.buckets, from), ...found };
+      const mergedSums = mergeSums(storedLists.sums, scrapedLists.sums, from);
+      const sumsField = mergedSums.length > 0 ? { sums: mergedSums } : {};
+      return {
+        metric,
+        arm,
+        kind,
+        buckets: mergeBuckets(storedLists.buckets, scrapedLists.buckets, from),
+        ...sumsField,
+      };
     }
     if (kind !== 'counters') return stored;
     return {
       metric,
       arm,
       kind,
-      requests: requests(theirs.requests, own.requests, from),
-      failures: failures(theirs.failures, own.failures, from),
+      requests: mergeRequests(storedLists.requests, scrapedLists.requests, from),
+      failures: mergeFailures(storedLists.failures, scrapedLists.failures, from),
     };
   };
 };
 
-interface Sides {
+interface SampleSeriesLists {
   readonly requests: readonly Series[];
   readonly failures: readonly Series[];
   readonly buckets: readonly BucketSeries[];
   readonly sums: readonly Series[];
 }
 
-const sidesOf = (sample: Sample | undefined): Sides => ({
+const toSeriesLists = (sample: Sample | undefined): SampleSeriesLists => ({
   requests: [],
   failures: [],
   buckets: [],
@@ -221,93 +282,122 @@ interface DirectScrapeOptions {
   readonly clock: Pick<Clock, 'now'>;
 }
 
-/** The metrics that pods are read for; `how` says where, or why for none. */
-interface Choice {
+/**
+ * The metrics that are scraped directly from the pods. `how` describes the endpoint, or the reason why no metric is
+ * scraped.
+ */
+interface DirectScrapeChoice {
   readonly metrics: readonly string[];
   readonly how: string;
   readonly pods: MetricsProvider | null;
 }
 
-/** A little less than the time between two looks at a canary that seems to fail. */
-const ROUND_MS: Ms = 200;
+/**
+ * Slightly shorter than the polling interval for a canary that appears to be failing, so that each such poll gets a new
+ * scrape.
+ */
+const MIN_ROUND_INTERVAL_MS: Ms = 200;
 
-const none = (how: string): Choice => ({ metrics: [], how, pods: null });
+const declineDirectScrape = (how: string): DirectScrapeChoice => ({ metrics: [], how, pods: null });
 
-/** Tries direct scraping with stable's `queries`. In any doubt, a metric stays with Prometheus. */
+/** Tests direct scraping with stable's queries. If there is any doubt, a metric is read only from Prometheus. */
 export const choose = async (
-  store: MetricsProvider,
+  provider: MetricsProvider,
   queries: readonly CounterQuery[],
   options: DirectScrapeOptions,
   signal: AbortSignal,
-): Promise<Choice> => {
+): Promise<DirectScrapeChoice> => {
   const { cluster, clock } = options;
-  const listed = queries[0] === undefined ? null : await cluster.list(queries[0].pods, signal);
+  const listResult = queries[0] === undefined ? null : await cluster.list(queries[0].pods, signal);
   const pod =
-    listed?.kind === 'ok' ? listed.value.find((one) => isReady(one) && !one.metadata.deletionTimestamp) : undefined;
-  if (pod === undefined) return none('no stable pod is available to scrape');
-  const places = await placesOf(pod, cluster, signal);
-  if (places.length === 0)
-    return none('no annotation, PodMonitor, ServiceMonitor or port name identifies their metrics endpoint');
+    listResult?.kind === 'ok'
+      ? listResult.value.find((candidate) => isReady(candidate) && !candidate.metadata.deletionTimestamp)
+      : undefined;
+  if (pod === undefined) return declineDirectScrape('no stable pod is available to scrape');
+  const endpoints = await placesOf(pod, cluster, signal);
+  if (endpoints.length === 0)
+    return declineDirectScrape(
+      'no annotation, PodMonitor, ServiceMonitor or port name identifies their metrics endpoint',
+    );
   const { namespace = '' } = pod.metadata;
-  const may = await cluster.can([{ verb: 'get', group: '', resource: 'pods/proxy', namespace, name: null }], signal);
-  if (may.kind !== 'ok' || may.value[0] !== true)
-    return none("it needs `get` on `pods/proxy`, which allows any GET on any port of the namespace's pods");
-  const stored = await store.sample(queries, clock.now(), clock.now(), signal);
-  const refused: string[] = [];
-  for (const place of places) {
-    const choice = await tryPlace(place, queries, stored, options, signal);
+  const accessReview = await cluster.can(
+    [{ verb: 'get', group: '', resource: 'pods/proxy', namespace, name: null }],
+    signal,
+  );
+  if (accessReview.kind !== 'ok' || accessReview.value[0] !== true)
+    return declineDirectScrape(
+      "it needs `get` on `pods/proxy`, which allows any GET on any port of the namespace's pods",
+    );
+  const stored = await provider.sample(queries, clock.now(), clock.now(), signal);
+  const reasons: string[] = [];
+  for (const candidate of endpoints) {
+    const choice = await probeMetricsEndpoint(candidate, queries, stored, options, signal);
     if (choice.pods !== null) return choice;
-    refused.push(choice.how);
+    reasons.push(choice.how);
   }
-  return none(refused.join('; '));
+  return declineDirectScrape(reasons.join('; '));
 };
 
-const tryPlace = async (
-  { where, by, endpoint }: Place,
+const probeMetricsEndpoint = async (
+  { where, by, endpoint }: MetricsEndpointCandidate,
   queries: readonly CounterQuery[],
   stored: readonly Sample[],
   options: DirectScrapeOptions,
   signal: AbortSignal,
-): Promise<Choice> => {
-  // Unasked, nothing is sent to a pod's address: in the runner's network it may be somebody else's.
-  const ways = { ...options, http: null };
-  const read = await createScrape({ ...ways, spec: where }).sample(queries, 0, 0, signal);
-  const doubts = await Promise.all(
+): Promise<DirectScrapeChoice> => {
+  // Unless the user configured `scrape`, pod IPs are never contacted directly. In the runner's network, such an address
+  // may belong to another host.
+  const proxyOnlyOptions = { ...options, http: null };
+  const scrapedSamples = await createScrape({ ...proxyOnlyOptions, spec: where }).sample(queries, 0, 0, signal);
+  const objections = await Promise.all(
     queries.map(async (query, index) => {
-      const [theirs, own] = [stored.find(({ metric }) => metric === query.metric), read[index]];
-      if (own?.kind === 'error' && own.code === 'metrics-unreachable') return 'they do not return metrics';
-      if (!isTold(theirs) || !isTold(own) || !agree(query, theirs, own))
+      const [storedSample, scrapedSample] = [
+        stored.find(({ metric }) => metric === query.metric),
+        scrapedSamples[index],
+      ];
+      if (scrapedSample?.kind === 'error' && scrapedSample.code === 'metrics-unreachable')
+        return 'they do not return metrics';
+      if (!isTold(storedSample) || !isTold(scrapedSample) || !agree(query, storedSample, scrapedSample))
         return 'they do not expose the series that Prometheus has';
-      const isCounted = await countsReads(query, theirs, { reader: createPodReader(ways), endpoint }, signal);
-      return isCounted ? 'they appear to count each scrape as a request' : null;
+      const countsScrapes = await canScrapesSkewRequestCount(
+        query,
+        storedSample,
+        { reader: createPodReader(proxyOnlyOptions), endpoint },
+        signal,
+      );
+      return countsScrapes ? 'they appear to count each scrape as a request' : null;
     }),
   );
-  const metrics = queries.filter((_, index) => doubts[index] === null).map(({ metric }) => metric);
+  const metrics = queries.filter((_, index) => objections[index] === null).map(({ metric }) => metric);
   const how = `at \`:${endpoint.port}${endpoint.path.slice(0, 250)}\` (from ${by})`;
-  if (metrics.length === 0) return none(`${how} ${doubts[0]}`);
-  return { metrics, how, pods: createScrape({ ...ways, spec: where, roundMs: ROUND_MS }) };
+  if (metrics.length === 0) return declineDirectScrape(`${how} ${objections[0]}`);
+  return { metrics, how, pods: createScrape({ ...proxyOnlyOptions, spec: where, roundMs: MIN_ROUND_INTERVAL_MS }) };
 };
 
-/** Requests a second beside which one more on each pod moves the canary's share by two points at most. */
-const BUSY = { pod: 20, all: 50 } as const;
-const MOST_READS = 8;
+/**
+ * At or above these request rates, per pod and in total, one scrape per pod per second shifts the canary's traffic
+ * share by at most two percentage points.
+ */
+const BUSY_REQUESTS_PER_SECOND = { pod: 20, all: 50 } as const;
+const MAX_PROBE_SCRAPES = 8;
 
-const perSecond = ({ points }: Series): number => {
+const computeRatePerSecond = ({ points }: Series): number => {
   const [first, last] = [points.at(-5) ?? points[0], points.at(-1)];
   return first === undefined || last === undefined || first === last
     ? 0
     : (1_000 * (last[1] - first[1])) / (last[0] - first[0]);
 };
 
-const isBusy = (series: readonly Series[]): boolean =>
-  series.reduce((sum, one) => sum + perSecond(one), 0) >=
-  Math.max(BUSY.all, BUSY.pod * new Set(series.map(({ pod }) => pod)).size);
+const hasHighRequestRate = (series: readonly Series[]): boolean =>
+  series.reduce((sum, counter) => sum + computeRatePerSecond(counter), 0) >=
+  Math.max(BUSY_REQUESTS_PER_SECOND.all, BUSY_REQUESTS_PER_SECOND.pod * new Set(series.map(({ pod }) => pod)).size);
 
 /**
- * Whether reading the pods could pass for users. Many apps count a request for their metrics like any other: with little
- * traffic the canary would seem to have more than its share, and enough requests where it had none.
+ * True if direct scrapes could be mistaken for user requests. Many apps count a request to their metrics endpoint like
+ * any other. With little traffic, the canary would then appear to exceed its weight, and to have enough requests when
+ * it had none.
  */
-const countsReads = async (
+const canScrapesSkewRequestCount = async (
   query: CounterQuery,
   stored: Told,
   { reader, endpoint }: { readonly reader: PodReader; readonly endpoint: Endpoint },
@@ -315,93 +405,105 @@ const countsReads = async (
 ): Promise<boolean> => {
   const series = requestsIn(stored);
   if (series.some(({ id }) => [...labelsOf(id).values()].includes(endpoint.path))) return true;
-  if (isBusy(series)) return false;
+  if (hasHighRequestRate(series)) return false;
   const counters = createCounters(createSelectors());
-  let before: number | null = null;
-  for (let at = 0; at < MOST_READS; at += 1) {
-    const answer = await reader.read(endpoint, signal);
-    if (answer.kind !== 'answer') return true;
-    const sample = counters.sample(query, [{ ...answer, endpoint, at }]);
-    const count = isTold(sample) ? requestsIn(sample).reduce((sum, one) => sum + lastOf(one)[1], 0) : 0;
-    if (count === before) return false;
-    before = count;
+  let previousCount: number | null = null;
+  for (let at = 0; at < MAX_PROBE_SCRAPES; at += 1) {
+    const response = await reader.read(endpoint, signal);
+    if (response.kind !== 'answer') return true;
+    const sample = counters.sample(query, [{ ...response, endpoint, at }]);
+    const count = isTold(sample) ? requestsIn(sample).reduce((sum, counter) => sum + lastOf(counter)[1], 0) : 0;
+    if (count === previousCount) return false;
+    previousCount = count;
   }
   return true;
 };
 
-/** A candidate metrics endpoint, and where it was declared. */
-interface Place {
+/** A candidate metrics endpoint. `by` names the annotation, monitor or port name that declared it. */
+interface MetricsEndpointCandidate {
   readonly where: Where;
   readonly by: string;
-  /** Resolved for the sampled pod. */
+  /** The endpoint as resolved for the stable pod that is used as a sample. */
   readonly endpoint: Endpoint;
 }
 
-type Candidate = Omit<Place, 'endpoint'>;
+type UnresolvedCandidate = Omit<MetricsEndpointCandidate, 'endpoint'>;
 
-const MOST_PLACES = 3;
-/** `metrics`, `http-metrics`, `http-prom`, `prometheus` */
-const PORT_NAME = /(^|-)(metrics|prom|prometheus)(-|$)/;
+const MAX_ENDPOINT_CANDIDATES = 3;
+/** Matches port names such as `metrics`, `http-metrics`, `http-prom` and `prometheus`. */
+const METRICS_PORT_NAME = /(^|-)(metrics|prom|prometheus)(-|$)/;
 
-/** Candidates from annotations, monitors in the pod's namespace, and port names. Kinds that cannot be listed are skipped. */
+/**
+ * Finds candidate metrics endpoints from the pod's annotations, the monitors in its namespace, and its port names.
+ * Kinds that cannot be listed are skipped.
+ */
 export const placesOf = async (
   pod: KubeObject,
   cluster: Pick<Cluster, 'list'>,
   signal: AbortSignal,
-): Promise<readonly Place[]> => {
+): Promise<readonly MetricsEndpointCandidate[]> => {
   const { namespace = '', labels = {}, annotations = {} } = pod.metadata;
-  const all = async (kind: ResourceKind): Promise<readonly KubeObject[]> => {
-    const listed = await cluster.list(listRef(kind, namespace), signal);
-    return listed.kind === 'ok' ? listed.value : [];
+  const listAll = async (kind: ResourceKind): Promise<readonly KubeObject[]> => {
+    const listResult = await cluster.list(listRef(kind, namespace), signal);
+    return listResult.kind === 'ok' ? listResult.value : [];
   };
-  const [ofPods, ofServices] = await Promise.all([all(COPIED.PodMonitor), all(COPIED.ServiceMonitor)]);
-  const services = ofServices.length === 0 ? [] : (await all(SERVICE)).filter((service) => selects(service, labels));
-  const candidates: readonly Candidate[] = [
+  const [podMonitors, serviceMonitors] = await Promise.all([
+    listAll(COPIED.PodMonitor),
+    listAll(COPIED.ServiceMonitor),
+  ]);
+  const services =
+    serviceMonitors.length === 0 ? [] : (await listAll(SERVICE)).filter((service) => selects(service, labels));
+  const candidates: readonly UnresolvedCandidate[] = [
     { where: { kind: 'auto' }, by: 'their annotations' },
-    ...ofPods.flatMap((monitor) => byMonitor(monitor, pod, 'podMetricsEndpoints', (name) => name)),
-    ...ofServices.flatMap((monitor) =>
-      services.flatMap((service) => byMonitor(monitor, service, 'endpoints', (name) => targetOf(service, name))),
+    ...podMonitors.flatMap((monitor) => listCandidatesFromMonitor(monitor, pod, 'podMetricsEndpoints', (name) => name)),
+    ...serviceMonitors.flatMap((monitor) =>
+      services.flatMap((service) =>
+        listCandidatesFromMonitor(monitor, service, 'endpoints', (name) => getServiceTargetPort(service, name)),
+      ),
     ),
-    ...(annotations['prometheus.io/scrape'] === 'false' ? [] : byName(pod)),
+    ...(annotations['prometheus.io/scrape'] === 'false' ? [] : listCandidatesFromPortNames(pod)),
   ];
-  const places = candidates.flatMap((one): readonly Place[] => {
-    const endpoint = endpointOf(pod, one.where);
-    return endpoint.ok ? [{ ...one, endpoint: endpoint.value }] : [];
+  const endpoints = candidates.flatMap((candidate): readonly MetricsEndpointCandidate[] => {
+    const endpoint = endpointOf(pod, candidate.where);
+    return endpoint.ok ? [{ ...candidate, endpoint: endpoint.value }] : [];
   });
-  const alike = Map.groupBy(places, ({ endpoint: { scheme, port, path } }) => `${scheme}:${port}${path}`);
-  return [...alike.values()].flatMap((same) => same.slice(0, 1)).slice(0, MOST_PLACES);
+  const byUrl = Map.groupBy(endpoints, ({ endpoint: { scheme, port, path } }) => `${scheme}:${port}${path}`);
+  return [...byUrl.values()].flatMap((duplicates) => duplicates.slice(0, 1)).slice(0, MAX_ENDPOINT_CANDIDATES);
 };
 
-const byName = (pod: KubeObject): readonly Candidate[] =>
+const listCandidatesFromPortNames = (pod: KubeObject): readonly UnresolvedCandidate[] =>
   podPorts(pod)
-    .filter(({ name }) => PORT_NAME.test(name))
+    .filter(({ name }) => METRICS_PORT_NAME.test(name))
     .map(({ name }) => ({ where: { kind: 'port', port: name, path: '/metrics' }, by: 'the port name' }));
 
 /**
- * `port` is a name, of the pod's port or of the Service's, and outranks `targetPort` (prometheus-operator@0664831,
- * pkg/apis/monitoring/v1/podmonitor_types.go).
+ * In a monitor's endpoint, `port` is the name of a pod port or Service port, and takes precedence over `targetPort`
+ * (prometheus-operator@0664831, pkg/apis/monitoring/v1/podmonitor_types.go).
  */
-const byMonitor = (
+const listCandidatesFromMonitor = (
   monitor: KubeObject,
   selected: KubeObject,
   key: string,
-  portOf: (name: string) => unknown,
-): readonly Candidate[] => {
+  resolvePort: (name: string) => unknown,
+): readonly UnresolvedCandidate[] => {
   if (!matches(selectorOf(fieldsOf(monitor['spec'])['selector']), selected.metadata.labels ?? {})) return [];
   return listOf(fieldsOf(monitor['spec'])[key])
     .map(fieldsOf)
-    .flatMap((one): readonly Candidate[] => {
-      const name = textOf(one['port']);
-      const port = name ? portOf(name) : (one['portNumber'] ?? one['targetPort']);
+    .flatMap((monitorEndpoint): readonly UnresolvedCandidate[] => {
+      const name = textOf(monitorEndpoint['port']);
+      const port = name ? resolvePort(name) : (monitorEndpoint['portNumber'] ?? monitorEndpoint['targetPort']);
       if (typeof port !== 'string' && typeof port !== 'number') return [];
-      const [path, scheme] = [textOf(one['path']) || '/metrics', textOf(one['scheme'])?.toLowerCase() || 'http'];
+      const [path, scheme] = [
+        textOf(monitorEndpoint['path']) || '/metrics',
+        textOf(monitorEndpoint['scheme'])?.toLowerCase() || 'http',
+      ];
       return [
         { where: { kind: 'port', port: String(port), path, scheme }, by: `${monitor.kind} ${monitor.metadata.name}` },
       ];
     });
 };
 
-const targetOf = (service: KubeObject, name: string): unknown => {
-  const port = asKind('Service', service).spec?.ports?.find((one) => one.name === name);
+const getServiceTargetPort = (service: KubeObject, name: string): unknown => {
+  const port = asKind('Service', service).spec?.ports?.find((servicePort) => servicePort.name === name);
   return port?.targetPort ?? port?.port;
 };

@@ -1,6 +1,6 @@
 import { labelsOf, type Sample, type Series } from '../../../rollout/model/sample.ts';
 
-/** An answer that has counters. */
+/** A sample that holds counter series or histogram buckets. */
 export type Told = Extract<Sample, { kind: 'counters' | 'buckets' }>;
 
 export const isTold = (sample: Sample | undefined): sample is Told =>
@@ -8,32 +8,41 @@ export const isTold = (sample: Sample | undefined): sample is Told =>
 
 export type Labels = ReadonlyMap<string, string>;
 
-/** Target labels, which vary with the scrape config. */
-const OF_TARGET: readonly string[] = ['namespace', 'container'];
+/** These target labels depend on the Prometheus scrape config, so they are ignored when series are paired. */
+const TARGET_LABELS: readonly string[] = ['namespace', 'container'];
 
-/** Prometheus adds labels and renames conflicting pod labels, unless `honor_labels` is set. */
-const isWithin = (own: Labels, stored: Labels): boolean =>
-  [...own].every(
+/**
+ * Prometheus adds target labels, and renames a pod's conflicting labels to `exported_…` unless `honor_labels` is set.
+ */
+const areScrapedLabelsInStoredSeries = (scrapedLabels: Labels, storedLabels: Labels): boolean =>
+  [...scrapedLabels].every(
     ([name, value]) =>
-      OF_TARGET.includes(name) ||
-      (stored.get(`exported_${name}`) ?? stored.get(name) ?? stored.get(name.replace(/^exported_/, ''))) === value,
+      TARGET_LABELS.includes(name) ||
+      (storedLabels.get(`exported_${name}`) ??
+        storedLabels.get(name) ??
+        storedLabels.get(name.replace(/^exported_/, ''))) === value,
   );
 
-type Named = Pick<Series, 'id' | 'pod'>;
+type SeriesIdentity = Pick<Series, 'id' | 'pod'>;
 
-/** Maps each Prometheus series id to the same counter's id on its pod, if present. */
-export const twinsOf = (stored: readonly Named[], own: readonly Named[]): ReadonlyMap<string, string> => {
-  const read = [...new Set(own.map(({ id }) => id))].map((id) => ({ id, labels: labelsOf(id) }));
+/** Maps each Prometheus series ID to the ID of the same counter in the direct scrape of its pod, if there is one. */
+export const twinsOf = (
+  stored: readonly SeriesIdentity[],
+  scraped: readonly SeriesIdentity[],
+): ReadonlyMap<string, string> => {
+  const scrapedEntries = [...new Set(scraped.map(({ id }) => id))].map((id) => ({ id, labels: labelsOf(id) }));
   const byPod = Map.groupBy(
-    read.sort((a, b) => b.labels.size - a.labels.size),
+    scrapedEntries.sort((a, b) => b.labels.size - a.labels.size),
     ({ labels }) => labels.get('pod') ?? null,
   );
   const ids = new Set(stored.filter(({ pod }) => byPod.has(pod)).map(({ id }) => id));
   return new Map(
     [...ids].flatMap((id) => {
       const labels = labelsOf(id);
-      const twin = byPod.get(labels.get('pod') ?? null)?.find((one) => isWithin(one.labels, labels));
-      return twin === undefined ? [] : [[id, twin.id] as const];
+      const match = byPod
+        .get(labels.get('pod') ?? null)
+        ?.find((entry) => areScrapedLabelsInStoredSeries(entry.labels, labels));
+      return match === undefined ? [] : [[id, match.id] as const];
     }),
   );
 };

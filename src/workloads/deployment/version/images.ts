@@ -1,4 +1,4 @@
-// Assigns the released images to containers, and warns of likely mistakes.
+// Assigns the released images to containers, and warns about likely mistakes.
 
 import { type Finding, finding } from '../../../findings/finding.ts';
 import { isMoving, isSameImage, repositoryOf, withoutDigest } from '../../../kube/objects/image-name.ts';
@@ -15,75 +15,87 @@ export interface ImageChoice {
   readonly findings: readonly Finding[];
 }
 
-const containerNames = (containers: readonly Container[]): string =>
+const formatContainerNames = (containers: readonly Container[]): string =>
   containers.map(({ name, list }) => (list === 'containers' ? name : `${name} (init)`)).join(', ');
 
-/** What the containers are of, with what users call it: a Deployment. */
-type Containers = Pick<Deployment, 'name' | 'containers'> & { readonly title?: string };
+/** A workload that has containers. `title` is its kind as messages show it, and defaults to Deployment. */
+type ContainerOwner = Pick<Deployment, 'name' | 'containers'> & { readonly title?: string };
 
-const choose = (deployment: Containers, change: ImageChange): ContainerImage | Finding => {
-  const main = deployment.containers.filter(({ list }) => list === 'containers');
-  const known = containerNames(deployment.containers);
+const assignImageToContainer = (deployment: ContainerOwner, change: ImageChange): ContainerImage | Finding => {
+  const appContainers = deployment.containers.filter(({ list }) => list === 'containers');
+  const containerList = formatContainerNames(deployment.containers);
   if (change.container !== null) {
     const container = deployment.containers.find(({ name }) => name === change.container);
     if (container !== undefined) return { container: container.name, image: change.image };
-    const near = nearest(
+    const closestName = nearest(
       change.container,
       deployment.containers.map(({ name }) => name),
     );
-    const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has no container "${change.container}". Its containers: ${known}.`;
-    const advice = near === null ? null : `Did you mean "${near}=${change.image}"?`;
+    const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has no container "${change.container}". Its containers: ${containerList}.`;
+    const advice = closestName === null ? null : `Did you mean "${closestName}=${change.image}"?`;
     return finding('image-container-missing', 'image', message, advice);
   }
-  // Beside an agent or a proxy, the app is the one that runs this repository already.
-  const same = main.filter(({ image }) => repositoryOf(image) === repositoryOf(change.image));
-  const [only, ...others] = same.length === 1 ? same : main;
-  if (only !== undefined && others.length === 0) return { container: only.name, image: change.image };
-  const lineOf = ({ name }: Container): string => `${name}=${change.image}`;
-  const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has ${main.length} containers (${known}), so \`image\` must specify the container.`;
+  // If the pod also has an agent or a proxy, the app is the container that already runs this image repository.
+  const sameRepository = appContainers.filter(({ image }) => repositoryOf(image) === repositoryOf(change.image));
+  const [firstCandidate, ...others] = sameRepository.length === 1 ? sameRepository : appContainers;
+  if (firstCandidate !== undefined && others.length === 0)
+    return { container: firstCandidate.name, image: change.image };
+  const formatAssignment = ({ name }: Container): string => `${name}=${change.image}`;
+  const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has ${appContainers.length} containers (${containerList}), so \`image\` must specify the container.`;
   const advice =
-    same.length > 1
-      ? `To update all containers that use this repository, set:\nimage: |\n${same.map((one) => `  ${lineOf(one)}`).join('\n')}`
-      : main.map(lineOf).join(' or ');
+    sameRepository.length > 1
+      ? `To update all containers that use this repository, set:\nimage: |\n${sameRepository.map((container) => `  ${formatAssignment(container)}`).join('\n')}`
+      : appContainers.map(formatAssignment).join(' or ');
   return finding('image-container-ambiguous', 'image', message, advice);
 };
 
-const nameOf = (image: string): string => repositoryOf(image).split('/').at(-1) ?? '';
+const getImageBaseName = (image: string): string => repositoryOf(image).split('/').at(-1) ?? '';
 
 /**
- * Several images that name no container go where their repositories run already. One build may be pushed to several
- * registries, of which the cluster pulls from one: the others say nothing.
+ * If several images are given without container names, each goes to the container that already runs its repository. One
+ * build may be pushed to several registries while the cluster pulls from only one, so the other copies are ignored.
  */
-const fitting = (deployment: Containers, changes: readonly ImageChange[]): readonly (ImageChange | Finding)[] => {
+const filterImagesByRepository = (
+  deployment: ContainerOwner,
+  changes: readonly ImageChange[],
+): readonly (ImageChange | Finding)[] => {
   if (changes.length < 2 || changes.some(({ container }) => container !== null)) return changes;
-  const runs = ({ image }: ImageChange): boolean =>
-    deployment.containers.some((one) => repositoryOf(one.image) === repositoryOf(image));
-  const known = changes.filter(runs);
-  const isElsewhere = ({ image }: ImageChange): boolean => known.some((one) => nameOf(one.image) === nameOf(image));
-  const strange = changes.filter((one) => !runs(one) && !isElsewhere(one));
+  const isRepositoryInUse = ({ image }: ImageChange): boolean =>
+    deployment.containers.some((container) => repositoryOf(container.image) === repositoryOf(image));
+  const matchingChanges = changes.filter(isRepositoryInUse);
+  const isCopyInOtherRegistry = ({ image }: ImageChange): boolean =>
+    matchingChanges.some((change) => getImageBaseName(change.image) === getImageBaseName(image));
+  const unknownChanges = changes.filter((change) => !isRepositoryInUse(change) && !isCopyInOtherRegistry(change));
   return [
-    ...known,
-    ...strange.map(({ image }) =>
+    ...matchingChanges,
+    ...unknownChanges.map(({ image }) =>
       finding(
         'image-repository-unknown',
         'image',
-        `No container of ${deployment.title ?? 'Deployment'} ${deployment.name} uses the repository of ${image}. Its containers: ${deployment.containers.map((one) => `${one.name} (${one.image})`).join(', ')}.`,
+        `No container of ${deployment.title ?? 'Deployment'} ${deployment.name} uses the repository of ${image}. Its containers: ${deployment.containers.map((container) => `${container.name} (${container.image})`).join(', ')}.`,
         'If the image is in several registries, use the one that the cluster pulls from. Otherwise, specify the container as `container=image`.',
       ),
     ),
   ];
 };
 
-/** Which container gets which image. A bare image fits the only container, or the only one of its repository; init containers have to be named. */
-export const chooseImages = (deployment: Containers, changes: readonly ImageChange[]): ImageChoice => {
-  const choices = fitting(deployment, changes).map((one) => ('severity' in one ? one : choose(deployment, one)));
+/**
+ * Decides which container gets which image. An image without a container name goes to the only container, or to the
+ * only one that runs its repository. Init containers must be named.
+ */
+export const chooseImages = (deployment: ContainerOwner, changes: readonly ImageChange[]): ImageChoice => {
+  const choices = filterImagesByRepository(deployment, changes).map((entry) =>
+    'severity' in entry ? entry : assignImageToContainer(deployment, entry),
+  );
   const images = choices.filter((choice): choice is ContainerImage => 'image' in choice);
-  const twice = images.filter(({ container }, index) => images.findIndex((one) => one.container === container) < index);
+  const duplicates = images.filter(
+    ({ container }, index) => images.findIndex((candidate) => candidate.container === container) < index,
+  );
   return {
     images,
     findings: [
       ...choices.filter((choice): choice is Finding => 'severity' in choice),
-      ...twice.map(({ container }) =>
+      ...duplicates.map(({ container }) =>
         finding(
           'image-container-repeated',
           'image',
@@ -95,107 +107,144 @@ export const chooseImages = (deployment: Containers, changes: readonly ImageChan
   };
 };
 
-/** Of the containers of one repository, the one that most likely runs the build that is released. */
-const releasedAmong = (same: readonly Container[], isChanged: (one: Container) => boolean): Container | undefined => {
-  const pinned = same.filter(({ image }) => !isMoving(image));
-  const [changed, main] = [same.filter(isChanged), same.filter(({ list }) => list === 'containers')];
-  const changedMain = main.filter(isChanged);
-  if (changed.length === 0) return undefined;
+/** Among containers that share an image repository, finds the container most likely to run the released build. */
+const findReleasedContainer = (
+  sameRepository: readonly Container[],
+  isChanged: (container: Container) => boolean,
+): Container | undefined => {
+  const immutableContainers = sameRepository.filter(({ image }) => !isMoving(image));
+  const [changedContainers, appContainers] = [
+    sameRepository.filter(isChanged),
+    sameRepository.filter(({ list }) => list === 'containers'),
+  ];
+  const changedAppContainers = appContainers.filter(isChanged);
+  if (changedContainers.length === 0) return undefined;
   return (
-    [changedMain, changed, main].map((some) => some.find((one) => pinned.includes(one))).find(Boolean) ??
-    changedMain[0] ??
-    changed[0]
+    [changedAppContainers, changedContainers, appContainers]
+      .map((group) => group.find((container) => immutableContainers.includes(container)))
+      .find(Boolean) ??
+    changedAppContainers[0] ??
+    changedContainers[0]
   );
 };
 
 /**
- * Containers of the released repository that get another image than the released one, such as an init container that
- * migrates. They keep stable's image, or take the one that a manifest has for them.
+ * Reports containers that use the released repository but get a different image, such as an init container that runs
+ * migrations. They keep stable's image, or take their image from the manifest.
  */
-export const leftBehind = (stable: Deployment, next: readonly Container[]): readonly Finding[] => {
-  const before = ({ name }: Container): string | undefined => stable.containers.find((one) => one.name === name)?.image;
-  const isChanged = (one: Container): boolean => !isSameImage(before(one), one.image);
-  // Charts keep tools under a word in the app's repository, as Superset's does with `dockerize`.
-  const isTool = ({ image }: Container, released: Container): boolean =>
-    /:[A-Za-z_-]+$/.test(image) && !isMoving(image) && before(released) !== image;
-  const state = (one: Container): string => {
-    const name = `${one.list === 'containers' ? '' : 'init '}container "${one.name}"`;
-    return isChanged(one) ? `${name} gets ${one.image} from the manifest` : `${name} keeps ${one.image}`;
+export const leftBehind = (stable: Deployment, newContainers: readonly Container[]): readonly Finding[] => {
+  const findStableImage = ({ name }: Container): string | undefined =>
+    stable.containers.find((candidate) => candidate.name === name)?.image;
+  const isChanged = (container: Container): boolean => !isSameImage(findStableImage(container), container.image);
+  // Some Helm charts publish tool images in the app's repository under a one-word tag, such as Superset's `dockerize`.
+  const isToolImage = ({ image }: Container, released: Container): boolean =>
+    /:[A-Za-z_-]+$/.test(image) && !isMoving(image) && findStableImage(released) !== image;
+  const describeContainerImage = (container: Container): string => {
+    const name = `${container.list === 'containers' ? '' : 'init '}container "${container.name}"`;
+    return isChanged(container)
+      ? `${name} gets ${container.image} from the manifest`
+      : `${name} keeps ${container.image}`;
   };
-  return [...Map.groupBy(next, ({ image }) => repositoryOf(image)).values()].flatMap((same) => {
-    const released = releasedAmong(same, isChanged);
+  return [...Map.groupBy(newContainers, ({ image }) => repositoryOf(image)).values()].flatMap((sameRepository) => {
+    const released = findReleasedContainer(sameRepository, isChanged);
     if (released === undefined) return [];
-    const left = same.filter((one) => !isSameImage(one.image, released.image) && !isTool(one, released));
-    if (left.length === 0) return [];
-    const lines = [released, ...left].map(({ name }) => `  ${name}=IMAGE`);
-    const message = `In Deployment ${stable.name}, the ${left.map(state).join(', the ')}, while "${released.name}" gets a different image from the same repository.`;
+    const staleContainers = sameRepository.filter(
+      (container) => !isSameImage(container.image, released.image) && !isToolImage(container, released),
+    );
+    if (staleContainers.length === 0) return [];
+    const lines = [released, ...staleContainers].map(({ name }) => `  ${name}=IMAGE`);
+    const message = `In Deployment ${stable.name}, the ${staleContainers.map(describeContainerImage).join(', the ')}, while "${released.name}" gets a different image from the same repository.`;
     const advice = `To release them together, list each container in the workflow:\nimage: |\n${lines.join('\n')}`;
     return finding('image-container-left-behind', 'image', message, advice);
   });
 };
 
-/** Stable's containers with the images that are released. */
-const withImages = ({ containers }: Deployment, images: readonly ContainerImage[]): readonly Container[] =>
-  containers.map((one) => ({
-    ...one,
-    image: images.find(({ container }) => container === one.name)?.image ?? one.image,
+/** Returns stable's containers with the released images applied. */
+const listContainersWithNewImages = (
+  { containers }: Deployment,
+  images: readonly ContainerImage[],
+): readonly Container[] =>
+  containers.map((candidate) => ({
+    ...candidate,
+    image: images.find(({ container }) => container === candidate.name)?.image ?? candidate.image,
   }));
 
 /**
- * A Deployment without a Service or a port (other than for metrics) is a worker. Others that serve users, such as
+ * A Deployment without a Service or without container ports counts as a worker. Deployments that serve users, such as
  * another tenant's, have their own releases.
  */
-const isWorker = ({ services }: Discovery, deployment: Deployment): boolean =>
+const isWorkerDeployment = ({ services }: Discovery, deployment: Deployment): boolean =>
   !hasPorts(deployment) || services.every((service) => !selects(service, deployment.labels));
 
-/** The warning is shown after a rollback too, so its command reads the image from stable and never names the new one. */
-const imageOfStable = (namespace: string, { name, containers }: Deployment, container: string): string => {
-  const list = containers.find((one) => one.name === container)?.list ?? 'containers';
+/**
+ * The worker warning is also shown after a rollback, so its command reads the image from stable and never names the new
+ * image.
+ */
+const buildStableImageLookupCommand = (
+  namespace: string,
+  { name, containers }: Deployment,
+  container: string,
+): string => {
+  const list = containers.find((candidate) => candidate.name === container)?.list ?? 'containers';
   return `"$(kubectl -n ${namespace} get deployment/${name} -o jsonpath='{.spec.template.spec.${list}[?(@.name=="${container}")].image}')"`;
 };
 
-/** Workers of the same build as stable: jobs of the new version would be done by the old one. */
-const workers = (discovery: Discovery, stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
+/**
+ * Reports workers that run stable's image and are not updated. They would process the new version's jobs with the old
+ * code.
+ */
+const checkWorkersLeftBehind = (
+  discovery: Discovery,
+  stable: Deployment,
+  images: readonly ContainerImage[],
+): readonly Finding[] => {
   const { namespace } = discovery.request;
-  const left = discovery.deployments
+  const staleWorkers = discovery.deployments
     .filter(
-      (one) =>
-        ![stable.name, discovery.canaryDeployment].includes(one.name) && one.replicas > 0 && isWorker(discovery, one),
+      (worker) =>
+        ![stable.name, discovery.canaryDeployment].includes(worker.name) &&
+        worker.replicas > 0 &&
+        isWorkerDeployment(discovery, worker),
     )
-    .flatMap((one) => {
-      const released = images.flatMap(({ container, image }) => {
-        const old = stable.containers.find(({ name }) => name === container)?.image;
-        // A worker may use the tag that stable has with a digest.
-        const isOld = (its: Container): boolean =>
-          [old, withoutDigest(old ?? '')].some((name) => isSameImage(its.image, name));
-        const same = one.containers.filter((its) => isOld(its) && !isSameImage(its.image, image));
-        return same.map(({ name }) => `${name}=${imageOfStable(namespace, stable, container)}`);
+    .flatMap((worker) => {
+      const assignments = images.flatMap(({ container, image }) => {
+        const stableImage = stable.containers.find(({ name }) => name === container)?.image;
+        // A worker may use stable's tag without the digest that stable is pinned to.
+        const runsStableImage = (workerContainer: Container): boolean =>
+          [stableImage, withoutDigest(stableImage ?? '')].some((name) => isSameImage(workerContainer.image, name));
+        const staleContainers = worker.containers.filter(
+          (workerContainer) => runsStableImage(workerContainer) && !isSameImage(workerContainer.image, image),
+        );
+        return staleContainers.map(
+          ({ name }) => `${name}=${buildStableImageLookupCommand(namespace, stable, container)}`,
+        );
       });
-      const command = `kubectl -n ${namespace} set image deployment/${one.name} ${[...new Set(released)].join(' ')}`;
-      return released.length === 0 ? [] : [{ name: one.name, command }];
+      const command = `kubectl -n ${namespace} set image deployment/${worker.name} ${[...new Set(assignments)].join(' ')}`;
+      return assignments.length === 0 ? [] : [{ name: worker.name, command }];
     });
-  const then = "After promotion, copy stable's image:";
-  if (left.length <= MOST_APART)
-    return left.map(({ name, command }) =>
+  const adviceIntro = "After promotion, copy stable's image:";
+  if (staleWorkers.length <= MAX_SEPARATE_WORKER_WARNINGS)
+    return staleWorkers.map(({ name, command }) =>
       finding(
         'image-worker-left-behind',
         'image',
         `Deployment ${namespace}/${name} runs the same image as stable, but is not updated by this release.`,
-        `${then}\n${command}`,
+        `${adviceIntro}\n${command}`,
       ),
     );
-  const commands = left.slice(0, MOST_COMMANDS).map(({ command }) => command);
-  const more = left.length > MOST_COMMANDS ? [`# and ${left.length - MOST_COMMANDS} more`] : [];
-  const message = `${left.length} Deployments in ${namespace} run the same image as stable, but are not updated by this release: ${someOf(left.map(({ name }) => name))}.`;
-  const advice = [then, ...commands, ...more].join('\n');
+  const commands = staleWorkers.slice(0, MAX_LISTED_COMMANDS).map(({ command }) => command);
+  const overflowLines =
+    staleWorkers.length > MAX_LISTED_COMMANDS ? [`# and ${staleWorkers.length - MAX_LISTED_COMMANDS} more`] : [];
+  const message = `${staleWorkers.length} Deployments in ${namespace} run the same image as stable, but are not updated by this release: ${someOf(staleWorkers.map(({ name }) => name))}.`;
+  const advice = [adviceIntro, ...commands, ...overflowLines].join('\n');
   return [finding('image-worker-left-behind', 'image', message, advice)];
 };
 
-/** More share one warning: a report has room for few. */
-const MOST_APART = 3;
-const MOST_COMMANDS = 10;
+/** If more workers than this are left behind, they share one warning, because a report has room for only a few. */
+const MAX_SEPARATE_WORKER_WARNINGS = 3;
+const MAX_LISTED_COMMANDS = 10;
 
-const moving = (images: readonly ContainerImage[]): readonly Finding[] =>
+const checkMutableImageTags = (images: readonly ContainerImage[]): readonly Finding[] =>
   images
     .filter(({ image }) => isMoving(image))
     .map(({ image }) =>
@@ -206,37 +255,43 @@ const moving = (images: readonly ContainerImage[]): readonly Finding[] =>
       ),
     );
 
-/** Builds are often pushed under a unique tag and under `latest`. */
-const movingStable = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
+/**
+ * Builds are often pushed under both a unique tag and `latest`, so stable's mutable tag may already point to the new
+ * build.
+ */
+const checkStableMutableTag = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
   images.flatMap(({ container, image }) => {
-    const old = stable.containers.find(({ name }) => name === container)?.image ?? '';
-    if (!isMoving(old) || isMoving(image) || repositoryOf(old) !== repositoryOf(image)) return [];
-    const message = `Stable runs ${old}. If that tag points to the new build too, stable's new pods run it without analysis, also after a rollback.`;
+    const stableImage = stable.containers.find(({ name }) => name === container)?.image ?? '';
+    if (!isMoving(stableImage) || isMoving(image) || repositoryOf(stableImage) !== repositoryOf(image)) return [];
+    const message = `Stable runs ${stableImage}. If that tag points to the new build too, stable's new pods run it without analysis, also after a rollback.`;
     return [finding('image-stable-mutable-tag', 'image', message, 'Pin stable to the digest it runs.')];
   });
 
 /** Detects a local build name without a registry, which the cluster would pull from Docker Hub. */
-const unpushed = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
+const checkImagesWithoutRegistry = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
   images.flatMap(({ container, image }) => {
-    const old = stable.containers.find(({ name }) => name === container)?.image;
+    const stableImage = stable.containers.find(({ name }) => name === container)?.image;
     const name = image.replace(/[:@].*/, '');
-    if (old === undefined || !repositoryOf(image).startsWith('docker.io/')) return [];
-    const running = repositoryOf(old);
-    if (running === repositoryOf(image) || !running.endsWith(`/${name}`)) return [];
-    const message = `${image} has no registry, so it is pulled from Docker Hub as ${repositoryOf(image)}. Container "${container}" currently runs ${old}.`;
-    const advice = `If this is the local build name, use ${running} instead of ${name}.`;
+    if (stableImage === undefined || !repositoryOf(image).startsWith('docker.io/')) return [];
+    const runningRepository = repositoryOf(stableImage);
+    if (runningRepository === repositoryOf(image) || !runningRepository.endsWith(`/${name}`)) return [];
+    const message = `${image} has no registry, so it is pulled from Docker Hub as ${repositoryOf(image)}. Container "${container}" currently runs ${stableImage}.`;
+    const advice = `If this is the local build name, use ${runningRepository} instead of ${name}.`;
     return [finding('image-without-registry', 'image', message, advice)];
   });
 
-/** What is released as it was asked for, and may not be what was meant. */
+/**
+ * Warns about likely mistakes in the released images: containers or workers left behind, a missing registry, or mutable
+ * tags.
+ */
 export const imageWarnings = (
   discovery: Discovery,
   stable: Deployment,
   images: readonly ContainerImage[],
 ): readonly Finding[] => [
-  ...leftBehind(stable, withImages(stable, images)),
-  ...workers(discovery, stable, images),
-  ...unpushed(stable, images),
-  ...moving(images),
-  ...movingStable(stable, images),
+  ...leftBehind(stable, listContainersWithNewImages(stable, images)),
+  ...checkWorkersLeftBehind(discovery, stable, images),
+  ...checkImagesWithoutRegistry(stable, images),
+  ...checkMutableImageTags(images),
+  ...checkStableMutableTag(stable, images),
 ];

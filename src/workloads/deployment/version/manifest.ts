@@ -1,4 +1,4 @@
-// The new version from a manifest, and the ports and fields that its pod template drops.
+// Reads the new version from a manifest, and reports the ports and fields that its pod template drops.
 import { type Finding, finding } from '../../../findings/finding.ts';
 import { addAt, jsonPatch, testOf } from '../../../kube/objects/json-patch.ts';
 import { writtenTemplate } from '../../../kube/objects/manifest.ts';
@@ -22,57 +22,83 @@ import { getsTraffic, portsLost } from '../read/ports.ts';
 import { selects } from '../read/selectors.ts';
 import { type Deployment, items, plain, texts, toJson, without } from '../read/shape.ts';
 
-const podSpecOf = ({ template }: Deployment): Fields => fieldsOf(template['spec']);
+const getDeploymentPodSpec = ({ template }: Deployment): Fields => fieldsOf(template['spec']);
 
-/** What stable's pods have and a whole new template lacks. `routed`: the Service whose traffic is split. */
+/**
+ * Reports ports and fields that stable's pods have and the new pod template lacks. `routedService` is the Service whose
+ * traffic is split.
+ */
 export const lostFindings = (
   discovery: Discovery,
   stable: Deployment,
-  next: Deployment,
-  routed: KubeObject | null,
+  releasedStable: Deployment,
+  routedService: KubeObject | null,
 ): readonly Finding[] => [
   ...discovery.services
     .filter((service) => selects(service, stable.labels))
-    .flatMap((service) => portFindings(service, podSpecOf(stable), podSpecOf(next), service === routed)),
-  ...droppedFindings(discovery, podSpecOf(stable), podSpecOf(next)),
+    .flatMap((service) =>
+      checkServicePortsDeclared(
+        service,
+        getDeploymentPodSpec(stable),
+        getDeploymentPodSpec(releasedStable),
+        service === routedService,
+      ),
+    ),
+  ...checkManifestDropsFields(discovery, getDeploymentPodSpec(stable), getDeploymentPodSpec(releasedStable)),
 ];
 
-const portFindings = (service: KubeObject, now: Fields, next: Fields, isRouted: boolean): readonly Finding[] => {
-  const lost = portsLost(service, now, next);
-  if (lost.length === 0) return [];
+const checkServicePortsDeclared = (
+  service: KubeObject,
+  currentPodSpec: Fields,
+  newPodSpec: Fields,
+  isRouted: boolean,
+): readonly Finding[] => {
+  const removedPorts = portsLost(service, currentPodSpec, newPodSpec);
+  if (removedPorts.length === 0) return [];
   const where = `Service ${service.metadata.namespace}/${service.metadata.name}`;
-  const message = `${where} targets port ${plain(someOf(lost))}, which the new version does not declare.`;
+  const message = `${where} targets port ${plain(someOf(removedPorts))}, which the new version does not declare.`;
   const advice = 'Set `targetPort` to a port name that both versions have. The port number can then differ.';
   return [
     finding('service-port-lost', where, message, advice, {
-      severity: isRouted && !getsTraffic(service, next) ? 'error' : 'warning',
+      severity: isRouted && !getsTraffic(service, newPodSpec) ? 'error' : 'warning',
     }),
   ];
 };
 
-const absent = (now: Fields, next: Fields): readonly string[] =>
-  Object.keys(now).filter((key) => !Object.hasOwn(next, key));
+const listRemovedKeys = (current: Fields, updated: Fields): readonly string[] =>
+  Object.keys(current).filter((key) => !Object.hasOwn(updated, key));
 
-const byName = (list: unknown): Fields => Object.fromEntries(items(list).map((one) => [String(one['name']), one]));
+const indexByName = (list: unknown): Fields =>
+  Object.fromEntries(items(list).map((entry) => [String(entry['name']), entry]));
 
-/** `envsubst` leaves an empty value where its variable is not set. */
-const withValues = (env: unknown): Fields => byName(items(env).filter(({ value, valueFrom }) => value || valueFrom));
+/** An empty `env` value counts as missing, because `envsubst` leaves one where its variable is not set. */
+const indexNonEmptyEnvVars = (env: unknown): Fields =>
+  indexByName(items(env).filter(({ value, valueFrom }) => value || valueFrom));
 
 /**
- * `kubectl apply` keeps fields that others added to a template, but a released manifest replaces it. Only paths are
- * reported, because values may be secrets.
+ * `kubectl apply` keeps fields that other tools added to a pod template, but a released manifest replaces the template.
+ * Only paths are reported, because values may be secrets.
  */
-const droppedFindings = ({ request: { version } }: Discovery, now: Fields, next: Fields): readonly Finding[] => {
-  // Until the API server has completed the template, every default is missing.
+const checkManifestDropsFields = (
+  { request: { version } }: Discovery,
+  currentPodSpec: Fields,
+  newPodSpec: Fields,
+): readonly Finding[] => {
+  // The comparison needs the template from the API server's dry run. Without it, every defaulted field would look
+  // missing.
   if (version.kind !== 'manifest' || version.template === null) return [];
-  const containers = byName(next['containers']);
-  const ofContainers = Object.entries(byName(now['containers'])).flatMap(([name, container]) => {
+  const containers = indexByName(newPodSpec['containers']);
+  const containerPaths = Object.entries(indexByName(currentPodSpec['containers'])).flatMap(([name, container]) => {
     if (!Object.hasOwn(containers, name)) return [`containers[${name}]`];
     const [before, after] = [fieldsOf(container), fieldsOf(containers[name])];
-    const variables = absent(withValues(before['env']), withValues(after['env'])).map((variable) => `env[${variable}]`);
-    return [...absent(before, { ...after, env: [] }), ...variables].map((path) => `containers[${name}].${path}`);
+    const variables = listRemovedKeys(indexNonEmptyEnvVars(before['env']), indexNonEmptyEnvVars(after['env'])).map(
+      (variable) => `env[${variable}]`,
+    );
+    return [...listRemovedKeys(before, { ...after, env: [] }), ...variables].map(
+      (path) => `containers[${name}].${path}`,
+    );
   });
-  const paths = [...absent(now, next), ...ofContainers];
+  const paths = [...listRemovedKeys(currentPodSpec, newPodSpec), ...containerPaths];
   if (paths.length === 0) return [];
   const message = `The manifest omits settings that the running pods have: ${plain(someOf(paths))}.`;
   const advice =
@@ -80,49 +106,63 @@ const droppedFindings = ({ request: { version } }: Discovery, now: Fields, next:
   return [finding('manifest-drops-fields', version.manifest.file, message, advice)];
 };
 
-type Offer = ReturnType<Workload['offer']>;
+type ManifestWrite = ReturnType<Workload['offer']>;
 
 export type ManifestVersion = Extract<RequestedVersion, { readonly kind: 'manifest' }>;
 
-const LISTED = 10;
+const MAX_LISTED_PATHS = 10;
 
-const placeText = ({ file }: Manifest, { line, column }: FilePlace): string => `${file}:${line}:${column}`;
+const formatManifestPosition = ({ file }: Manifest, { line, column }: FilePlace): string => `${file}:${line}:${column}`;
 
-const namespaceFindings = (
+const checkManifestNamespace = (
   manifest: Manifest,
   { namespace, deployment }: Pick<WorkloadRequest, 'namespace' | 'deployment'>,
 ): readonly Finding[] => {
   if (manifest.namespace === null || manifest.namespace === namespace) return [];
   const message = `The manifest puts Deployment ${deployment} in namespace ${manifest.namespace}, but the release targets ${namespace}.`;
   const advice = `Set \`namespace: ${manifest.namespace}\`, or change the manifest.`;
-  return [finding('manifest-namespace-mismatch', placeText(manifest, manifest.places.namespace), message, advice)];
+  return [
+    finding(
+      'manifest-namespace-mismatch',
+      formatManifestPosition(manifest, manifest.places.namespace),
+      message,
+      advice,
+    ),
+  ];
 };
 
-const selectorText = (selector: unknown): string =>
+const formatMatchLabels = (selector: unknown): string =>
   Object.entries(texts(fieldsOf(selector)['matchLabels']))
     .map(([key, value]) => `${key}=${value}`)
     .join(', ');
 
-/** What the API server leaves out when it is empty. */
-const selectorOf = (spec: unknown): string => {
+/** The API server omits an empty `matchLabels` or `matchExpressions`, so missing and empty are treated as equal. */
+const toCanonicalSelector = (spec: unknown): string => {
   const { matchLabels, matchExpressions } = fieldsOf(fieldsOf(spec)['selector']);
   return canonical([matchLabels ?? {}, matchExpressions ?? []]);
 };
 
-const selectorFindings = (manifest: Manifest, stable: Deployment): readonly Finding[] => {
-  const [live, written] = [stable.object['spec'], manifest.deployment['spec']];
-  if (selectorOf(live) === selectorOf(written)) return [];
-  const [now, next] = [fieldsOf(live)['selector'], fieldsOf(written)['selector']].map(selectorText);
-  const message = `The selector of Deployment ${stable.name} is ${now} in the cluster and ${next} in the manifest, but selectors are immutable.`;
+const checkManifestSelectorUnchanged = (manifest: Manifest, stable: Deployment): readonly Finding[] => {
+  const [liveSpec, manifestSpec] = [stable.object['spec'], manifest.deployment['spec']];
+  if (toCanonicalSelector(liveSpec) === toCanonicalSelector(manifestSpec)) return [];
+  const [liveSelector, manifestSelector] = [fieldsOf(liveSpec)['selector'], fieldsOf(manifestSpec)['selector']].map(
+    formatMatchLabels,
+  );
+  const message = `The selector of Deployment ${stable.name} is ${liveSelector} in the cluster and ${manifestSelector} in the manifest, but selectors are immutable.`;
   const advice = 'Use the existing selector, or release under a different name.';
-  return [finding('manifest-selector-changed', placeText(manifest, manifest.places.selector), message, advice)];
+  return [
+    finding('manifest-selector-changed', formatManifestPosition(manifest, manifest.places.selector), message, advice),
+  ];
 };
 
-const NOT_COMPARED = new Set(['selector', 'template', ...HOMES.flatMap(([, keys]) => keys)]);
+const UNCOMPARED_SPEC_FIELDS = new Set(['selector', 'template', ...HOMES.flatMap(([, keys]) => keys)]);
 
-/** No error: the pod template is whole without them, and may have been released so for long. */
-const misplacedFindings = ({ file, places, deployment }: Manifest): readonly Finding[] =>
-  HOMES.flatMap(([home, keys]) =>
+/**
+ * A pod field placed directly under the Deployment's `spec` is not an error. The pod template is valid without it, and
+ * may have been released that way for a long time.
+ */
+const checkMisplacedPodFields = ({ file, places, deployment }: Manifest): readonly Finding[] =>
+  HOMES.flatMap(([parentPath, keys]) =>
     keys
       .filter((key) => fieldsOf(deployment['spec'])[key] != null)
       .map((key) =>
@@ -130,28 +170,31 @@ const misplacedFindings = ({ file, places, deployment }: Manifest): readonly Fin
           'manifest-misplaced-field',
           `${file}:${places.deployment.line}`,
           `\`spec.${key}\` is not a field of a ${String(deployment['kind'])}, so it does not reach the pods.`,
-          `Move it under \`${home}\`.`,
+          `Move it under \`${parentPath}\`.`,
         ),
       ),
   );
 
-/** They differ in every release of a chart, and change nothing: https://helm.sh/docs/chart_best_practices/labels/ */
-const OF_EACH_RENDERING = new Set(['helm.sh/chart', 'chart', 'app.kubernetes.io/version']);
+/**
+ * These labels change with every release of a Helm chart, and do not affect behaviour:
+ * https://helm.sh/docs/chart_best_practices/labels/
+ */
+const CHART_VERSION_LABELS = new Set(['helm.sh/chart', 'chart', 'app.kubernetes.io/version']);
 
-/** Only the pod template is released, so other changes are reported. */
-const leftFindings = (manifest: Manifest, stable: Deployment): readonly Finding[] => {
+/** Only the manifest's pod template is released, so its other differences from the cluster are reported. */
+const checkUnreleasedManifestFields = (manifest: Manifest, stable: Deployment): readonly Finding[] => {
   const { labels, annotations } = fieldsOf(manifest.deployment['metadata']);
-  const spec = without(fieldsOf(manifest.deployment['spec']), NOT_COMPARED);
-  const metadata = { labels: labels == null ? labels : without(fieldsOf(labels), OF_EACH_RENDERING), annotations };
+  const spec = without(fieldsOf(manifest.deployment['spec']), UNCOMPARED_SPEC_FIELDS);
+  const metadata = { labels: labels == null ? labels : without(fieldsOf(labels), CHART_VERSION_LABELS), annotations };
   const paths = [
     ...writtenPaths(stable.object.metadata, metadata, 'metadata'),
     ...writtenPaths(stable.object['spec'], spec, 'spec'),
   ];
-  const bringsRecreate = fieldsOf(spec['strategy'])['type'] === 'Recreate' && paths.includes('spec.strategy.type');
+  const switchesToRecreate = fieldsOf(spec['strategy'])['type'] === 'Recreate' && paths.includes('spec.strategy.type');
   if (paths.length === 0) return [];
-  const more = paths.length > LISTED ? `, and ${paths.length - LISTED} more` : '';
-  const message = `Only the pod template of ${String(manifest.deployment['kind'])} ${stable.name} is released. These fields differ from the cluster and are not applied: ${paths.slice(0, LISTED).join(', ')}${more}.`;
-  const advice = bringsRecreate
+  const overflowText = paths.length > MAX_LISTED_PATHS ? `, and ${paths.length - MAX_LISTED_PATHS} more` : '';
+  const message = `Only the pod template of ${String(manifest.deployment['kind'])} ${stable.name} is released. These fields differ from the cluster and are not applied: ${paths.slice(0, MAX_LISTED_PATHS).join(', ')}${overflowText}.`;
+  const advice = switchesToRecreate
     ? 'Remove the Recreate strategy from the file before you apply it, or the next release will be rejected.'
     : 'Apply them in your own deploy step, after promotion. The file also contains the new pod template.';
   return [
@@ -159,19 +202,22 @@ const leftFindings = (manifest: Manifest, stable: Deployment): readonly Finding[
   ];
 };
 
-/** What the file says that the object in the cluster cannot take, or that is not released. */
+/** Reports manifest fields that conflict with the live Deployment, or that the release does not apply. */
 export const manifestFindings = (manifest: Manifest, live: Deployment, namespace: string): readonly Finding[] => [
-  ...namespaceFindings(manifest, { namespace, deployment: live.name }),
-  ...selectorFindings(manifest, live),
-  ...misplacedFindings(manifest),
-  ...leftFindings(manifest, live),
+  ...checkManifestNamespace(manifest, { namespace, deployment: live.name }),
+  ...checkManifestSelectorUnchanged(manifest, live),
+  ...checkMisplacedPodFields(manifest),
+  ...checkUnreleasedManifestFields(manifest, live),
 ];
 
-/** No file has the restart markers. Without them, an unchanged manifest would be released again after every restart. */
+/**
+ * Manifests do not contain restart markers. Unless stable's are copied in, an unchanged manifest would be released
+ * again after every restart.
+ */
 export const withRestart = (template: Fields, stable: Deployment): Fields =>
   withRestartMarkersOf(template, stable.template);
 
-const creation = (manifest: Manifest, { namespace, deployment }: WorkloadRequest): Request => {
+const buildDeploymentCreateRequest = (manifest: Manifest, { namespace, deployment }: WorkloadRequest): Request => {
   const { status: _status, ...rest } = manifest.deployment;
   const metadata = { ...fieldsOf(rest['metadata']), name: deployment, namespace };
   return {
@@ -182,25 +228,29 @@ const creation = (manifest: Manifest, { namespace, deployment }: WorkloadRequest
   };
 };
 
-const noReplicas = (manifest: Manifest): readonly Finding[] => {
+const checkManifestHasReplicas = (manifest: Manifest): readonly Finding[] => {
   if (fieldsOf(manifest.deployment['spec'])['replicas'] !== 0) return [];
-  const where = placeText(manifest, manifest.places.deployment);
+  const where = formatManifestPosition(manifest, manifest.places.deployment);
   return [
     finding('manifest-zero-replicas', where, 'With `replicas: 0`, no pods would run.', 'Set `replicas` to 1 or more.'),
   ];
 };
 
 /**
- * What gives stable the manifest's pod template, as a patch of this template alone; where there is no such Deployment, the
- * creation of it. With it, what the file says that the cluster cannot take, or that is not released.
+ * Builds the patch that replaces stable's pod template with the manifest's, or the create request if the Deployment
+ * does not exist. Also reports manifest fields that conflict with the cluster or are not released.
  */
-export const offer = (cache: ObjectCache, request: WorkloadRequest): Offer => {
+export const offer = (cache: ObjectCache, request: WorkloadRequest): ManifestWrite => {
   const { version } = request;
   if (version.kind !== 'manifest') return { write: null, findings: [] };
   const { manifest } = version;
   const { stable } = discoveryOf(cache, request);
-  const place = namespaceFindings(manifest, request);
-  if (stable === null) return { write: creation(manifest, request), findings: [...place, ...noReplicas(manifest)] };
+  const namespaceProblems = checkManifestNamespace(manifest, request);
+  if (stable === null)
+    return {
+      write: buildDeploymentCreateRequest(manifest, request),
+      findings: [...namespaceProblems, ...checkManifestHasReplicas(manifest)],
+    };
   const findings = manifestFindings(manifest, stable, request.namespace);
   const template: Json = toJson(withRestart(writtenTemplate(manifest), stable));
   const write = jsonPatch(objectRef(DEPLOYMENT, request.namespace, request.deployment), [
@@ -211,6 +261,6 @@ export const offer = (cache: ObjectCache, request: WorkloadRequest): Offer => {
   return { write, findings };
 };
 
-/** The template as the API server completed it; as written where it was not asked. */
+/** Returns the manifest's pod template with the API server's defaults, or as written if no dry run has been made. */
 export const templateOfManifest = ({ manifest, template }: ManifestVersion): Fields =>
   template === null ? writtenTemplate(manifest) : fieldsOf(template);

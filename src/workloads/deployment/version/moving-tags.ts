@@ -1,4 +1,4 @@
-// Finds the containers of a release whose tag stable already uses, such as `latest`, and puts digests in their place.
+// Finds released images whose mutable tag, such as `latest`, stable already uses, and pins them to digests.
 import { isMoving, isSameImage, withoutDigest } from '../../../kube/objects/image-name.ts';
 import { writtenTemplate } from '../../../kube/objects/manifest.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
@@ -7,72 +7,86 @@ import { fieldsOf } from '../../../util/shape.ts';
 import { type Container, containersOf, type Deployment, items, toJson } from '../read/shape.ts';
 import { chooseImages } from './images.ts';
 
-type Version = Pick<Spec, 'images' | 'manifest'>;
+type ReleaseSource = Pick<Spec, 'images' | 'manifest'>;
 
 export interface MovingTag {
-  /** As the user wrote it. */
+  /** The image reference as the user wrote it. */
   readonly image: string;
   /** Stable's containers that use the tag, with or without a digest. */
   readonly containers: readonly Container[];
 }
 
-/** Empty when `image` does not fit stable's containers, which pre-flight reports. */
-const requested = (stable: Deployment, { images, manifest }: Version): readonly ContainerImage[] => {
+/** Returns an empty list if the `image` input does not fit stable's containers. Pre-flight reports that error. */
+const listRequestedImages = (stable: Deployment, { images, manifest }: ReleaseSource): readonly ContainerImage[] => {
   if (manifest !== null)
     return containersOf(fieldsOf(writtenTemplate(manifest)['spec'])).map(({ name, image }) => ({
       container: name,
       image,
     }));
-  const chosen = chooseImages(stable, images);
-  return chosen.findings.length === 0 ? chosen.images : [];
+  const assignment = chooseImages(stable, images);
+  return assignment.findings.length === 0 ? assignment.images : [];
 };
 
 export const isPinned = ({ image }: Container): boolean => image.includes('@');
 
 /**
- * The tags to resolve. When another image changes, an unpinned tag is left alone: it is then usually a sidecar's, and
- * not what the release is about.
+ * Finds the mutable tags that must be resolved to digests. If another image changes too, a tag that stable has not
+ * pinned is left alone, because it usually belongs to a sidecar.
  */
-export const movingTags = (stable: Deployment, version: Version): readonly MovingTag[] => {
-  const wanted = requested(stable, version).map((one) => ({
-    ...one,
-    now: stable.containers.find(({ name }) => name === one.container)?.image ?? '',
+export const movingTags = (stable: Deployment, version: ReleaseSource): readonly MovingTag[] => {
+  const requestedImages = listRequestedImages(stable, version).map((entry) => ({
+    ...entry,
+    now: stable.containers.find(({ name }) => name === entry.container)?.image ?? '',
   }));
-  const same = wanted.filter(({ image, now }) => isMoving(image) && isSameImage(withoutDigest(now), image));
-  const changesOther = wanted.some((one) => !same.includes(one) && !isSameImage(one.now, one.image));
-  return same
-    .filter(({ image }, index) => same.findIndex((other) => isSameImage(other.image, image)) === index)
+  const sameTagImages = requestedImages.filter(
+    ({ image, now }) => isMoving(image) && isSameImage(withoutDigest(now), image),
+  );
+  const changesOtherImage = requestedImages.some(
+    (entry) => !sameTagImages.includes(entry) && !isSameImage(entry.now, entry.image),
+  );
+  return sameTagImages
+    .filter(({ image }, index) => sameTagImages.findIndex((other) => isSameImage(other.image, image)) === index)
     .map(({ image }) => ({
       image,
-      containers: stable.containers.filter((one) => isSameImage(withoutDigest(one.image), image)),
+      containers: stable.containers.filter((container) => isSameImage(withoutDigest(container.image), image)),
     }))
-    .filter(({ containers }) => !changesOther || containers.some(isPinned));
+    .filter(({ containers }) => !changesOtherImage || containers.some(isPinned));
 };
 
-const manifestWith = (manifest: Manifest, replace: (image: string) => string): Manifest => {
+const mapManifestImages = (manifest: Manifest, replaceImage: (image: string) => string): Manifest => {
   const template = writtenTemplate(manifest);
-  const pod = fieldsOf(template['spec']);
+  const podSpec = fieldsOf(template['spec']);
   const lists = ['containers', 'initContainers']
-    .filter((list) => pod[list] != null)
-    .map((list) => [list, items(pod[list]).map((one) => ({ ...one, image: replace(String(one['image'])) }))]);
+    .filter((list) => podSpec[list] != null)
+    .map((list) => [
+      list,
+      items(podSpec[list]).map((container) => ({ ...container, image: replaceImage(String(container['image'])) })),
+    ]);
   const spec = {
     ...fieldsOf(manifest.deployment['spec']),
-    template: { ...template, spec: { ...pod, ...Object.fromEntries(lists) } },
+    template: { ...template, spec: { ...podSpec, ...Object.fromEntries(lists) } },
   };
   return { ...manifest, deployment: { ...manifest.deployment, spec: toJson(spec) } };
 };
 
 /** Every container that uses the tag gets the digest, as it would get the new build from `kubectl rollout restart`. */
-export const withDigest = (stable: Deployment, version: Version, tag: MovingTag, digest: string): Version => {
-  const replace = (image: string): string => (isSameImage(image, tag.image) ? `${image}@${digest}` : image);
-  const named = requested(stable, version);
-  const others = tag.containers.filter(({ name }) => !named.some(({ container }) => container === name));
+export const withDigest = (
+  stable: Deployment,
+  version: ReleaseSource,
+  tag: MovingTag,
+  digest: string,
+): ReleaseSource => {
+  const replaceImage = (image: string): string => (isSameImage(image, tag.image) ? `${image}@${digest}` : image);
+  const requestedImages = listRequestedImages(stable, version);
+  const otherContainers = tag.containers.filter(
+    ({ name }) => !requestedImages.some(({ container }) => container === name),
+  );
   const images =
-    version.manifest !== null || others.length === 0
+    version.manifest !== null || otherContainers.length === 0
       ? version.images
-      : [...named, ...others.map(({ name }) => ({ container: name, image: tag.image }))];
+      : [...requestedImages, ...otherContainers.map(({ name }) => ({ container: name, image: tag.image }))];
   return {
-    images: images.map((one) => ({ ...one, image: replace(one.image) })),
-    manifest: version.manifest && manifestWith(version.manifest, replace),
+    images: images.map((entry) => ({ ...entry, image: replaceImage(entry.image) })),
+    manifest: version.manifest && mapManifestImages(version.manifest, replaceImage),
   };
 };

@@ -16,150 +16,179 @@ import { isSameVersion, templateOf, withTemplate } from '../read/template.ts';
 import { chooseImages, imageWarnings, leftBehind } from './images.ts';
 import { type ManifestVersion, templateOfManifest } from './manifest.ts';
 
-/** What is released: images into stable's template, or a whole template. */
+/** The version to release: either new images for stable's pod template, or a whole pod template. */
 export interface Version {
-  /** Stable as it will be, as far as its labels and containers go. */
+  /** Stable with the released pod template, or unchanged if only images are released. */
   readonly next: Deployment;
   readonly images: readonly ContainerImage[];
+  /** The whole pod template to release. Null if only images are released. */
   readonly template: Json | null;
+  /** The hash of the manifest that the template came from. Unset if there is no manifest. */
   readonly manifest?: string;
 }
 
-interface Chosen {
-  /** null: there is none. */
+interface VersionChoice {
+  /** Null if a rollback finds no previous version. */
   readonly version: Version | null;
   readonly findings: readonly Finding[];
 }
 
-const whereOf = ({ request }: Discovery): string => `Deployment ${request.namespace}/${request.deployment}`;
+const formatStableDeploymentName = ({ request }: Discovery): string =>
+  `Deployment ${request.namespace}/${request.deployment}`;
 
-const nothing = (discovery: Discovery, stable: Deployment): Finding => {
-  const where = whereOf(discovery);
-  const keepsNone = asKind('Deployment', stable.object).spec?.revisionHistoryLimit === 0;
-  const again = 'Release the previous image with `command: run`';
-  const message = keepsNone
+const buildNoPreviousRevisionFinding = (discovery: Discovery, stable: Deployment): Finding => {
+  const where = formatStableDeploymentName(discovery);
+  const keepsNoHistory = asKind('Deployment', stable.object).spec?.revisionHistoryLimit === 0;
+  const baseAdvice = 'Release the previous image with `command: run`';
+  const message = keepsNoHistory
     ? `${where} has revisionHistoryLimit: 0, so there is no ReplicaSet of a previous version.`
     : `${where} has no earlier ReplicaSet with a different pod template.`;
-  const advice = keepsNone ? `${again}, and set revisionHistoryLimit to 1 or more for future rollbacks.` : `${again}.`;
+  const advice = keepsNoHistory
+    ? `${baseAdvice}, and set revisionHistoryLimit to 1 or more for future rollbacks.`
+    : `${baseAdvice}.`;
   return finding('rollback-no-revision', where, message, advice);
 };
 
-/** The newest ReplicaSet of stable's that is neither of its current version nor of a promotion that was undone. */
-const previousOf = (discovery: Discovery, stable: Deployment): KubeObject | null => {
+/**
+ * Finds stable's newest ReplicaSet that has a different version from the current one, skipping promotions that were
+ * undone.
+ */
+const findPreviousReplicaSet = (discovery: Discovery, stable: Deployment): KubeObject | null => {
   const { abandoned = [] } = lastReleaseOf(stable.object);
   const [newest] = ownedBy(stable, discovery.replicaSets)
     .filter(({ metadata }) => !abandoned.includes(metadata.name))
     .filter((replicaSet) => !isSameVersion(templateOf(replicaSet), stable.template))
-    .sort((one, other) => revisionOf(other) - revisionOf(one));
+    .sort((a, b) => revisionOf(b) - revisionOf(a));
   return newest ?? null;
 };
 
-/** What the new template is called in messages. */
-const nameOf = ({ request }: Discovery): string =>
+/** Returns the phrase by which messages refer to the new pod template. */
+const describeTemplateSource = ({ request }: Discovery): string =>
   request.version.kind === 'manifest' ? 'the manifest' : 'the previous version';
 
-const unsafe = (discovery: Discovery, message: string): Finding =>
+const buildLabelsChangedFinding = (discovery: Discovery, message: string): Finding =>
   finding(
     'template-labels-changed',
-    whereOf(discovery),
+    formatStableDeploymentName(discovery),
     message,
     discovery.request.version.kind === 'manifest'
       ? 'Keep this pod template label at its current value in the cluster.'
       : 'Release the previous image with `command: run`, which keeps the current labels.',
   );
 
-/** If a selector changed since that revision, promoting its labels would drop the pods from the selector. */
-const labelFindings = (discovery: Discovery, stable: Deployment, next: Deployment): readonly Finding[] => {
-  const lost = discovery.services.filter(
+/**
+ * Checks that stable's selector and Services still match the new template's labels. Otherwise promotion would drop the
+ * pods from those selectors.
+ */
+const checkNewLabelsMatchSelectors = (
+  discovery: Discovery,
+  stable: Deployment,
+  next: Deployment,
+): readonly Finding[] => {
+  const lostServices = discovery.services.filter(
     (service) => selects(service, stable.labels) && !selects(service, next.labels),
   );
   return [
     ...(matches(stable.selector, next.labels)
       ? []
-      : [unsafe(discovery, `${whereOf(discovery)} does not select the pods of ${nameOf(discovery)}.`)]),
-    ...lost.map((service) =>
-      unsafe(
+      : [
+          buildLabelsChangedFinding(
+            discovery,
+            `${formatStableDeploymentName(discovery)} does not select the pods of ${describeTemplateSource(discovery)}.`,
+          ),
+        ]),
+    ...lostServices.map((service) =>
+      buildLabelsChangedFinding(
         discovery,
-        `Service ${service.metadata.name} selects the current pods, but not those of ${nameOf(discovery)}, which lack ${labelText(lacking(service, next))}.`,
+        `Service ${service.metadata.name} selects the current pods, but not those of ${describeTemplateSource(discovery)}, which lack ${labelText(lacking(service, next))}.`,
       ),
     ),
   ];
 };
 
-const LISTED = 10;
+const MAX_LISTED_PATHS = 10;
 
-/** A rollback restores configuration along with the image, which the user may not expect. */
-const moreThanImages = (
+/** A rollback restores the old configuration along with the image, which the user may not expect. */
+const checkRollbackChangesConfig = (
   discovery: Discovery,
   stable: Deployment,
   next: Deployment,
   revision: number,
 ): readonly Finding[] => {
-  const [now, before] = [withoutRestartMarkers(stable.template), withoutRestartMarkers(next.template)];
-  const paths = changedPaths(now, before, 'template').filter((path) => !path.endsWith('.image'));
+  const [currentTemplate, previousTemplate] = [
+    withoutRestartMarkers(stable.template),
+    withoutRestartMarkers(next.template),
+  ];
+  const paths = changedPaths(currentTemplate, previousTemplate, 'template').filter((path) => !path.endsWith('.image'));
   if (paths.length === 0) return [];
-  const more = paths.length > LISTED ? `, and ${paths.length - LISTED} more` : '';
-  const message = `Revision ${revision} of ${whereOf(discovery)} differs from the current version in more than images: ${paths.slice(0, LISTED).join(', ')}${more}.`;
-  return [finding('rollback-changes-config', whereOf(discovery), message)];
+  const overflowText = paths.length > MAX_LISTED_PATHS ? `, and ${paths.length - MAX_LISTED_PATHS} more` : '';
+  const message = `Revision ${revision} of ${formatStableDeploymentName(discovery)} differs from the current version in more than images: ${paths.slice(0, MAX_LISTED_PATHS).join(', ')}${overflowText}.`;
+  return [finding('rollback-changes-config', formatStableDeploymentName(discovery), message)];
 };
 
-const named = (containers: Deployment['containers']): readonly ContainerImage[] =>
+const toContainerImages = (containers: Deployment['containers']): readonly ContainerImage[] =>
   containers.map(({ name, image }) => ({ container: name, image }));
 
-const newImages = (stable: Deployment, next: Deployment): readonly ContainerImage[] =>
-  named(
+const listChangedImages = (stable: Deployment, next: Deployment): readonly ContainerImage[] =>
+  toContainerImages(
     next.containers.filter(
-      ({ name, image }) => !stable.containers.some((one) => one.name === name && one.image === image),
+      ({ name, image }) => !stable.containers.some((container) => container.name === name && container.image === image),
     ),
   );
 
-const imagesOf = (stable: Deployment, next: Deployment): readonly ContainerImage[] => {
-  const changed = newImages(stable, next);
+const listReleasedImages = (stable: Deployment, next: Deployment): readonly ContainerImage[] => {
+  const changedImages = listChangedImages(stable, next);
   // If only the configuration differs, the unchanged images still identify the release.
-  return changed.length > 0 ? changed : named(next.containers.filter(({ list }) => list === 'containers'));
+  return changedImages.length > 0
+    ? changedImages
+    : toContainerImages(next.containers.filter(({ list }) => list === 'containers'));
 };
 
-const previousVersion = (discovery: Discovery, stable: Deployment): Chosen => {
-  const replicaSet = previousOf(discovery, stable);
-  if (replicaSet === null) return { version: null, findings: [nothing(discovery, stable)] };
+const resolvePreviousVersion = (discovery: Discovery, stable: Deployment): VersionChoice => {
+  const replicaSet = findPreviousReplicaSet(discovery, stable);
+  if (replicaSet === null) return { version: null, findings: [buildNoPreviousRevisionFinding(discovery, stable)] };
   const template = templateOf(replicaSet);
   const next = withTemplate(stable, template);
   return {
-    version: { next, images: imagesOf(stable, next), template: toJson(template) },
+    version: { next, images: listReleasedImages(stable, next), template: toJson(template) },
     findings: [
-      ...labelFindings(discovery, stable, next),
-      ...moreThanImages(discovery, stable, next, revisionOf(replicaSet)),
+      ...checkNewLabelsMatchSelectors(discovery, stable, next),
+      ...checkRollbackChangesConfig(discovery, stable, next, revisionOf(replicaSet)),
     ],
   };
 };
 
-const manifestVersion = (discovery: Discovery, stable: Deployment, requested: ManifestVersion): Chosen => {
-  const template = templateOfManifest(requested);
+const resolveManifestVersion = (
+  discovery: Discovery,
+  stable: Deployment,
+  requestedVersion: ManifestVersion,
+): VersionChoice => {
+  const template = templateOfManifest(requestedVersion);
   const next = withTemplate(stable, template);
   return {
     version: {
       next,
-      images: imagesOf(stable, next),
+      images: listReleasedImages(stable, next),
       template: toJson(template),
-      manifest: manifestHash(requested.manifest),
+      manifest: manifestHash(requestedVersion.manifest),
     },
-    findings: [...labelFindings(discovery, stable, next), ...leftBehind(stable, next.containers)],
+    findings: [...checkNewLabelsMatchSelectors(discovery, stable, next), ...leftBehind(stable, next.containers)],
   };
 };
 
-/** What the request wants to release, from what the namespace holds. */
-export const chooseVersion = (discovery: Discovery, stable: Deployment): Chosen => {
+/** Determines the images or pod template to release, from the request and stable's ReplicaSets. */
+export const chooseVersion = (discovery: Discovery, stable: Deployment): VersionChoice => {
   const { version } = discovery.request;
-  if (version.kind === 'previous') return previousVersion(discovery, stable);
-  if (version.kind === 'manifest') return manifestVersion(discovery, stable, version);
+  if (version.kind === 'previous') return resolvePreviousVersion(discovery, stable);
+  if (version.kind === 'manifest') return resolveManifestVersion(discovery, stable, version);
   const { images, findings } = chooseImages(stable, version.images);
-  const chosen = { next: stable, images, template: null };
-  return { version: chosen, findings: [...findings, ...imageWarnings(discovery, stable, images)] };
+  const releasedVersion = { next: stable, images, template: null };
+  return { version: releasedVersion, findings: [...findings, ...imageWarnings(discovery, stable, images)] };
 };
 
 /**
- * Labels that tell the arms apart must have one value in stable's old and new template: pods of both versions are looked
- * for by it while stable is updated.
+ * A label that distinguishes the canary from stable must have the same value in stable's old and new pod templates.
+ * While stable is updated, its old and new pods are both listed by that value.
  */
 export const movingLabels = (
   discovery: Discovery,
@@ -169,4 +198,9 @@ export const movingLabels = (
 ): readonly Finding[] =>
   Object.keys(relabel)
     .filter((key) => stable.labels[key] !== next.labels[key])
-    .map((key) => unsafe(discovery, `Label ${key} has a different value in ${nameOf(discovery)}.`));
+    .map((key) =>
+      buildLabelsChangedFinding(
+        discovery,
+        `Label ${key} has a different value in ${describeTemplateSource(discovery)}.`,
+      ),
+    );
