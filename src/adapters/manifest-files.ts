@@ -8,7 +8,7 @@ import type { ManifestFiles } from '../ports/application.ts';
 /** The folders from which manifests may be read. */
 export interface ManifestRoots {
   readonly workspace: string;
-  /** The job's temporary folder. */
+  /** The job's temporary folder (`runner.temp`), or null if there is none. */
   readonly temporary: string | null;
   /** Absolute paths that the user typed on the command line. These paths may be outside the workspace. */
   readonly namedPaths?: readonly string[];

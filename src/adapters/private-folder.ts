@@ -1,4 +1,4 @@
-// A temporary folder for the files that Helm and kubectl read. Some of them hold credentials.
+// Creates a private temporary folder for the files that Helm and kubectl read, some of which hold credentials.
 import {
   closeSync,
   mkdirSync,

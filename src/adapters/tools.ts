@@ -1,4 +1,4 @@
-// The `Tools` port: runs Helm, kubectl and Kustomize on this machine.
+// Implements the `Tools` interface by running Helm, kubectl and Kustomize as child processes.
 import { spawn } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -24,7 +24,7 @@ interface LaunchOptions {
   readonly cwd: string;
   readonly env: Environment;
   readonly stdin: string | undefined;
-  /** Open files that the program inherits after its standard streams. */
+  /** The open file descriptors that the child process inherits after its standard streams. */
   readonly descriptors: readonly number[];
 }
 

@@ -1,7 +1,10 @@
 import { EXIT } from './exit-codes.ts';
 import type { Terminal } from './terminal.ts';
 
-/** A terminal and a wrapper such as npm can both deliver the same Ctrl-C. */
+/**
+ * A second SIGINT within this time counts as the same Ctrl-C, because both the terminal and a wrapper such as npm may
+ * deliver it.
+ */
 const DUPLICATE_SIGINT_WINDOW_MS = 1_000;
 
 export interface Interrupts {

@@ -145,8 +145,8 @@ type SendRequest = (
 ) => Promise<{ readonly data: unknown; readonly headers: unknown }>;
 
 /**
- * Repeats a GET with the ETag of its last response. A 304 does not count against the rate limit: github/docs@058fa63,
- * best-practices-for-using-the-rest-api.md.
+ * Sends a repeated GET with the ETag of its last response, because a 304 does not count against GitHub's rate limit.
+ * Source: github/docs@058fa63, best-practices-for-using-the-rest-api.md.
  */
 const withEtagCache = (send: SendRequest): SendRequest => {
   const cache = new Map<string, { readonly etag: string; readonly data: unknown }>();
@@ -289,7 +289,7 @@ const classifyHttpStatus = (status: number): GitHubProblem['kind'] => {
   return status >= 500 ? 'server' : 'invalid';
 };
 
-/** Octokit and undici put the useful error into `cause`. */
+/** Octokit and undici wrap the underlying network error in `cause`, so the chain of causes is searched. */
 const describeNetworkError = (error: unknown): { readonly message: string; readonly isLate: boolean } => {
   const chain = [error, field(error, 'cause'), field(error, 'cause', 'cause')];
   const timeoutError = chain.find((link) => link instanceof Error && link.name === 'TimeoutError');

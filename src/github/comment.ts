@@ -252,7 +252,7 @@ export const put = async (
 const PAGE_SIZE = 100;
 const MAX_PAGES = 50;
 
-/** The pull request that is commented on. */
+/** Identifies the pull request to comment on, with the parameter names of the GitHub API. */
 export interface Place {
   readonly owner: string;
   readonly repo: string;

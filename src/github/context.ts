@@ -104,7 +104,10 @@ const buildRunUrl = (environment: Environment): string | null => {
   return `${server}/${repository}/actions/runs/${id}${attempt ? `/attempts/${attempt}` : ''}`;
 };
 
-/** `GITHUB_WORKFLOW_REF` is `acme/shop/.github/workflows/chatops.yml@refs/heads/main`. */
+/**
+ * Builds the URL of the workflow's page from `GITHUB_WORKFLOW_REF`, which looks like
+ * `acme/shop/.github/workflows/chatops.yml@refs/heads/main`.
+ */
 const buildWorkflowUrl = (environment: Environment): string | null => {
   const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository, GITHUB_WORKFLOW_REF: ref } = environment;
   const file = /\/\.github\/workflows\/([^/@]+)@/.exec(ref ?? '')?.[1];

@@ -21,9 +21,8 @@ export type Cause =
     };
 
 /**
- * Triggering these events requires write access, whoever the sender is. See the list of events,
- * https://docs.github.com/en/actions/reference/workflows-and-actions/events-that-trigger-workflows, and the permissions
- * of each role,
+ * Only a sender with write access can trigger these events. Sources:
+ * https://docs.github.com/en/actions/reference/workflows-and-actions/events-that-trigger-workflows and
  * https://docs.github.com/en/organizations/managing-user-access-to-your-organizations-repositories/managing-repository-roles/repository-roles-for-an-organization
  */
 const WRITE_ACCESS_EVENTS: ReadonlySet<string> = new Set([
@@ -74,7 +73,7 @@ const buildUnverifiedSender = (eventDescription: string, person: unknown): Cause
 
 /**
  * Decides whether the event's sender is trusted or must be verified. An empty event name means that the process is not
- * on a GitHub runner, so its credentials alone decide what it may do.
+ * on a GitHub runner, so only its credentials limit it.
  */
 export const causeOf = (event: string, payload: unknown): Cause => {
   if (event === '' || WRITE_ACCESS_EVENTS.has(event)) return TRUSTED_SENDER;

@@ -45,8 +45,8 @@ const isRolloutStateShortLived = ({ phase, stage, workflows = [] }: Rollout): bo
   workflows.some((workflow) => workflow.state === 'asked' && workflow.why === null && !isJob(workflow));
 
 /**
- * Limits a reporter to about one write for each weight. All jobs of a repository share 1,000 requests an hour, and
- * writes are never free: github/docs@0414037, rate-limits-for-the-rest-api.md.
+ * Limits a reporter to about one GitHub write for each canary weight. All jobs of a repository share 1,000 requests an
+ * hour, and every write counts against that limit. Source: github/docs@0414037, rate-limits-for-the-rest-api.md.
  */
 const withReportThrottling = (reporter: Reporter, client: Pick<GitHubClient, 'isLow'>): Reporter => {
   const lastReported = new Map<string, { readonly decisions: string; readonly progress: string }>();

@@ -171,7 +171,10 @@ const getErrorCodeAndType = (error: Error): { code: string; type: string } => ({
 
 const isCertificateErrorCode = (code: string): boolean => /CERT|SIGNATURE|ERR_TLS/.test(code);
 
-/** An established connection ended before the response did. node-fetch uses the second code for a chunked body. */
+/**
+ * These error codes mean that the connection closed before the response was complete. node-fetch uses
+ * ERR_STREAM_PREMATURE_CLOSE for a chunked body.
+ */
 const CONNECTION_CLOSED_CODES = ['ECONNRESET', 'ERR_STREAM_PREMATURE_CLOSE'];
 
 const describeRequestFailure = (

@@ -7,7 +7,7 @@ import { INTERRUPTED, type Stop } from './release.ts';
 export interface Choice<Value> {
   readonly value: Value;
   readonly label: string;
-  /** The flags that make this choice without a terminal. */
+  /** The CLI flags that select this choice when there is no terminal for a prompt. */
   readonly flags: string;
 }
 

@@ -16,7 +16,7 @@ export interface FoundRoute {
   readonly service: string | null;
   /** True if the `service` input must be set, because several Services select the pods. */
   readonly isServiceNeeded: boolean;
-  /** The value of the input `route`. */
+  /** The routes to write into the `route` input. */
   readonly routes: readonly string[];
 }
 

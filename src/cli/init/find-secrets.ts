@@ -63,7 +63,10 @@ const URL_INPUT_PARAMETER = /[?&](?<name>[^=&]+)=(?<value>[^&#]+)/dg;
  */
 const compileOverlappingRegex = (source: string): RegExp => new RegExp(`(?=${source})`, 'dg');
 
-/** In YAML's flow style, a comma before a space or a key ends the value, and so does a closing bracket or quote. */
+/**
+ * Matches an unquoted value. In YAML's flow style, the value ends at a closing bracket, a quote, or a comma before a
+ * space or a key.
+ */
 const BARE_VALUE = String.raw`(?<value>\$?\{\{[^}]*\}\}|(?:(?!,\s|,[\w-]+:\s|[}\]]+(?:[\s,]|$))[^\s&#"'\\]|(?<=\w)'(?=\w))+)`;
 const QUOTED_VALUE = String.raw`(?<quote>\\?["'])(?<value>(?:(?!\k<quote>)(?:\\.|[^\\\n]))+)\k<quote>`;
 const QUERY_PARAMETER = compileOverlappingRegex(String.raw`[?&](?<name>[\w.%[\]-]+)=${BARE_VALUE}`);
@@ -81,7 +84,7 @@ const matchSecretSpans = (pattern: RegExp, text: string, isSecret: (name: string
     return [{ start, end, label: name ?? 'credentials' }];
   });
 
-/** Sorts the spans, and joins those that overlap. */
+/** Sorts the secret spans by position, and merges those that overlap. */
 export const mergeSpans = (spans: readonly SecretSpan[]): readonly SecretSpan[] => {
   const mergedSpans: SecretSpan[] = [];
   for (const span of spans.toSorted((a, b) => a.start - b.start)) {

@@ -67,7 +67,10 @@ const isSecretHelmValue = (path: string, value: string): boolean => {
 
 const isRandomLookingValue = (value: string): boolean => randomIn(value).join('') === value;
 
-/** Helm ends a value at a comma, unless a backslash or braces protect it (helm.sh/helm/v3, pkg/strvals/parser.go). */
+/**
+ * Helm ends a `--set` value at a comma, unless a backslash or braces protect it. Source: helm.sh/helm/v3,
+ * pkg/strvals/parser.go.
+ */
 const SET_PAIR_PATTERN = /(?<path>[^=,]+)=(?<value>\{[^}]*\}(?=,|$)|(?:\\.|[^,\\])*)/dgs;
 const SINGLE_PAIR_PATTERN = /^(?<path>[^=]+)=(?<value>.*)$/dgs;
 

@@ -14,7 +14,9 @@ import type { Cli, Subcommand } from '../subcommand.ts';
 import { accountYaml } from './account.ts';
 import { type Configured, preflightInput, reachCluster, type Stop, stopped } from './release.ts';
 
-/** The permissions do not depend on the image, but a configuration is invalid without one. */
+/**
+ * RBAC permissions do not depend on the image, but a configuration is invalid without one, so this placeholder is used.
+ */
 const PLACEHOLDER_IMAGE = 'app:next';
 
 const readConfigForRbac = ({ run }: Cli): Result<Configured, Stop> => {

@@ -17,13 +17,13 @@ export interface Member extends ReportTarget {
 export interface Drawn {
   readonly rows: readonly Row[];
   readonly comment: string;
-  /** The description of the combined commit status. */
+  /** The description of the commit status that summarises all clusters or services. */
   readonly line: string;
 }
 
 export interface Group {
   readonly kind: 'clusters' | 'services';
-  /** The name of the combined commit status. */
+  /** The name of the commit status that summarises all clusters or services. */
   readonly context: string;
   /** The number of jobs that run in parallel, including the current job. */
   readonly parallel: number;

@@ -255,7 +255,7 @@ const createRowWriter = (
   };
 };
 
-/** A commit status to write. */
+/** A commit status to post, either for one cluster or service or for the whole group. */
 interface StatusUpdate {
   readonly context: string;
   readonly standing: ControllerStatus;

@@ -33,7 +33,7 @@ const normalizeCondition = (condition: string): string =>
 
 export interface Condition {
   readonly limits: Limits;
-  /** The compared field after `result`, such as `.data.rate`. */
+  /** The path of the field under `result` that the condition compares, such as `.data.rate`. */
   readonly path: string;
   /** True if the condition handles missing data explicitly. */
   readonly isGuarded: boolean;

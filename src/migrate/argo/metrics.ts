@@ -44,6 +44,7 @@ import { type Condition, readCondition } from './condition.ts';
 /** A metric of an AnalysisTemplate, as one analysis of a Rollout runs it. */
 interface ArgoMetric {
   readonly metric: Field;
+  /** True if a `dryRun` entry matches the metric, so that it is only reported and never fails the analysis. */
   readonly isDry: boolean;
   /** The Rollout's analysis that runs this metric. */
   readonly analysis: Field;
@@ -237,7 +238,7 @@ const convertArgoWebMetric = (
   argoMetric: ArgoMetric,
   condition: Result<Condition, string>,
   timingConfig: Keys,
-  analysisInput: AnalysisInput,
+  conversionContext: AnalysisInput,
 ): Translated => {
   const { metric } = argoMetric;
   const web = at(metric, 'provider', 'web');
@@ -249,7 +250,7 @@ const convertArgoWebMetric = (
   const sourceUrl = readMetricSetting(argoMetric, 'provider', 'web', 'url');
   const [, service = '', , path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];
   const conditions = fatesIn(metric, [['successCondition failureCondition', carried, 'The threshold.']]);
-  if (conditions.length === 0 && !argoMetric.isDry && analysisInput.names.services.includes(service)) {
+  if (conditions.length === 0 && !argoMetric.isDry && conversionContext.names.services.includes(service)) {
     const text =
       'Converted to `checks`. The canary pods are probed on their traffic port, at the start and at each weight.';
     return ok([changed(metric, text, { checks: [{ path }] })]);
@@ -257,7 +258,7 @@ const convertArgoWebMetric = (
   if (conditions.length === 0)
     return problem("it only checks that a URL responds. If the URL is the app's, add its path to `checks`");
   const [url, thresholds] = [
-    convertWebMetricUrl(sourceUrl, analysisInput.names),
+    convertWebMetricUrl(sourceUrl, conversionContext.names),
     convertWebMetricThresholds(argoMetric, condition),
   ];
   if (url === null)
@@ -267,7 +268,7 @@ const convertArgoWebMetric = (
   const text = 'Converted to `url`, requested from the runner or through the API server. The response must be JSON.';
   return accepted(
     [changed(at(web, 'url'), text, { metrics }), ...conditions, ...fatesIn(web, WEB_FIELD_MAPPINGS)],
-    analysisInput,
+    conversionContext,
   );
 };
 
@@ -389,23 +390,31 @@ const convertMetricQuery = (
   thresholdMetric: Limited,
   provider: Field,
   argoMetric: ArgoMetric,
-  analysisInput: AnalysisInput,
+  conversionContext: AnalysisInput,
 ): Translated => {
   const type = keyOf(provider);
-  if (type === 'prometheus') return prometheusMetric(thresholdMetric, analysisInput);
+  if (type === 'prometheus') return prometheusMetric(thresholdMetric, conversionContext);
   const address = readMetricSetting(argoMetric, 'provider', type, 'address');
-  const conversion = vendorMetric(thresholdMetric, { type, field: provider, address, hasLogin: false }, analysisInput);
+  const conversion = vendorMetric(
+    thresholdMetric,
+    { type, field: provider, address, hasLogin: false },
+    conversionContext,
+  );
   return conversion.ok ? ok([...conversion.value, ...fatesIn(provider, VENDOR_FIELD_MAPPINGS)]) : conversion;
 };
 
-const convertMetricByProvider = (argoMetric: ArgoMetric, provider: Field, analysisInput: AnalysisInput): Translated => {
+const convertMetricByProvider = (
+  argoMetric: ArgoMetric,
+  provider: Field,
+  conversionContext: AnalysisInput,
+): Translated => {
   const { metric, fill, isDry } = argoMetric;
   if (keyOf(provider) === 'web')
     return convertArgoWebMetric(
       argoMetric,
       mergeMetricConditions(argoMetric),
       buildMetricTimingConfig(argoMetric),
-      analysisInput,
+      conversionContext,
     );
   const why = keyOf(provider) === 'prometheus' ? null : whyNotOf(keyOf(provider));
   if (why !== null) return problem(why);
@@ -422,17 +431,17 @@ const convertMetricByProvider = (argoMetric: ArgoMetric, provider: Field, analys
     isDry,
     isLate: startsAfterFirstWeight(argoMetric.analysis),
   };
-  const conversion = convertMetricQuery(thresholdMetric, provider, argoMetric, analysisInput);
+  const conversion = convertMetricQuery(thresholdMetric, provider, argoMetric, conversionContext);
   return conversion.ok ? ok([...conversion.value, ...buildMetricConditionRows(metric, condition.value)]) : conversion;
 };
 
-const buildRowsForArgoMetric = (argoMetric: ArgoMetric, analysisInput: AnalysisInput): readonly Row[] => {
+const buildRowsForArgoMetric = (argoMetric: ArgoMetric, conversionContext: AnalysisInput): readonly Row[] => {
   const { metric } = argoMetric;
   const provider = partsOf(at(metric, 'provider')).find(isGiven);
   const conversion =
     provider === undefined
       ? problem('it has no `provider`')
-      : convertMetricByProvider(argoMetric, provider, analysisInput);
+      : convertMetricByProvider(argoMetric, provider, conversionContext);
   return [
     ...(conversion.ok
       ? [...conversion.value, ...fatesIn(metric, METRIC_FIELD_MAPPINGS), ...buildFailureLimitRows(argoMetric)]
@@ -450,11 +459,11 @@ const buildRowsForArgoMetric = (argoMetric: ArgoMetric, analysisInput: AnalysisI
 export const metricRows = (
   analyses: readonly Field[],
   experiments: readonly Field[],
-  analysisInput: AnalysisInput,
+  conversionContext: AnalysisInput,
 ): readonly Row[] => {
   const rows = analyses.flatMap((analysis) => {
-    const collected = collectAnalysisMetrics(analysis, analysisInput.world);
-    const metricRows = collected.metrics.flatMap((argoMetric) => buildRowsForArgoMetric(argoMetric, analysisInput));
+    const collected = collectAnalysisMetrics(analysis, conversionContext.world);
+    const metricRows = collected.metrics.flatMap((argoMetric) => buildRowsForArgoMetric(argoMetric, conversionContext));
     const hasLimits = metricRows.some(({ config = {} }) => 'metrics' in config);
     return [...collected.rows, ...metricRows, ...(hasLimits ? buildLateAnalysisRows(analysis) : [])];
   });

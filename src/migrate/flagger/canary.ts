@@ -146,27 +146,27 @@ export const analysisOf = (spec: Field): Field =>
 const convertBooleanField = (field: Field, text: string, inputs: Inputs = {}): readonly Row[] =>
   isGiven(field) ? [isOn(field) ? { ...changed(field, text), inputs } : carried(field, 'Disabled.')] : [];
 
-const convertCanarySpec = (spec: Field, world: World): readonly Row[] => {
+const convertCanarySpec = (spec: Field, context: World): readonly Row[] => {
   const target = at(spec, 'targetRef');
   const deployment = textAt(target, 'name');
   if (deployment === '') return [partial(spec, '`targetRef`')];
   const isKnative = textAt(target, 'apiVersion').startsWith('serving.knative.dev/');
   const unsupportedRow = isKnative ? null : otherWorkload(target);
   if (unsupportedRow !== null) return [unsupportedRow];
-  const provider = isKnative ? 'knative' : providerOf(spec, world.sources);
+  const provider = isKnative ? 'knative' : providerOf(spec, context.sources);
   const [analysis, deadline] = [analysisOf(spec), at(spec, 'progressDeadlineSeconds')];
   const services = [apexOf(spec), `${apexOf(spec)}-canary`];
   const names = {
     deployment,
     services,
-    apps: appsOf(spec.source, deployment, world),
+    apps: appsOf(spec.source, deployment, context),
     labels: {},
     canaryService: `${apexOf(spec)}-canary`,
     byPods: provider === 'kubernetes',
     isSwitch: provider === 'kubernetes',
   };
   return [
-    ...deploymentRows(target, world, isKnative ? 'ksvc/' : ''),
+    ...deploymentRows(target, context, isKnative ? 'ksvc/' : ''),
     namespaceRow(spec.source),
     ...routeRows(spec, provider),
     ...(isGiven(deadline)
@@ -185,14 +185,14 @@ const convertCanarySpec = (spec: Field, world: World): readonly Row[] => {
     ...fatesIn(at(spec, 'service'), SERVICE_FIELD_MAPPINGS),
     ...fatesIn(analysis, ANALYSIS_FIELD_MAPPINGS),
     ...stepRows(analysis, provider),
-    ...metricRows({ spec, analysis, provider, world, names }),
+    ...metricRows({ spec, analysis, provider, world: context, names }),
     ...convertFlaggerWebhooks(analysis, `${apexOf(spec)}-canary`, provider),
-    ...convertFlaggerAlerts(analysis, world),
+    ...convertFlaggerAlerts(analysis, context),
   ];
 };
 
-export const fromCanary = (source: Source, world: World): Release => ({
+export const fromCanary = (source: Source, context: World): Release => ({
   tool: 'Flagger',
   field: specOf(source),
-  rows: convertCanarySpec(specOf(source), world),
+  rows: convertCanarySpec(specOf(source), context),
 });

@@ -275,11 +275,11 @@ const EXTERNAL_QUERY_PATTERN = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
 
 const convertExternalMetric = (
   { name, field, query, limits, pace }: Limited,
-  analysisInput: AnalysisInput,
+  conversionContext: AnalysisInput,
 ): Translated => {
   const [, external, search] = EXTERNAL_QUERY_PATTERN.exec(query) ?? [];
   if (external === undefined) return problem('its query is not in the form `NAMESPACE/NAME?labelSelector=…`');
-  const { deployment, services } = analysisInput.names;
+  const { deployment, services } = conversionContext.names;
   const labels = (new URLSearchParams(search).get('labelSelector') ?? '').replace(/(?<==)[\w.-]+/g, (value) => {
     if (value === deployment) return '{{deployment}}';
     return services.includes(value) ? '{{service}}' : value;
@@ -287,5 +287,5 @@ const convertExternalMetric = (
   const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...pace }];
   const text =
     "Converted to `external`, read from the API server in the release's namespace. Check that `labels` distinguishes canary from stable.";
-  return accepted([changed(field, text, { metrics })], analysisInput);
+  return accepted([changed(field, text, { metrics })], conversionContext);
 };

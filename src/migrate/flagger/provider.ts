@@ -42,7 +42,7 @@ const readFlaggerControllerSetting = (sources: readonly Source[], flag: string, 
           .flatMap((container) => [...itemsOf(at(container, 'command')), ...itemsOf(at(container, 'args'))])
           .map((word) => new RegExp(`^--?${flag}=(.*)`).exec(textAt(word))?.[1] ?? '')
       : [source.type.startsWith('HelmRelease.') && source.name === 'flagger' ? textAt(spec, 'values', key) : ''];
-    // A host without dots is a Service in the controller's namespace.
+    // A host without dots is a Service in the Flagger controller's namespace.
     const suffix = source.namespace === null ? '' : `.${source.namespace}.svc`;
     return sourceValues
       .filter(Boolean)

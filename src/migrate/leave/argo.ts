@@ -231,6 +231,7 @@ export interface Scene {
   readonly own: readonly Source[];
   readonly rule: Source | null;
   readonly rerouted: readonly Rerouted[];
+  /** The canary Service, if nothing refers to it after the cutover. */
   readonly spare: readonly Source[];
 }
 
@@ -260,7 +261,10 @@ const isPodOfRollout = (pod: Source, rollout: Source): boolean => {
   );
 };
 
-/** Lists the running pods that a Service selects once Argo's hash label is removed from its selector. */
+/**
+ * Lists the pods that a Service selects once Argo's hash label is removed from its selector. Terminated pods are
+ * excluded.
+ */
 const listPodsSelectedByService = (service: Source, sources: readonly Source[]): readonly Source[] => {
   const selector = at(specOf(service), 'selector');
   const isPodSelected = (pod: Source): boolean =>

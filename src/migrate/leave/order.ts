@@ -16,6 +16,7 @@ export interface Move {
 export interface Order {
   /** The manual tasks before the script is run. `after` lists those that follow it. */
   readonly before: readonly string[];
+  /** The steps of the cutover script, in order. */
   readonly moves: readonly Move[];
   readonly after: readonly string[];
 }

@@ -31,7 +31,7 @@ export interface Rerouted {
   readonly operations: readonly Operation[];
 }
 
-/** The keys under which routes list weighted backends. */
+/** The fields in which the supported route kinds list their weighted backends. */
 const BACKEND_LIST_KEYS = ['backendRefs', 'services', 'route', 'backends', 'alternateBackends'];
 const BACKEND_NAME_PATHS = [['destination', 'host'], ['serviceName'], ['service'], ['name']];
 

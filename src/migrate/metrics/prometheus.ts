@@ -237,7 +237,7 @@ export interface Limited {
   /** The interval and the failure limit, which apply if the metric remains a `query` metric. */
   readonly pace: Keys;
   readonly isDry: boolean;
-  /** The fixed range that `{{window}}` stands for in the query. */
+  /** The range of the original query, such as `1m`, which the `{{window}}` placeholder has replaced. */
   readonly range?: string;
   /**
    * Shows whether all series or any one series must be within the limits. Unset if the controller reads a single
@@ -350,11 +350,11 @@ const convertCanaryToStableRatio = (metric: Limited, { names }: AnalysisInput): 
   );
 };
 
-export const prometheusMetric = (metric: Limited, analysisInput: AnalysisInput): Translated => {
+export const prometheusMetric = (metric: Limited, conversionContext: AnalysisInput): Translated => {
   const { name, field, limits, series, isLate } = metric;
-  const ratioRow = convertCanaryToStableRatio(metric, analysisInput);
-  if (ratioRow !== null) return accepted([ratioRow], analysisInput);
-  const rewrittenQuery = forArms(metric.query, analysisInput.names);
+  const ratioRow = convertCanaryToStableRatio(metric, conversionContext);
+  if (ratioRow !== null) return accepted([ratioRow], conversionContext);
+  const rewrittenQuery = forArms(metric.query, conversionContext.names);
   if (!rewrittenQuery.ok) return rewrittenQuery;
   const { query, replaced, wasWider } = rewrittenQuery.value;
   if ((wasWider || isLate === true) && (limits.min ?? 0) > NEAR_ZERO_THRESHOLD && isTotal(query))
@@ -371,7 +371,7 @@ export const prometheusMetric = (metric: Limited, analysisInput: AnalysisInput):
     ...(replaced.length > 0 ? [changed(field, relabelNote)] : []),
     ...(wasWider ? [changed(field, WIDER)] : []),
   ];
-  return accepted(rows, analysisInput);
+  return accepted(rows, conversionContext);
 };
 
 export const leftOut = (field: Field, name: string, why: string): Row =>

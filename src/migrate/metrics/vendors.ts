@@ -112,13 +112,19 @@ const insertVersionPlaceholders = (query: string, store: string, { deployment, s
   );
 };
 
-export const vendorMetric = (metric: Limited, provider: Asking, analysisInput: AnalysisInput): Translated => {
+export const vendorMetric = (metric: Limited, provider: Asking, conversionContext: AnalysisInput): Translated => {
   const store = provider.type.toLowerCase();
   const vendor = entryIn(VENDOR_CONVERTERS, store);
   if (vendor === undefined) return problem(whyNotOf(store) ?? '');
-  const query = insertVersionPlaceholders(vendor.query(metric.query.replace(/\s+/g, ' ')), store, analysisInput.names);
+  const query = insertVersionPlaceholders(
+    vendor.query(metric.query.replace(/\s+/g, ' ')),
+    store,
+    conversionContext.names,
+  );
   const services = new Set(
-    metric.query.match(/(?<=_service\w*\W{1,5})[\w-]+/g)?.filter((name) => analysisInput.names.services.includes(name)),
+    metric.query
+      .match(/(?<=_service\w*\W{1,5})[\w-]+/g)
+      ?.filter((name) => conversionContext.names.services.includes(name)),
   );
   if (query.includes(STABLE_HASH) || query.includes('-primary') || services.size > 1) return problem(READS_STABLE);
   if (!selectsByVersion(query) || query.includes(CANARY_HASH))
@@ -131,7 +137,7 @@ export const vendorMetric = (metric: Limited, provider: Asking, analysisInput: A
       .join()
       .match(/(?<=secrets\.)\w+/g) ?? [];
   const text = `Converted to a \`query\` for \`store: ${store}\`, measured over one-minute buckets. Check any threshold on a sum. Use \`requests\` and \`failures\` to compare with stable instead.`;
-  const { isShared, canaryService } = analysisInput.names;
+  const { isShared, canaryService } = conversionContext.names;
   const selectsCanary = [CANARY_HASH, canaryService || CANARY_HASH].some((name) => metric.query.includes(name));
   const wasWider = !selectsCanary && (isShared === true || !query.includes('{{deployment}}'));
   return accepted(
@@ -142,6 +148,6 @@ export const vendorMetric = (metric: Limited, provider: Asking, analysisInput: A
         ? []
         : [remark(byHand(provider.field, `Create the secrets ${listed(secrets)}.${vendor.note ?? ''}`))]),
     ],
-    analysisInput,
+    conversionContext,
   );
 };

@@ -27,7 +27,7 @@ export interface Reach {
   readonly receivers: readonly { readonly receiver: Receiver; readonly notify: Notify }[];
   readonly http: Http<string | Buffer>;
   readonly clock: Clock;
-  readonly complain: (receiver: Receiver, why: string) => void;
+  readonly complain: (receiver: Receiver, reason: string) => void;
 }
 
 /** The maximum time that the final notifications of all targets may add to a job. */
@@ -42,9 +42,15 @@ const createDeliveryChannels = (
     const prefix = `${receiver.name}/`;
     const savedEntries = Object.entries(savedState).filter(([key]) => key.startsWith(prefix));
     const memos = new Map(savedEntries.map(([key, value]) => [key.slice(prefix.length), value]));
-    const complain = (why: string): void => context.complain(receiver, why);
-    const outbox = createOutbox(receiver, memos, { http, signal, complain });
-    return { prefix, notify, outbox, complain, queue: createDeliveryQueue(clock, signal, complain) };
+    const warnUndelivered = (reason: string): void => context.complain(receiver, reason);
+    const outbox = createOutbox(receiver, memos, { http, signal, complain: warnUndelivered });
+    return {
+      prefix,
+      notify,
+      outbox,
+      complain: warnUndelivered,
+      queue: createDeliveryQueue(clock, signal, warnUndelivered),
+    };
   });
 
 export const createAudience = (context: Reach, savedState: NotifierState, initialTimeline: Timeline): Audience => {
@@ -79,8 +85,8 @@ export const createAudience = (context: Reach, savedState: NotifierState, initia
     },
     close: () => {
       for (const { queue, complain } of stopController.signal.aborted ? [] : channels) {
-        const why = queue.behind();
-        if (why !== null) complain(why);
+        const reason = queue.behind();
+        if (reason !== null) complain(reason);
       }
       stopController.abort();
     },
@@ -126,7 +132,7 @@ const attemptDelivery = async (
   state: QueueState,
   deliver: () => Promise<void>,
   clock: Clock,
-  complain: (why: string) => void,
+  warnUndelivered: (reason: string) => void,
 ): Promise<void> => {
   state.next = null;
   try {
@@ -135,18 +141,23 @@ const attemptDelivery = async (
     state.why = null;
     state.pausedUntil = state.until === null ? clock.now() + MIN_DELIVERY_INTERVAL_MS : 0;
   } catch (error) {
-    if (!(error instanceof DeliveryError)) return complain('the message could not be built. Please report this bug');
-    if (error.trouble === 'refused') return complain(error.message);
+    if (!(error instanceof DeliveryError))
+      return warnUndelivered('the message could not be built. Please report this bug');
+    if (error.trouble === 'refused') return warnUndelivered(error.message);
     state.next ??= deliver;
     state.why = error.message;
     state.barredUntil = clock.now() + error.retryAfterMs;
     state.pausedUntil = clock.now() + (RETRY_DELAYS_MS[Math.min(state.failures, RETRY_DELAYS_MS.length - 1)] ?? 0);
     state.failures += 1;
-    if (state.failures > MAX_FAILURES_BEFORE_WARNING) complain(error.message);
+    if (state.failures > MAX_FAILURES_BEFORE_WARNING) warnUndelivered(error.message);
   }
 };
 
-const createDeliveryQueue = (clock: Clock, stopSignal: AbortSignal, complain: (why: string) => void): DeliveryQueue => {
+const createDeliveryQueue = (
+  clock: Clock,
+  stopSignal: AbortSignal,
+  warnUndelivered: (reason: string) => void,
+): DeliveryQueue => {
   const wake = new AbortController();
   const state: QueueState = {
     next: null,
@@ -163,7 +174,7 @@ const createDeliveryQueue = (clock: Clock, stopSignal: AbortSignal, complain: (w
       const nextAttemptAt = Math.max(state.pausedUntil, state.barredUntil);
       if (state.until !== null && nextAttemptAt >= state.until) break;
       state.wake = new AbortController();
-      if (nextAttemptAt <= clock.now()) await attemptDelivery(state, state.next, clock, complain);
+      if (nextAttemptAt <= clock.now()) await attemptDelivery(state, state.next, clock, warnUndelivered);
       else
         await clock.sleepUntil(nextAttemptAt, AbortSignal.any([stopSignal, state.wake.signal])).catch(() => undefined);
     }

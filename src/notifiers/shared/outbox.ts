@@ -63,7 +63,7 @@ const getResponseBodyOrThrow = (
 interface OutboxOptions {
   readonly http: Http<string | Buffer>;
   readonly signal: AbortSignal;
-  readonly complain: (why: string) => void;
+  readonly complain: (reason: string) => void;
 }
 
 export const createOutbox = (
