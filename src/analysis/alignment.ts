@@ -1,6 +1,6 @@
-// Prometheus scrapes each target at its own moment, so the arms' readings cover different time ranges. Compared as they come,
-// an incident that hits both versions would show in one of them first. Each reading of the subject is therefore paired with
-// what the reference counted over the same time.
+// Pairs the readings of both versions by time. Prometheus scrapes each target at a different moment, so without
+// alignment an incident that hits both versions would show in one of them first. Each reading of the version under test
+// (the subject) is therefore paired with the other version's counts (the reference) over the same time range.
 
 import { isClientError } from '../promql/statuses.ts';
 import type { OpenReading } from '../rollout/model/metric.ts';
@@ -15,85 +15,114 @@ import {
 } from '../rollout/model/readings.ts';
 import type { Ms } from '../util/units.ts';
 
-type Amounts = Pick<Reading, 'requests' | 'failures' | 'counts'>;
+type ReadingCounts = Pick<Reading, 'requests' | 'failures' | 'counts'>;
 
-/** Both arms over the same time. */
+/** The counts of both versions over the same time range. */
 export interface Pair extends Pick<OpenReading, 'step' | 'warmth' | 'to'> {
-  readonly subject: Amounts;
-  /** null: the reference has no reading of that time. */
-  readonly reference: Amounts | null;
-  /** The reference's requests, scaled up to all of its scrape targets. */
+  readonly subject: ReadingCounts;
+  /** The reference version's counts. Null if it has no reading for this time range. */
+  readonly reference: ReadingCounts | null;
+  /** The reference version's requests, extrapolated to all of its scrape targets. */
   readonly referenceRequests: number;
-  /** For how long each of the subject's scrape targets was counted. */
+  /** How long each scrape target of the version under test was counted, in milliseconds. */
   readonly msByPod: Counts;
 }
 
 export interface Aligned {
-  /** Compared with every scrape target of the reference. */
+  /** The final pairs, which were compared with every scrape target of the reference version. */
   readonly settled: readonly Pair[];
-  /** Compared with those targets that were scraped since: a bad version is seen without waiting for the others. */
+  /**
+   * The pairs that were compared only with the reference targets scraped so far. They detect a bad version without
+   * waiting for the remaining targets.
+   */
   readonly provisional: readonly Pair[];
   readonly open: readonly OpenReading[];
-  /** Those of `open` that are in no pair. */
+  /** The open readings that no scrape of the reference version covers yet. */
   readonly uncovered: readonly OpenReading[];
 }
 
-interface Options {
-  /** The recent readings of each arm, oldest first. */
+interface AlignmentOptions {
+  /** The recent readings of each version, oldest first. */
   readonly subject: readonly Reading[];
   readonly reference: readonly Reading[];
-  /** How many scrape targets the reference has. */
+  /** The number of scrape targets that the reference version has. */
   readonly targets: number;
   readonly scrapeMs: Ms;
 }
 
-/** Scrapes so close together are of the same moment. */
-const SAME_MOMENT_MS: Ms = 500;
-/** Every target that exists is scraped within one interval of any other, and a little. */
-const SCRAPES_APART = 1.25;
-/** Standard errors by which two readings of a target differ when a rate has changed. */
-const CHANGED = 2;
+/** Scrapes that are at most this far apart count as simultaneous. */
+const SIMULTANEOUS_SCRAPE_MS: Ms = 500;
+/** Every live target is scraped within one scrape interval of any other, plus a margin. */
+const MAX_SCRAPE_INTERVALS_APART = 1.25;
+/** A failure rate counts as changed if two readings of a target differ by this many standard errors. */
+const RATE_CHANGE_STANDARD_ERRORS = 2;
 
-/** Sums of thirds are whole again. */
-const rounded = (amount: number): number => Math.round(amount * 1e6) / 1e6;
+/** Rounds away floating-point error, so that prorated counts add up to whole numbers again. */
+const roundToSixDecimals = (amount: number): number => Math.round(amount * 1e6) / 1e6;
 
-const sumOf = (all: readonly Amounts[]): Amounts => ({
-  requests: rounded(all.reduce((sum, { requests }) => sum + requests, 0)),
-  failures: (all[0]?.failures ?? []).map((_, index) =>
-    rounded(all.reduce((sum, { failures }) => sum + (failures[index] ?? 0), 0)),
+const sumReadingCounts = (readings: readonly ReadingCounts[]): ReadingCounts => ({
+  requests: roundToSixDecimals(readings.reduce((sum, { requests }) => sum + requests, 0)),
+  failures: (readings[0]?.failures ?? []).map((_, index) =>
+    roundToSixDecimals(readings.reduce((sum, { failures }) => sum + (failures[index] ?? 0), 0)),
   ),
-  counts: addCounts(all.map(({ counts }) => counts)),
+  counts: addCounts(readings.map(({ counts }) => counts)),
 });
 
-/** A two-sample test of proportions. A first reading is held against a time without any. */
-const hasChanged = (count: number, requests: number, before: number, requestsBefore: number): boolean => {
-  const ratio = (count + before) / (requests + requestsBefore);
-  const error = Math.sqrt(ratio * (1 - ratio) * (1 / requests + 1 / requestsBefore));
-  return Math.abs(count / requests - before / requestsBefore) >= CHANGED * error && error > 0;
+/**
+ * Runs a two-sample test of proportions on consecutive readings. A target's first reading is compared with a period
+ * without failures.
+ */
+const hasFailureRateChanged = (
+  count: number,
+  requests: number,
+  countBefore: number,
+  requestsBefore: number,
+): boolean => {
+  const pooledRatio = (count + countBefore) / (requests + requestsBefore);
+  const standardError = Math.sqrt(pooledRatio * (1 - pooledRatio) * (1 / requests + 1 / requestsBefore));
+  return (
+    Math.abs(count / requests - countBefore / requestsBefore) >= RATE_CHANGE_STANDARD_ERRORS * standardError &&
+    standardError > 0
+  );
 };
 
 /**
- * The part of a reading that falls into a time range. Requests are spread evenly. So are failures, unless their rate has just
- * changed: then nobody knows when in the reading they came, and all of them may be of that range.
+ * Returns the part of a reading that falls into a time range. Requests are prorated evenly. So are failures, unless
+ * their rate has just changed: their timing within the reading is then unknown, so all of them may fall into the range.
  */
-const partOf = (reading: Reading, before: Reading | undefined, part: number, share: number): Amounts => {
-  const spread = (count: number, earlier: number | undefined, most: number): number => {
-    const isUneven = hasChanged(count, reading.requests, earlier ?? 0, before?.requests ?? reading.requests);
-    return share * (isUneven ? Math.max(count * part, Math.min(count, most * part)) : count * part);
+const prorateReading = (
+  reading: Reading,
+  previous: Reading | undefined,
+  timeFraction: number,
+  share: number,
+): ReadingCounts => {
+  const prorateFailures = (count: number, previousCount: number | undefined, maxCount: number): number => {
+    const isUneven = hasFailureRateChanged(
+      count,
+      reading.requests,
+      previousCount ?? 0,
+      previous?.requests ?? reading.requests,
+    );
+    return (
+      share *
+      (isUneven ? Math.max(count * timeFraction, Math.min(count, maxCount * timeFraction)) : count * timeFraction)
+    );
   };
   const counts: Counts = Object.fromEntries(
     Object.entries(reading.counts).map(([key, count]) => {
-      const [what, route] = partsOfKey(key);
-      if (what !== FAILED && !isClientError(what)) return [key, share * count * part];
-      return [key, spread(count, before?.counts[key], reading.counts[keyOf(REQUESTS, route)] ?? 0)];
+      const [countName, route] = partsOfKey(key);
+      if (countName !== FAILED && !isClientError(countName)) return [key, share * count * timeFraction];
+      return [key, prorateFailures(count, previous?.counts[key], reading.counts[keyOf(REQUESTS, route)] ?? 0)];
     }),
   );
-  const failures = reading.failures.map((count, index) => spread(count, before?.failures[index], reading.requests));
-  return { requests: share * reading.requests * part, failures, counts };
+  const failures = reading.failures.map((count, index) =>
+    prorateFailures(count, previous?.failures[index], reading.requests),
+  );
+  return { requests: share * reading.requests * timeFraction, failures, counts };
 };
 
-/** The index of the first reading that ends after `at`. */
-const firstAfter = (readings: readonly Reading[], at: Ms): number => {
+/** Returns the index of the first reading that ends after `at`. */
+const findFirstReadingAfter = (readings: readonly Reading[], at: Ms): number => {
   let [low, high] = [0, readings.length];
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
@@ -103,73 +132,90 @@ const firstAfter = (readings: readonly Reading[], at: Ms): number => {
   return low;
 };
 
-/** What one target counted from `from` to `to`. */
-const during = (readings: readonly Reading[], from: Ms, to: Ms, share: number): readonly Amounts[] => {
-  const parts: Amounts[] = [];
-  for (let index = firstAfter(readings, from); index < readings.length; index += 1) {
+/** Returns one scrape target's counts between `from` and `to`. */
+const prorateReadingsToRange = (
+  readings: readonly Reading[],
+  from: Ms,
+  to: Ms,
+  share: number,
+): readonly ReadingCounts[] => {
+  const parts: ReadingCounts[] = [];
+  for (let index = findFirstReadingAfter(readings, from); index < readings.length; index += 1) {
     const reading = readings[index];
     if (reading === undefined || reading.from >= to) break;
     const overlap = Math.min(to, reading.to) - Math.max(from, reading.from);
-    const part = reading.to > reading.from ? overlap / (reading.to - reading.from) : 1;
-    parts.push(partOf(reading, readings[index - 1], part, share));
+    const timeFraction = reading.to > reading.from ? overlap / (reading.to - reading.from) : 1;
+    parts.push(prorateReading(reading, readings[index - 1], timeFraction, share));
   }
   return parts;
 };
 
-const byTarget = (readings: readonly Reading[]): readonly (readonly Reading[])[] => [
+const groupByScrapeTarget = (readings: readonly Reading[]): readonly (readonly Reading[])[] => [
   ...Map.groupBy(readings, ({ pod }) => pod).values(),
 ];
 
-const newestOf = (readings: readonly Reading[]): Ms => readings.at(-1)?.to ?? 0;
+const getLastScrapeTime = (readings: readonly Reading[]): Ms => readings.at(-1)?.to ?? 0;
 
-/** Pairs of the same moment and step are one: pods that are read together are compared together. */
-const merged = (pairs: readonly Pair[]): readonly Pair[] =>
+/** Merges the pairs of the same second and step, so that pods that are scraped together are compared together. */
+const mergeSimultaneousPairs = (pairs: readonly Pair[]): readonly Pair[] =>
   [...Map.groupBy(pairs, ({ step, warmth, to }) => `${step} ${warmth} ${Math.round(to / 1000)}`).values()].flatMap(
     ([first, ...rest]) => {
       if (first === undefined) return [];
-      const all = [first, ...rest];
-      const references = all.flatMap(({ reference }) => reference ?? []);
+      const group = [first, ...rest];
+      const references = group.flatMap(({ reference }) => reference ?? []);
       return {
         ...first,
-        subject: sumOf(all.map(({ subject }) => subject)),
-        reference: references.length === 0 ? null : sumOf(references),
-        referenceRequests: all.reduce((sum, pair) => sum + pair.referenceRequests, 0),
-        msByPod: addCounts(all.map(({ msByPod }) => msByPod)),
+        subject: sumReadingCounts(group.map(({ subject }) => subject)),
+        reference: references.length === 0 ? null : sumReadingCounts(references),
+        referenceRequests: group.reduce((sum, pair) => sum + pair.referenceRequests, 0),
+        msByPod: addCounts(group.map(({ msByPod }) => msByPod)),
       };
     },
   );
 
-export const align = (open: readonly OpenReading[], { subject, reference, targets, scrapeMs }: Options): Aligned => {
-  const [own, theirs] = [byTarget(subject), byTarget(reference)];
-  const paired = open.map((reading) => {
+export const align = (
+  open: readonly OpenReading[],
+  { subject, reference, targets, scrapeMs }: AlignmentOptions,
+): Aligned => {
+  const [subjectTargets, referenceTargets] = [groupByScrapeTarget(subject), groupByScrapeTarget(reference)];
+  const pairings = open.map((reading) => {
     const { from, to, step, warmth } = reading;
-    // The subject's targets share the reference between them, so that none of its requests counts twice.
-    const isBeside = (other: readonly Reading[]): boolean =>
-      (other[0]?.from ?? to) < to && newestOf(other) > to - SCRAPES_APART * scrapeMs;
-    const share = 1 / Math.max(1, own.filter(isBeside).length);
-    const covering = theirs.filter((readings) => newestOf(readings) >= to - Math.min(SAME_MOMENT_MS, scrapeMs / 2));
-    const since = (start: Ms): Amounts | null => {
-      const parts = covering.flatMap((readings) => {
-        const early = Math.max(0, to - newestOf(readings));
-        return during(readings, start - early, to - early, share);
+    // The reference counts are divided among the targets of the version under test, so that no reference request counts
+    // twice.
+    const isActiveTarget = (targetReadings: readonly Reading[]): boolean =>
+      (targetReadings[0]?.from ?? to) < to &&
+      getLastScrapeTime(targetReadings) > to - MAX_SCRAPE_INTERVALS_APART * scrapeMs;
+    const share = 1 / Math.max(1, subjectTargets.filter(isActiveTarget).length);
+    const coveringTargets = referenceTargets.filter(
+      (readings) => getLastScrapeTime(readings) >= to - Math.min(SIMULTANEOUS_SCRAPE_MS, scrapeMs / 2),
+    );
+    const sumReferenceSince = (start: Ms): ReadingCounts | null => {
+      const parts = coveringTargets.flatMap((readings) => {
+        const lagMs = Math.max(0, to - getLastScrapeTime(readings));
+        return prorateReadingsToRange(readings, start - lagMs, to - lagMs, share);
       });
-      return parts.length === 0 ? null : sumOf(parts);
+      return parts.length === 0 ? null : sumReadingCounts(parts);
     };
-    const found = since(from);
-    // A reference without failures is in no incident, so the scrape before the first reading may add to its sample.
-    const hasLeadIn = from <= (subject[0]?.from ?? 0) && found?.failures.every((count) => count === 0) === true;
-    const compared = hasLeadIn ? since(from - scrapeMs) : found;
-    const isSettled = covering.length >= Math.max(1, targets) || newestOf(reference) >= to + SCRAPES_APART * scrapeMs;
-    const referenceRequests = (found?.requests ?? 0) * Math.max(1, targets / Math.max(1, covering.length));
+    const sameRangeCounts = sumReferenceSince(from);
+    // A reference version without failures is not in an incident, so the scrape before the first reading can safely
+    // enlarge its sample.
+    const hasLeadIn =
+      from <= (subject[0]?.from ?? 0) && sameRangeCounts?.failures.every((count) => count === 0) === true;
+    const referenceCounts = hasLeadIn ? sumReferenceSince(from - scrapeMs) : sameRangeCounts;
+    const isSettled =
+      coveringTargets.length >= Math.max(1, targets) ||
+      getLastScrapeTime(reference) >= to + MAX_SCRAPE_INTERVALS_APART * scrapeMs;
+    const referenceRequests =
+      (sameRangeCounts?.requests ?? 0) * Math.max(1, targets / Math.max(1, coveringTargets.length));
     const msByPod = { [keyOf('ms', reading.pod?.slice(0, 253) ?? '')]: to - from };
-    const pair = { step, warmth, to, subject: reading, reference: compared, referenceRequests, msByPod };
+    const pair = { step, warmth, to, subject: reading, reference: referenceCounts, referenceRequests, msByPod };
     return { reading, pair, isSettled };
   });
-  const waiting = paired.filter(({ isSettled }) => !isSettled);
+  const unsettled = pairings.filter(({ isSettled }) => !isSettled);
   return {
-    settled: merged(paired.filter(({ isSettled }) => isSettled).map(({ pair }) => pair)),
-    provisional: merged(waiting.map(({ pair }) => pair).filter((pair) => pair.reference !== null)),
-    open: waiting.map(({ reading }) => reading),
-    uncovered: waiting.filter(({ pair }) => pair.reference === null).map(({ reading }) => reading),
+    settled: mergeSimultaneousPairs(pairings.filter(({ isSettled }) => isSettled).map(({ pair }) => pair)),
+    provisional: mergeSimultaneousPairs(unsettled.map(({ pair }) => pair).filter((pair) => pair.reference !== null)),
+    open: unsettled.map(({ reading }) => reading),
+    uncovered: unsettled.filter(({ pair }) => pair.reference === null).map(({ reading }) => reading),
   };
 };

@@ -1,16 +1,16 @@
-// The rollback rule that uses no estimate. It reads only what both versions counted during this rollout, so neither the burst
-// size nor the tolerance can weaken it.
+// The backstop rolls back obvious failures without relying on any estimate. It uses only the counts of both versions
+// during this rollout, so neither the burst size nor the tolerance can weaken it.
 
 import type { Evidence, RiskDifference, Start, Tally } from '../rollout/model/metric.ts';
 
 /** The canary's error rate must exceed stable's by this much. Smaller differences are left to the evidence score. */
-const MIN_DIFFERENCE = 0.1;
+const MIN_ERROR_RATE_DIFFERENCE = 0.1;
 /**
  * The limit for n × difference², where n is the effective sample size. By Hoeffding's inequality, equal versions with
  * independent failures reach it with a probability of at most exp(-10) in one poll, also during an outage of both. One burst of
  * five failures cannot reach it, because n is less than the canary's requests.
  */
-const MIN_STATISTIC = 5;
+const MIN_HOEFFDING_STATISTIC = 5;
 
 const NO_DIFFERENCE: RiskDifference = { weight: 0, sum: 0 };
 
@@ -29,16 +29,19 @@ export const compareRates = (subject: Tally, reference: Tally): RiskDifference =
   return { weight, sum: weight * (subject.failures / subject.requests - reference.failures / reference.requests) };
 };
 
-/** Compares with a fixed error rate, for a step in which the other version has no traffic. */
+/** Compares a version with a fixed error rate, for a step in which the other version has no traffic. */
 export const compareWithLimit = ({ requests, failures }: Tally, limit: number): RiskDifference => ({
   weight: requests,
   sum: failures - limit * requests,
 });
 
-/** Returns the latest step since which the failure is obvious, or null. The user's `floor` still applies. */
+/**
+ * Returns the latest step from which the canary's error rate is obviously higher than stable's, or null. The user's
+ * `floor` still applies.
+ */
 export const findObviousFailure = ({ starts }: Evidence, floor: number | null): Start | null =>
   starts.findLast(({ difference: { weight, sum } = NO_DIFFERENCE, subject }) => {
     if (weight === 0 || subject.failures <= (floor ?? 0) * subject.requests) return false;
     const difference = sum / weight;
-    return difference >= MIN_DIFFERENCE && weight * difference ** 2 >= MIN_STATISTIC;
+    return difference >= MIN_ERROR_RATE_DIFFERENCE && weight * difference ** 2 >= MIN_HOEFFDING_STATISTIC;
   }) ?? null;

@@ -1,4 +1,4 @@
-// Tolerance, overdispersion and latency bounds, estimated from stable's history.
+// Estimates the tolerance, dispersion and latency bounds of a metric from stable's history.
 
 import type { Tally } from '../rollout/model/metric.ts';
 import type { Calibration } from '../rollout/model/plan.ts';
@@ -9,16 +9,22 @@ import { type PodTick, podTicks } from './history.ts';
 import { LARGEST_GUESS } from './overdispersion.ts';
 import { burstiness, TOLERANCE, total, unevenness } from './overdispersion-estimate.ts';
 
-/** Bounds that tell something: a share of requests above them that is neither too rare nor the rule. */
-const TELLING = { least: 1e-4, most: 0.25, count: 6 } as const;
-
-/** The 15 minutes that are asked for, less a seldom scrape at each end. */
-const LONG_ENOUGH_MS: Ms = 13 * 60_000;
+/**
+ * A histogram bound is informative if the share of requests above it lies between `least` and `most`. At most `count`
+ * bounds are analysed.
+ */
+const INFORMATIVE_BOUNDS = { least: 1e-4, most: 0.25, count: 6 } as const;
 
 /**
- * What a metric's judgement has to know before the first request, from stable's past. `canaryPods`: of the first step.
- * `current`: what stable's counters show now, for a latency whose past names no bound. What a short past
- * does not tell of clumps is learnt later; a latency without any bound is not judged at all.
+ * The history counts as complete at this length: the 15 minutes that are queried, minus one slow scrape at each end.
+ */
+const MIN_FULL_HISTORY_MS: Ms = 13 * 60_000;
+
+/**
+ * Calibrates a metric's analysis from stable's history, before the canary's first request. `canaryPods` is the pod
+ * count of the first step. `current` is a sample of stable's counters, used if the history yields no latency bound.
+ * With a short history, the burst size is learned during the rollout. A latency metric without any bound is not
+ * analysed.
  */
 export const calibrate = (
   metric: CountedSpec | LatencySpec,
@@ -27,44 +33,51 @@ export const calibrate = (
   current: Sample | null = null,
   isSticky = false,
 ): Omit<Calibration, 'part'> => {
-  const bounds = metric.kind === 'counted' ? [] : boundsOf(metric, history, current);
+  const bounds = metric.kind === 'counted' ? [] : selectLatencyBounds(metric, history, current);
   const streams = (metric.kind === 'counted' ? [null] : bounds).map((bound) =>
     history === null ? [] : podTicks(history, bound),
   );
-  const told = streams.filter((ticks) => ticks.length > 0);
-  const [first = history === null ? [] : podTicks(history, null)] = told;
-  const seen = told.map((ticks) => unevenness(ticks, canaryPods));
-  const past = summary(first);
-  const learns = (past?.ms ?? 0) < LONG_ENOUGH_MS;
-  const phi = Math.max(1, ...seen.map((one) => one.phi));
+  const nonEmptyStreams = streams.filter((ticks) => ticks.length > 0);
+  const [firstStream = history === null ? [] : podTicks(history, null)] = nonEmptyStreams;
+  const estimates = nonEmptyStreams.map((ticks) => unevenness(ticks, canaryPods));
+  const historySummary = summariseHistory(firstStream);
+  const shouldLearn = (historySummary?.ms ?? 0) < MIN_FULL_HISTORY_MS;
+  const phi = Math.max(1, ...estimates.map((estimate) => estimate.phi));
   return {
-    phi: isSticky ? stickyPhi(phi, told, learns) : phi,
-    tolerance: Math.max(TOLERANCE, ...seen.map(({ tolerance }) => tolerance)),
+    phi: isSticky ? estimateStickyDispersion(phi, nonEmptyStreams, shouldLearn) : phi,
+    tolerance: Math.max(TOLERANCE, ...estimates.map(({ tolerance }) => tolerance)),
     bounds,
-    history: past,
-    ...(learns && { learns }),
+    history: historySummary,
+    ...(shouldLearn && { learns: shouldLearn }),
   };
 };
 
-/** Sessions outlast the longest block of time that is compared, so a block holds only a part of a client's failures. */
-const SESSION_MARGIN = 2;
+/**
+ * A sticky session lasts longer than the longest time block that is compared, so a block holds only part of one
+ * client's failures.
+ */
+const STICKY_SESSION_MARGIN = 2;
 
 /**
- * With `sticky`, all failures of one client fall on one version. In stable's history they were spread over its pods, so the
- * comparison of pods misses them. They show over time instead, as such clients come and go. What is learnt during the steps
- * compares pods too, so a short history starts from a guess.
+ * Estimates the dispersion factor (phi) for `sticky`, where all failures of one client hit one version. In stable's
+ * history, those failures were spread over the pods, so comparing pods misses them. They show as variation over time
+ * instead. The estimate during the rollout also compares pods, so a short history starts from an assumed burst size.
  */
-const stickyPhi = (phi: number, streams: readonly (readonly PodTick[])[], learns: boolean): number =>
-  Math.max(learns ? LARGEST_GUESS : 1, SESSION_MARGIN * Math.max(phi, ...streams.map(burstiness)));
+const estimateStickyDispersion = (
+  phi: number,
+  streams: readonly (readonly PodTick[])[],
+  shouldLearn: boolean,
+): number =>
+  Math.max(shouldLearn ? LARGEST_GUESS : 1, STICKY_SESSION_MARGIN * Math.max(phi, ...streams.map(burstiness)));
 
-const summary = (ticks: readonly PodTick[]): Calibration['history'] => {
+const summariseHistory = (ticks: readonly PodTick[]): Calibration['history'] => {
   const { requests, failures } = total(ticks);
-  const [from, to] = span(ticks);
+  const [from, to] = getTimeSpan(ticks);
   if (requests === 0 || to <= from) return null;
   return { ms: to - from, requestsPerSecond: (requests * 1_000) / (to - from), failureRatio: failures / requests };
 };
 
-const span = (ticks: readonly PodTick[]): readonly [Ms, Ms] => {
+const getTimeSpan = (ticks: readonly PodTick[]): readonly [Ms, Ms] => {
   let [from, to] = [Number.POSITIVE_INFINITY, 0];
   for (const tick of ticks) {
     from = Math.min(from, tick.from);
@@ -73,114 +86,162 @@ const span = (ticks: readonly PodTick[]): readonly [Ms, Ms] => {
   return [from, to];
 };
 
-// --- latency ------------------------------------------------------------------
+// --- Latency bounds ---------------------------------------------------------------
 
-/** The user's own first. */
-const boundsOf = ({ bound }: LatencySpec, history: Sample | null, current: Sample | null): readonly number[] => {
-  const own = bound === null ? [] : [bound];
-  const before = exceeding(history, pastOf);
-  const past = [...calmedBound(history, before), ...informativeBounds(before.filter((one) => one.bound !== bound))];
-  const now = exceeding(current, totalsOf);
-  // The user's bound alone decides. But beyond a bound that stable exceeds as a rule, a canary can be slower and slower without exceeding it more often.
-  const known = before.some(({ requests }) => requests > 0) ? before : now;
-  if (bound !== null && !known.some((one) => one.bound === bound && shareOf(one) > TELLING.most)) return own;
-  if (past.length > 0) return [...new Set([...own, ...past])];
-  const counts = bound === null ? now : known;
-  const telling = informativeBounds(counts);
-  return [...new Set([...own, ...(telling.length > 0 ? telling : nearestBound(counts))])];
+/** Selects the histogram bounds at which latency is analysed. The user's `bound` comes first. */
+const selectLatencyBounds = (
+  { bound }: LatencySpec,
+  history: Sample | null,
+  current: Sample | null,
+): readonly number[] => {
+  const userBounds = bound === null ? [] : [bound];
+  const historyCounts = countSlowRequestsByBound(history, countSlowRequestsInHistory);
+  const historyBounds = [
+    ...findBoundAfterLatencyIncident(history, historyCounts),
+    ...selectInformativeBounds(historyCounts.filter((boundCounts) => boundCounts.bound !== bound)),
+  ];
+  const currentCounts = countSlowRequestsByBound(current, countSlowRequestsSincePodStart);
+  // Normally only the user's bound is analysed. If stable routinely exceeds it, a canary could get much slower without
+  // exceeding it more often, so other bounds are added.
+  const availableCounts = historyCounts.some(({ requests }) => requests > 0) ? historyCounts : currentCounts;
+  if (
+    bound !== null &&
+    !availableCounts.some(
+      (boundCounts) => boundCounts.bound === bound && computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.most,
+    )
+  )
+    return userBounds;
+  if (historyBounds.length > 0) return [...new Set([...userBounds, ...historyBounds])];
+  const counts = bound === null ? currentCounts : availableCounts;
+  const informative = selectInformativeBounds(counts);
+  return [...new Set([...userBounds, ...(informative.length > 0 ? informative : selectFallbackBound(counts))])];
 };
 
-/** Long enough for two scrapes of a store that scrapes every minute. */
-const LATELY_MS: Ms = 2 * 60_000;
-/** Of so many, a bound that half of all requests exceed looks kept less than once in 100 000 times. */
-const NEWEST_REQUESTS = 30;
+/** This period covers two scrapes of a metrics provider that scrapes once a minute. */
+const RECENT_HISTORY_MS: Ms = 2 * 60_000;
+/**
+ * With this many requests, a bound that half of all requests exceed appears to be met by chance less than once in
+ * 100,000 times.
+ */
+const MIN_RECENT_REQUESTS = 30;
 
-/** The last scrapes that have enough requests to tell; nothing where all have not. */
-const newestOf = (ticks: readonly PodTick[]): Tally => {
+/**
+ * Sums the newest scrapes until they have enough requests to be meaningful. Returns zero counts if the whole history
+ * has too few.
+ */
+const sumNewestScrapes = (ticks: readonly PodTick[]): Tally => {
   let [requests, failures] = [0, 0];
-  for (const tick of ticks.toSorted((one, other) => other.to - one.to)) {
+  for (const tick of ticks.toSorted((a, b) => b.to - a.to)) {
     [requests, failures] = [requests + tick.requests, failures + tick.failures];
-    if (requests >= NEWEST_REQUESTS) return { requests, failures };
+    if (requests >= MIN_RECENT_REQUESTS) return { requests, failures };
   }
   return total([]);
 };
 
-/** The lowest bound that stable exceeded too often to tell something, but no longer does: an incident is over. */
-const calmedBound = (history: Sample | null, before: readonly Exceeding[]): readonly number[] => {
-  const isCalm = ({ bound }: Exceeding): boolean => {
+/**
+ * Finds the lowest latency bound that stable exceeded too often over its history, but rarely in the newest scrapes.
+ * This happens after an incident has ended.
+ */
+const findBoundAfterLatencyIncident = (
+  history: Sample | null,
+  historyCounts: readonly BoundCounts[],
+): readonly number[] => {
+  const hasRecovered = ({ bound }: BoundCounts): boolean => {
     const ticks = history === null ? [] : podTicks(history, bound);
-    const [, end] = span(ticks);
-    const lately = total(ticks.filter(({ from }) => from >= end - LATELY_MS));
-    return [lately, newestOf(ticks)].some((one) => one.requests > 0 && shareOf(one) <= TELLING.most / 2);
+    const [, end] = getTimeSpan(ticks);
+    const recentCounts = total(ticks.filter(({ from }) => from >= end - RECENT_HISTORY_MS));
+    return [recentCounts, sumNewestScrapes(ticks)].some(
+      (counts) => counts.requests > 0 && computeSlowRequestShare(counts) <= INFORMATIVE_BOUNDS.most / 2,
+    );
   };
-  const calmed = before.filter((one) => shareOf(one) > TELLING.most).find(isCalm);
-  return calmed === undefined ? [] : [calmed.bound];
+  const recoveredBound = historyCounts
+    .filter((boundCounts) => computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.most)
+    .find(hasRecovered);
+  return recoveredBound === undefined ? [] : [recoveredBound.bound];
 };
 
-type Buckets = Extract<Sample, { kind: 'buckets' }>;
+type HistogramSample = Extract<Sample, { kind: 'buckets' }>;
 
-/** Requests, and among them those slower than a bound. */
-interface Exceeding extends Tally {
+/** The request count at one histogram bound. `failures` holds the requests that were slower than the bound. */
+interface BoundCounts extends Tally {
   readonly bound: number;
 }
 
-/** Of each finite bound, rising. */
-const exceeding = (sample: Sample | null, count: (buckets: Buckets, bound: number) => Tally): readonly Exceeding[] => {
+/** Counts the slow requests at each finite histogram bound, in ascending order. */
+const countSlowRequestsByBound = (
+  sample: Sample | null,
+  count: (buckets: HistogramSample, bound: number) => Tally,
+): readonly BoundCounts[] => {
   if (sample?.kind !== 'buckets') return [];
-  const known = [...new Set(sample.buckets.map(({ bound }) => bound))].filter(Number.isFinite).sort((a, b) => a - b);
-  return known.map((bound) => ({ bound, ...count(sample, bound) }));
+  const bounds = [...new Set(sample.buckets.map(({ bound }) => bound))].filter(Number.isFinite).sort((a, b) => a - b);
+  return bounds.map((bound) => ({ bound, ...count(sample, bound) }));
 };
 
-const pastOf = (sample: Buckets, bound: number): Tally => total(podTicks(sample, bound));
+const countSlowRequestsInHistory = (sample: HistogramSample, bound: number): Tally => total(podTicks(sample, bound));
 
-/** Since stable's pods began: a source without a memory knows no more. */
-const totalsOf = ({ buckets }: Buckets, bound: number): Tally => {
-  const upTo = (limit: number): number =>
-    buckets.filter((one) => one.bound === limit).reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0);
-  const requests = upTo(Number.POSITIVE_INFINITY);
-  return { requests, failures: requests - upTo(bound) };
+/**
+ * Reads the cumulative counters since stable's pods started, which is all that a source without history can provide.
+ */
+const countSlowRequestsSincePodStart = ({ buckets }: HistogramSample, bound: number): Tally => {
+  const countRequestsUpTo = (limit: number): number =>
+    buckets.filter((bucket) => bucket.bound === limit).reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0);
+  const requests = countRequestsUpTo(Number.POSITIVE_INFINITY);
+  return { requests, failures: requests - countRequestsUpTo(bound) };
 };
 
-const shareOf = ({ requests, failures }: Tally): number => (requests === 0 ? 0 : failures / requests);
+const computeSlowRequestShare = ({ requests, failures }: Tally): number => (requests === 0 ? 0 : failures / requests);
 
-/** Where stable is faster than every bound, a canary that exceeds the lowest is slower; where it is slower than all, the highest is left. */
-const nearestBound = (counts: readonly Exceeding[]): readonly number[] => {
-  const nearest = counts.find((one) => shareOf(one) <= TELLING.most) ?? counts.at(-1);
+/**
+ * Selects a latency bound if none is informative. If stable is faster than every bound, the lowest is used. If it is
+ * slower than all of them, the highest is used.
+ */
+const selectFallbackBound = (counts: readonly BoundCounts[]): readonly number[] => {
+  const nearest =
+    counts.find((boundCounts) => computeSlowRequestShare(boundCounts) <= INFORMATIVE_BOUNDS.most) ?? counts.at(-1);
   return nearest === undefined ? [] : [nearest.bound];
 };
 
-/** Rising, and never two that the same requests exceeded. Of many, some over the whole range. */
-const informativeBounds = (counts: readonly Exceeding[]): readonly number[] => {
-  const telling: Exceeding[] = [];
-  for (const one of counts) {
-    const share = shareOf(one);
-    if (share >= TELLING.least && share <= TELLING.most && telling.at(-1)?.failures !== one.failures) telling.push(one);
+/**
+ * Selects informative latency bounds in ascending order, skipping any that the same requests exceeded as the previous
+ * one. If there are too many, the selection is spread over the whole range.
+ */
+const selectInformativeBounds = (counts: readonly BoundCounts[]): readonly number[] => {
+  const informative: BoundCounts[] = [];
+  for (const boundCounts of counts) {
+    const share = computeSlowRequestShare(boundCounts);
+    if (
+      share >= INFORMATIVE_BOUNDS.least &&
+      share <= INFORMATIVE_BOUNDS.most &&
+      informative.at(-1)?.failures !== boundCounts.failures
+    )
+      informative.push(boundCounts);
   }
-  const count = Math.min(TELLING.count, telling.length);
+  const count = Math.min(INFORMATIVE_BOUNDS.count, informative.length);
   return Array.from({ length: count }, (_, index) =>
-    Math.round((index * (telling.length - 1)) / Math.max(1, count - 1)),
-  ).flatMap((index) => telling[index]?.bound ?? []);
+    Math.round((index * (informative.length - 1)) / Math.max(1, count - 1)),
+  ).flatMap((index) => informative[index]?.bound ?? []);
 };
 
-// --- parts ------------------------------------------------------------------
+// --- Metric weights ---------------------------------------------------------------
 
-const ERRORS_PART = 2 / 3;
+const ERROR_METRICS_WEIGHT = 2 / 3;
 
 /**
- * What each metric judged on evidence brings to the weighted mean, by name: failures together twice as much as latency,
- * where there are both, and the same inside a kind. One that does not decide stands for itself.
+ * Returns each metric's weight in the combined evidence score, by metric name. The error metrics together weigh twice
+ * as much as the latency metrics, and metrics of one kind weigh the same. A dry-run metric is scored on its own, with
+ * weight 1.
  */
 export const partsOf = (metrics: readonly MetricSpec[]): Readonly<Record<string, number>> => {
   const analysed = metrics.filter((metric) => metric.kind !== 'measured');
-  const count = (kind: MetricSpec['kind']): number =>
+  const countMetricsOfKind = (kind: MetricSpec['kind']): number =>
     analysed.filter((metric) => metric.kind === kind && !metric.dryRun).length;
-  const [errors, latencies] = [count('counted'), count('latency')];
-  const ofErrors = latencies === 0 ? 1 : ERRORS_PART;
-  const ofLatencies = errors === 0 ? 1 : 1 - ERRORS_PART;
+  const [errors, latencies] = [countMetricsOfKind('counted'), countMetricsOfKind('latency')];
+  const errorWeight = latencies === 0 ? 1 : ERROR_METRICS_WEIGHT;
+  const latencyWeight = errors === 0 ? 1 : 1 - ERROR_METRICS_WEIGHT;
   return Object.fromEntries(
     analysed.map(({ name, kind, dryRun }) => [
       name,
-      dryRun ? 1 : kind === 'counted' ? ofErrors / errors : ofLatencies / latencies,
+      dryRun ? 1 : kind === 'counted' ? errorWeight / errors : latencyWeight / latencies,
     ]),
   );
 };

@@ -1,6 +1,6 @@
-// A version that answers 3xx or 4xx where stable succeeds. A bot that sticks to the canary looks the same at first, so more
-// client errors alone decide nothing. A bad version also loses successes, and its errors grow with the weight. A bot only adds
-// requests, at its own rate.
+// Detects a version that returns 3xx or 4xx where stable succeeds. A bot with a sticky session on the canary looks the
+// same at first, so more client errors alone are not enough. A bad version also loses successes, and its errors grow
+// with the weight. A bot only adds requests, at its own rate.
 import { isClientError, statusClass } from '../promql/statuses.ts';
 import type { StepResponses } from '../rollout/model/metric.ts';
 import {
@@ -17,192 +17,271 @@ import { misfit, shortfall } from './poisson.ts';
 import { type Comparison, compareResponses } from './responses.ts';
 
 export interface ClientErrors extends Comparison {
-  /** null: all routes. */
+  /** The route with the client errors. Null if they are counted over all routes. */
   readonly route: string | null;
-  /** The most frequent one. */
+  /** The most frequent status among the client errors. */
   readonly status: string;
 }
 
-/** The client errors that one test is about. */
-interface Selection {
+/** The client errors that one test covers. Null means any route or any status. */
+interface ErrorSelection {
   readonly route: string | null;
   readonly status: string | null;
 }
 
-/** The canary has at most a `part` of the successes that it is due, and surely fewer than if only `routed` of them came to it. */
-const LOST = { all: { part: 0.1, routed: 0.4 }, route: { part: 0.25, routed: 0.7 } } as const;
-/** The logarithm of the odds from which successes are missing, or errors follow the weight. */
-const CERTAIN = { lost: Math.log(100), followsWeight: Math.log(10), newStatus: Math.log(1 / 5) } as const;
-/** And how much more it takes where the errors are requests beyond the canary's weight. */
-const ON_TOP = Math.log(100);
-/** Errors that a step may have by chance where stable had none. */
-const STRAY = 0.1;
-const FEWEST = 5;
-/** The canary may have so many times stable's client errors. */
-const TOLERANCE = 1.25;
+/**
+ * The canary has lost successes if it has at most `part` of the expected number. It must also have significantly fewer
+ * than if only the share `routed` of its traffic had reached it.
+ */
+const LOST_SUCCESS_LIMITS = { all: { part: 0.1, routed: 0.4 }, route: { part: 0.25, routed: 0.7 } } as const;
+/** The log-likelihood ratios needed to conclude that successes are missing, or that errors grow with the weight. */
+const MIN_LOG_ODDS = { lost: Math.log(100), followsWeight: Math.log(10), newStatus: Math.log(1 / 5) } as const;
+/** The additional log-likelihood ratio that is needed if the canary gets more requests than its weight explains. */
+const EXTRA_TRAFFIC_LOG_ODDS = Math.log(100);
+/** The number of client errors that a step is expected to have by chance if stable had none. */
+const STRAY_ERRORS_PER_STEP = 0.1;
+const MIN_CLIENT_ERRORS = 5;
+/** The canary may have this multiple of stable's client error rate. */
+const CLIENT_ERROR_TOLERANCE = 1.25;
 
-/** Frameworks swap one redirect for another. */
-const groupOf = (status: string): string => (statusClass(status) === 3 ? '3xx' : status);
+/** All redirect statuses count as one group, because frameworks swap one redirect for another. */
+const toStatusGroup = (status: string): string => (statusClass(status) === 3 ? '3xx' : status);
 
-const errorsIn = (counts: Counts, { route, status }: Selection): number =>
+const countClientErrors = (counts: Counts, { route, status }: ErrorSelection): number =>
   totalIn(
     counts,
-    (what, own) => isClientError(what) && (route ?? own) === own && (status ?? groupOf(what)) === groupOf(what),
+    (countName, countRoute) =>
+      isClientError(countName) &&
+      (route ?? countRoute) === countRoute &&
+      (status ?? toStatusGroup(countName)) === toStatusGroup(countName),
   );
 
-const successesIn = (counts: Counts, route: string | null): number =>
+const countSuccesses = (counts: Counts, route: string | null): number =>
   Math.max(
     0,
-    totalIn(counts, (what, own) => what === REQUESTS && (route ?? own) === own) -
-      totalIn(counts, (what, own) => (what === FAILED || isClientError(what)) && (route ?? own) === own),
+    totalIn(counts, (countName, countRoute) => countName === REQUESTS && (route ?? countRoute) === countRoute) -
+      totalIn(
+        counts,
+        (countName, countRoute) =>
+          (countName === FAILED || isClientError(countName)) && (route ?? countRoute) === countRoute,
+      ),
   );
 
-const sum = <Item>(items: readonly Item[], of: (item: Item) => number): number =>
-  items.reduce((total, item) => total + of(item), 0);
+const sumBy = <Item>(items: readonly Item[], getValue: (item: Item) => number): number =>
+  items.reduce((total, item) => total + getValue(item), 0);
 
-const ratio = (part: number, whole: number): number => (whole > 0 ? part / whole : 0);
+const divideOrZero = (part: number, whole: number): number => (whole > 0 ? part / whole : 0);
 
-/** Of all routes by the weight; of one route by the canary's other successes, which traffic that bypasses the route does not change. */
-const losesSuccesses = (steps: readonly StepResponses[], route: string | null, doubt: number): boolean => {
-  const had = sum(steps, ({ canary }) => successesIn(canary, route));
-  const due = sum(steps, ({ canary, stable, due: all }) => {
-    const own = successesIn(stable, route);
-    if (route === null) return all * ratio(own, totalOf(stable, REQUESTS));
-    return (successesIn(canary, null) - successesIn(canary, route)) * ratio(own, successesIn(stable, null) - own);
+/**
+ * Checks whether the canary has far fewer successes than expected. Over all routes, the expectation comes from the
+ * weight. For one route, it comes from the canary's successes on other routes, so traffic that bypasses the router does
+ * not distort it.
+ */
+const isCanaryLosingSuccesses = (
+  steps: readonly StepResponses[],
+  route: string | null,
+  extraLogOdds: number,
+): boolean => {
+  const actual = sumBy(steps, ({ canary }) => countSuccesses(canary, route));
+  const expectedSuccesses = sumBy(steps, ({ canary, stable, due: expectedRequests }) => {
+    const stableSuccesses = countSuccesses(stable, route);
+    if (route === null) return expectedRequests * divideOrZero(stableSuccesses, totalOf(stable, REQUESTS));
+    return (
+      (countSuccesses(canary, null) - countSuccesses(canary, route)) *
+      divideOrZero(stableSuccesses, countSuccesses(stable, null) - stableSuccesses)
+    );
   });
-  const { part, routed } = route === null ? LOST.all : LOST.route;
-  return had <= part * due && shortfall(had, routed * due) >= doubt + CERTAIN.lost;
+  const { part, routed } = route === null ? LOST_SUCCESS_LIMITS.all : LOST_SUCCESS_LIMITS.route;
+  return (
+    actual <= part * expectedSuccesses &&
+    shortfall(actual, routed * expectedSuccesses) >= extraLogOdds + MIN_LOG_ODDS.lost
+  );
 };
 
-interface Dose {
+interface StepErrors {
   readonly errors: number;
-  /** At stable's ratio. */
+  /** The client errors that the canary would have at stable's rate. */
   readonly expected: number;
-  /** The canary's other requests. */
+  /** The canary's requests other than the selected client errors. */
   readonly users: number;
   readonly ms: number;
 }
 
-const doseOf = ({ canary, stable, msByPod }: StepResponses, selection: Selection): Dose => {
-  const [errors, theirs] = [errorsIn(canary, selection), errorsIn(stable, selection)];
+const countStepErrors = ({ canary, stable, msByPod }: StepResponses, selection: ErrorSelection): StepErrors => {
+  const [errors, stableErrors] = [countClientErrors(canary, selection), countClientErrors(stable, selection)];
   const users = totalOf(canary, REQUESTS) - errors;
-  // A client that sticks is on one pod.
+  // A sticky client stays on one pod, so the longest time of any single pod is used.
   const ms = Math.max(0, ...Object.values(msByPod));
-  return { errors, users, ms, expected: STRAY + users * ratio(theirs, totalOf(stable, REQUESTS) - theirs) };
+  return {
+    errors,
+    users,
+    ms,
+    expected: STRAY_ERRORS_PER_STEP + users * divideOrZero(stableErrors, totalOf(stable, REQUESTS) - stableErrors),
+  };
 };
 
-/** How badly the steps fit a client that begins at some time in step `start`, and keeps its rate until some time in the last. */
-const misfitOfBot = (doses: readonly Dose[], start: number): number => {
-  const rateOf = (from: number, to: number): number => {
-    const rest = doses.slice(from, to);
+/**
+ * Measures how badly the steps fit a bot that starts during step `start`, and keeps a constant rate until some time in
+ * the last step.
+ */
+const computeBotHypothesisMisfit = (stepErrors: readonly StepErrors[], start: number): number => {
+  const estimateBotRate = (from: number, to: number): number => {
+    const botSteps = stepErrors.slice(from, to);
     return Math.max(
       0,
-      ratio(
-        sum(rest, (one) => one.errors - one.expected),
-        sum(rest, (one) => one.ms),
+      divideOrZero(
+        sumBy(botSteps, (step) => step.errors - step.expected),
+        sumBy(botSteps, (step) => step.ms),
       ),
     );
   };
-  const misfitAt = (rate: number): number =>
-    doses.reduce((total, { errors, expected, ms }, index) => {
-      const most = expected + (index < start ? 0 : rate * ms);
+  const computeMisfitAtRate = (rate: number): number =>
+    stepErrors.reduce((total, { errors, expected, ms }, index) => {
+      const maxErrors = expected + (index < start ? 0 : rate * ms);
       return (
         total +
         misfit(
           errors,
-          index === start || index === doses.length - 1 ? Math.min(most, Math.max(expected, errors)) : most,
+          index === start || index === stepErrors.length - 1
+            ? Math.min(maxErrors, Math.max(expected, errors))
+            : maxErrors,
         )
       );
     }, 0);
   return Math.min(
     ...[start, start + 1]
-      .flatMap((first) => [rateOf(first, doses.length), rateOf(first, doses.length - 1)])
-      .map(misfitAt),
+      .flatMap((first) => [estimateBotRate(first, stepErrors.length), estimateBotRate(first, stepErrors.length - 1)])
+      .map(computeMisfitAtRate),
   );
 };
 
-const followsWeight = (steps: readonly StepResponses[], selection: Selection, phi: number, doubt: number): boolean => {
-  const doses = steps.map((step) => doseOf(step, selection));
-  const part = Math.max(
+const doErrorsGrowWithWeight = (
+  steps: readonly StepResponses[],
+  selection: ErrorSelection,
+  phi: number,
+  extraLogOdds: number,
+): boolean => {
+  const stepErrors = steps.map((step) => countStepErrors(step, selection));
+  const excessRatio = Math.max(
     0,
-    ratio(
-      sum(doses, (one) => one.errors - one.expected),
-      sum(doses, (one) => one.users),
+    divideOrZero(
+      sumBy(stepErrors, (step) => step.errors - step.expected),
+      sumBy(stepErrors, (step) => step.users),
     ),
   );
-  const ofVersion = sum(doses, ({ errors, expected, users }) => misfit(errors, expected + part * users));
-  const ofBot = Math.min(...doses.map((_, start) => misfitOfBot(doses, start)));
-  return (ofBot - ofVersion) / phi >= doubt + (isNewStatus(doses) ? CERTAIN.newStatus : CERTAIN.followsWeight);
-};
-
-/** More requests than the weight brings speak for a bot. They do not prove one: clients also retry, and follow redirects. */
-const comeOnTop = (steps: readonly StepResponses[], errors: number): boolean => {
-  const due = sum(steps, (one) => one.due);
-  const extra = sum(steps, ({ canary }) => totalOf(canary, REQUESTS)) - due;
-  return extra >= Math.max(3 * Math.sqrt(due), errors / 2);
+  const versionMisfit = sumBy(stepErrors, ({ errors, expected, users }) =>
+    misfit(errors, expected + excessRatio * users),
+  );
+  const botMisfit = Math.min(...stepErrors.map((_, start) => computeBotHypothesisMisfit(stepErrors, start)));
+  return (
+    (botMisfit - versionMisfit) / phi >=
+    extraLogOdds + (isPersistentNewStatus(stepErrors) ? MIN_LOG_ODDS.newStatus : MIN_LOG_ODDS.followsWeight)
+  );
 };
 
 /**
- * A status that stable never returns, in three steps of a rollout whose traffic has grown eightfold. Routers' counters show no
- * more of one small route that is broken. A bot that fits as well would have to begin at just the right time and rate.
+ * More requests than the weight explains suggest a bot. They do not prove one, because clients also retry and follow
+ * redirects.
  */
-const isNewStatus = (doses: readonly Dose[]): boolean => {
-  const rates = doses.filter(({ ms }) => ms >= 30_000).map(({ users, ms }) => users / ms);
+const hasRequestsBeyondWeight = (steps: readonly StepResponses[], errors: number): boolean => {
+  const expectedRequests = sumBy(steps, (step) => step.due);
+  const extra = sumBy(steps, ({ canary }) => totalOf(canary, REQUESTS)) - expectedRequests;
+  return extra >= Math.max(3 * Math.sqrt(expectedRequests), errors / 2);
+};
+
+/**
+ * True if a status that stable never returns appears in three steps, while the canary's traffic has grown eightfold. A
+ * router's counters show no more than this for one small broken route. To fit as well, a bot would have to start at
+ * just the right time and rate.
+ */
+const isPersistentNewStatus = (stepErrors: readonly StepErrors[]): boolean => {
+  const rates = stepErrors.filter(({ ms }) => ms >= 30_000).map(({ users, ms }) => users / ms);
   const hasGrown = (rates.at(-1) ?? 0) >= 8 * (rates[0] ?? Number.POSITIVE_INFINITY);
   return (
     hasGrown &&
-    doses.every(({ expected }) => expected === STRAY) &&
-    doses.filter(({ errors }) => errors >= 1).length >= 3
+    stepErrors.every(({ expected }) => expected === STRAY_ERRORS_PER_STEP) &&
+    stepErrors.filter(({ errors }) => errors >= 1).length >= 3
   );
 };
 
-/** 403 where stable answers 401: these requests did not succeed before either. */
-const replacesAnother = (steps: readonly StepResponses[], statuses: readonly string[], errors: number): boolean =>
+/**
+ * True if the canary returns one error instead of another, such as 403 where stable returns 401. Those requests did not
+ * succeed before either.
+ */
+const replacesAnotherErrorStatus = (
+  steps: readonly StepResponses[],
+  statuses: readonly string[],
+  errors: number,
+): boolean =>
   statuses.some((status) => {
-    const doses = steps.map((step) => doseOf(step, { route: null, status }));
-    const [had, expected] = [sum(doses, (one) => one.errors), sum(doses, (one) => one.expected - STRAY)];
-    return had < expected / 4 && expected - had >= errors / 2;
+    const stepErrors = steps.map((step) => countStepErrors(step, { route: null, status }));
+    const [actual, expected] = [
+      sumBy(stepErrors, (step) => step.errors),
+      sumBy(stepErrors, (step) => step.expected - STRAY_ERRORS_PER_STEP),
+    ];
+    return actual < expected / 4 && expected - actual >= errors / 2;
   });
 
-const statusesIn = (counts: Counts, route: string | null): readonly (readonly [status: string, count: number])[] => {
-  const all = Object.keys(counts).map((key) => partsOfKey(key)[0]);
-  return [...new Set(all.filter(isClientError))]
-    .map((status) => [status, totalIn(counts, (what, own) => what === status && (route ?? own) === own)] as const)
+const listClientErrorStatuses = (
+  counts: Counts,
+  route: string | null,
+): readonly (readonly [status: string, count: number])[] => {
+  const countNames = Object.keys(counts).map((key) => partsOfKey(key)[0]);
+  return [...new Set(countNames.filter(isClientError))]
+    .map(
+      (status) =>
+        [
+          status,
+          totalIn(counts, (countName, countRoute) => countName === status && (route ?? countRoute) === countRoute),
+        ] as const,
+    )
     .sort(([, a], [, b]) => b - a);
 };
 
-/** The client errors that are the new version's doing; null: none. `odds`: what all tests together must reach. */
+/**
+ * Finds client errors that the new version causes, or returns null. `odds` is the evidence threshold for all tests
+ * together.
+ */
 export const clientErrors = (
   steps: readonly StepResponses[],
   { odds, phi, byRoute }: { readonly odds: number; readonly phi: number; readonly byRoute: boolean },
 ): ClientErrors | null => {
-  const [canary, stable] = [addCounts(steps.map((one) => one.canary)), addCounts(steps.map((one) => one.stable))];
-  const statuses = [...new Set(statusesIn(addCounts([canary, stable]), null).map(([status]) => groupOf(status)))];
+  const [canary, stable] = [addCounts(steps.map((step) => step.canary)), addCounts(steps.map((step) => step.stable))];
+  const statuses = [
+    ...new Set(listClientErrorStatuses(addCounts([canary, stable]), null).map(([status]) => toStatusGroup(status))),
+  ];
   const routes = byRoute ? routesIn(stable).filter((route) => route !== '') : [];
-  const selections: readonly Selection[] = [
+  const selections: readonly ErrorSelection[] = [
     ...routes.map((route) => ({ route, status: null })),
     ...statuses.map((status) => ({ route: null, status })),
     { route: null, status: null },
   ];
-  const found = selections.flatMap((selection) => {
+  const regressions = selections.flatMap((selection) => {
     const { route, status } = selection;
-    if (errorsIn(canary, selection) < FEWEST) return [];
-    const tallyOf = (counts: Counts) => ({
+    if (countClientErrors(canary, selection) < MIN_CLIENT_ERRORS) return [];
+    const getErrorCounts = (counts: Counts) => ({
       requests: totalOf(counts, REQUESTS),
-      failures: errorsIn(counts, selection),
+      failures: countClientErrors(counts, selection),
     });
-    const compared = compareResponses(steps, tallyOf, { phi, tolerance: TOLERANCE });
-    if (compared.odds < odds * selections.length) return [];
-    if (status !== null && replacesAnother(steps, statuses, compared.canary.failures)) return [];
-    const doubt = comeOnTop(steps, compared.canary.failures) ? ON_TOP : 0;
-    if (!losesSuccesses(steps, route, doubt) && !followsWeight(steps, selection, phi, doubt)) return [];
-    const [most = ''] = statusesIn(canary, route).find(([one]) => (status ?? groupOf(one)) === groupOf(one)) ?? [];
-    return [{ ...compared, route, status: most }];
+    const comparison = compareResponses(steps, getErrorCounts, { phi, tolerance: CLIENT_ERROR_TOLERANCE });
+    if (comparison.odds < odds * selections.length) return [];
+    if (status !== null && replacesAnotherErrorStatus(steps, statuses, comparison.canary.failures)) return [];
+    const extraLogOdds = hasRequestsBeyondWeight(steps, comparison.canary.failures) ? EXTRA_TRAFFIC_LOG_ODDS : 0;
+    if (
+      !isCanaryLosingSuccesses(steps, route, extraLogOdds) &&
+      !doErrorsGrowWithWeight(steps, selection, phi, extraLogOdds)
+    )
+      return [];
+    const [topStatus = ''] =
+      listClientErrorStatuses(canary, route).find(
+        ([candidate]) => (status ?? toStatusGroup(candidate)) === toStatusGroup(candidate),
+      ) ?? [];
+    return [{ ...comparison, route, status: topStatus }];
   });
-  // A route is named where it has most of the errors.
-  const most = Math.max(...found.map(excessOf));
-  return found.find((one) => excessOf(one) >= 0.75 * most) ?? null;
+  // A single route is reported if it accounts for most of the excess errors.
+  const maxExcess = Math.max(...regressions.map(countExcessErrors));
+  return regressions.find((regression) => countExcessErrors(regression) >= 0.75 * maxExcess) ?? null;
 };
 
-const excessOf = ({ canary, stable }: Comparison): number =>
-  canary.failures - canary.requests * ratio(stable.failures, stable.requests);
+const countExcessErrors = ({ canary, stable }: Comparison): number =>
+  canary.failures - canary.requests * divideOrZero(stable.failures, stable.requests);

@@ -4,31 +4,37 @@ import { failureRatio } from './evidence.ts';
 import { rates } from './verdict-text.ts';
 
 /**
- * Requests are looked at in blocks of so many, so that a failure in the last minute of an hour is not thinned out by the rest.
- * A cohort of which every fifth request fails anyway has half of a block fail twice in a million.
+ * A cohort's requests are evaluated in blocks of this size, so that a failure in the last minute of an hour is not
+ * diluted. If a fifth of the requests fail anyway, half of a block fails by chance twice in a million times.
  */
-const BLOCK = 50;
+const REQUESTS_PER_BLOCK = 50;
 
-const isTotalFailure = (cohort: Tally, others: Tally): boolean =>
-  cohort.failures >= BLOCK / 2 && failureRatio(cohort) >= 0.5 && failureRatio(others) < failureRatio(cohort) / 2;
+const isMostOfCohortFailing = (cohort: Tally, others: Tally): boolean =>
+  cohort.failures >= REQUESTS_PER_BLOCK / 2 &&
+  failureRatio(cohort) >= 0.5 &&
+  failureRatio(others) < failureRatio(cohort) / 2;
 
-const SHOWN: MetricVerdict = {
+const NOT_ANALYSED_VERDICT: MetricVerdict = {
   kind: 'ignored',
   odds: null,
   explanation: 'not analysed, because a cohort is not a random sample of users',
 };
 
-const nextBlock = (stream: Stream): Stream => ({ ...stream, pending: { stable: null, canary: null } });
+const startNextRequestBlock = (stream: Stream): Stream => ({ ...stream, pending: { stable: null, canary: null } });
 
-/** Chosen users differ from the others whatever version they have: only what no choice of people explains is a verdict. */
+/**
+ * A cohort differs from other users regardless of the version, so the metric fails only if most of the cohort's
+ * requests fail.
+ */
 export const analyseCohort = (spec: MetricSpec | undefined, metric: MetricState): MetricState => {
   const { canary = null, stable = null } = metric.streams[0]?.pending ?? {};
-  if (spec?.kind !== 'counted' || canary === null || stable === null) return { ...metric, verdict: SHOWN };
-  if (!isTotalFailure(canary, stable))
+  if (spec?.kind !== 'counted' || canary === null || stable === null)
+    return { ...metric, verdict: NOT_ANALYSED_VERDICT };
+  if (!isMostOfCohortFailing(canary, stable))
     return {
       ...metric,
-      verdict: SHOWN,
-      streams: canary.requests < BLOCK ? metric.streams : metric.streams.map(nextBlock),
+      verdict: NOT_ANALYSED_VERDICT,
+      streams: canary.requests < REQUESTS_PER_BLOCK ? metric.streams : metric.streams.map(startNextRequestBlock),
     };
   const explanation = `${rates({ canary, stable })}. The canary fails for most of the cohort`;
   return { ...metric, verdict: { kind: 'failed', odds: null, explanation } };

@@ -13,34 +13,37 @@ import { NOTHING, other, subjectOf } from './metric-state.ts';
 import { withResponses } from './responses.ts';
 import { calibrationOf, type EvidenceSpec, settingsOf } from './verdict.ts';
 
-// Readings of both arms, paired by time, become evidence.
+// Pairs the readings of both versions by time, and adds them to the evidence.
 
-const NOTHING_RECENT: Recent = { readings: { stable: [], canary: [] }, open: [], uncovered: [], settled: null };
+const NO_RECENT_READINGS: Recent = { readings: { stable: [], canary: [] }, open: [], uncovered: [], settled: null };
 
-/** For how long readings are kept. */
-const recentMs = ({ plan }: Rollout): Ms => Math.max(45_000, 4 * plan.timings.counterMs);
+/** Returns how long recent readings are kept for time alignment. */
+const getReadingRetentionMs = ({ plan }: Rollout): Ms => Math.max(45_000, 4 * plan.timings.counterMs);
 
-/** The state without what counts only provisionally. */
+/** Returns the metric state without the evidence that is only provisional. */
 export const settledOf = (metric: MetricState): MetricState =>
   metric.recent?.settled == null
     ? metric
     : { ...metric, ...metric.recent.settled, recent: { ...metric.recent, settled: null } };
 
-/** For a state that is saved: provisional evidence is final, and what waits for the reference goes with its next requests. */
+/**
+ * Prepares a metric state for saving. Provisional evidence becomes final. Readings that are still waiting for the
+ * reference version become pending counts, and are compared with its next requests.
+ */
 export const withoutReadings = ({ recent, ...metric }: MetricState): MetricState => {
   const { uncovered = [] } = recent ?? {};
-  const waiting = (stream: Stream, index: number): Stream =>
-    withPending(stream, metric.subject, tallyOf(uncovered, index));
-  return uncovered.length === 0 ? metric : { ...metric, streams: metric.streams.map(waiting) };
+  const withUncoveredCounts = (stream: Stream, index: number): Stream =>
+    addPendingCounts(stream, metric.subject, tallyOf(uncovered, index));
+  return uncovered.length === 0 ? metric : { ...metric, streams: metric.streams.map(withUncoveredCounts) };
 };
 
 export interface Scraped {
-  /** The readings that may be analysed. */
+  /** The readings that qualify for analysis. */
   readonly readings: readonly Reading[];
   readonly targets: number;
 }
 
-/** Compares what one poll brought. `metric`: a settled state. */
+/** Compares the readings of one poll. `metric` must not contain provisional evidence. */
 export const compare = (
   rollout: Rollout,
   spec: EvidenceSpec,
@@ -49,11 +52,11 @@ export const compare = (
   now: Ms,
 ): MetricState => {
   const subject = subjectOf(rollout);
-  const before = metric.recent ?? NOTHING_RECENT;
-  const all = (arm: Arm): readonly Reading[] =>
-    [...before.readings[arm], ...scraped[arm].readings].sort((a, b) => a.to - b.to);
-  const readings = { stable: all('stable'), canary: all('canary') };
-  const { warmUp, opened } = warmedUp(
+  const before = metric.recent ?? NO_RECENT_READINGS;
+  const mergeReadings = (version: Arm): readonly Reading[] =>
+    [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
+  const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
+  const { warmUp, opened } = trackPodWarmUp(
     rollout,
     metric.warmUp,
     scraped[subject].readings,
@@ -62,10 +65,13 @@ export const compare = (
   );
   const open = [...before.open, ...opened];
   const state = spec.kind === 'latency' ? { ...metric, warmUp } : metric;
-  const isOneSided = hasNoReference(rollout, subject) || isIdle(rollout, spec, subject);
+  const isOneSided = isReferenceWithoutTraffic(rollout, subject) || isIdle(rollout, spec, subject);
   if (rollout.phase === 'rolling-back' || countsCohort(rollout) || isOneSided) {
-    const pairs = unpaired(open, scraped[other(subject)].readings);
-    return { ...withPairs(rollout, spec, state, pairs), recent: kept(rollout, readings, NOTHING_RECENT, null) };
+    const pairs = toUnpairedReadings(open, scraped[other(subject)].readings);
+    return {
+      ...addReadingPairs(rollout, spec, state, pairs),
+      recent: pruneRecentReadings(rollout, readings, NO_RECENT_READINGS, null),
+    };
   }
   const aligned = align(open, {
     subject: readings[subject],
@@ -73,47 +79,77 @@ export const compare = (
     targets: scraped[other(subject)].targets,
     scrapeMs: spec.store?.bucketMs ?? rollout.plan.timings.counterMs,
   });
-  const settled = withPairs(rollout, spec, state, aligned.settled);
+  const settled = addReadingPairs(rollout, spec, state, aligned.settled);
   const { streams, responses, latency } = settled;
-  const base = aligned.provisional.length === 0 ? null : { streams, responses, latency };
+  const settledState = aligned.provisional.length === 0 ? null : { streams, responses, latency };
   return {
-    ...withPairs(rollout, spec, settled, aligned.provisional),
-    recent: kept(rollout, readings, aligned, base),
+    ...addReadingPairs(rollout, spec, settled, aligned.provisional),
+    recent: pruneRecentReadings(rollout, readings, aligned, settledState),
   };
 };
 
-/** Where the arms are not compared over time: a cohort, a rollback, or an arm that gets no traffic by plan. */
-const unpaired = (open: readonly OpenReading[], reference: readonly Reading[]): readonly Pair[] => {
-  const none = { requests: 0, failures: [], counts: {} };
-  const alone = { reference: null, referenceRequests: 0, msByPod: {} };
+/**
+ * Wraps readings without aligning them by time. Used for a cohort, during a rollback, and when one version is planned
+ * to get no traffic.
+ */
+const toUnpairedReadings = (open: readonly OpenReading[], reference: readonly Reading[]): readonly Pair[] => {
+  const noCounts = { requests: 0, failures: [], counts: {} };
+  const noReference = { reference: null, referenceRequests: 0, msByPod: {} };
   const step = open.at(-1)?.step ?? 0;
   return [
-    ...reference.map((one): Pair => ({ ...alone, step, warmth: 'cold', to: one.to, subject: none, reference: one })),
-    ...open.map((one): Pair => ({ ...alone, step: one.step, warmth: one.warmth, to: one.to, subject: one })),
+    ...reference.map(
+      (reading): Pair => ({
+        ...noReference,
+        step,
+        warmth: 'cold',
+        to: reading.to,
+        subject: noCounts,
+        reference: reading,
+      }),
+    ),
+    ...open.map(
+      (reading): Pair => ({
+        ...noReference,
+        step: reading.step,
+        warmth: reading.warmth,
+        to: reading.to,
+        subject: reading,
+      }),
+    ),
   ];
 };
 
-const kept = (
+const pruneRecentReadings = (
   rollout: Rollout,
   readings: Recent['readings'],
   { open, uncovered }: Pick<Recent, 'open' | 'uncovered'>,
   settled: Compared | null,
 ): Recent => {
   const newest = Math.max(readings.stable.at(-1)?.to ?? 0, readings.canary.at(-1)?.to ?? 0);
-  const oldest = open.reduce((at, { from }) => Math.min(at, from), newest - recentMs(rollout));
-  const since = (arm: Arm): readonly Reading[] => readings[arm].filter(({ to }) => to >= oldest);
-  return { readings: { stable: since('stable'), canary: since('canary') }, open, uncovered, settled };
+  const oldest = open.reduce((at, { from }) => Math.min(at, from), newest - getReadingRetentionMs(rollout));
+  const keepRecent = (version: Arm): readonly Reading[] => readings[version].filter(({ to }) => to >= oldest);
+  return { readings: { stable: keepRecent('stable'), canary: keepRecent('canary') }, open, uncovered, settled };
 };
 
-const withPairs = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState, pairs: readonly Pair[]): MetricState => {
+const addReadingPairs = (
+  rollout: Rollout,
+  spec: EvidenceSpec,
+  metric: MetricState,
+  pairs: readonly Pair[],
+): MetricState => {
   const subject = subjectOf(rollout);
   const isAnalysed = rollout.phase !== 'rolling-back' && !countsCohort(rollout);
   const streams = metric.streams.map((stream, index) =>
     pairs.reduce((current, pair) => {
-      const mine =
-        pair.subject.failures.length === 0 ? current : withPending(current, subject, tallyOf([pair.subject], index));
-      const both = pair.reference === null ? mine : withPending(mine, other(subject), tallyOf([pair.reference], index));
-      return isAnalysed ? withTick(rollout, spec, both, pair.step) : both;
+      const withSubjectCounts =
+        pair.subject.failures.length === 0
+          ? current
+          : addPendingCounts(current, subject, tallyOf([pair.subject], index));
+      const withBothCounts =
+        pair.reference === null
+          ? withSubjectCounts
+          : addPendingCounts(withSubjectCounts, other(subject), tallyOf([pair.reference], index));
+      return isAnalysed ? movePendingIntoEvidence(rollout, spec, withBothCounts, pair.step) : withBothCounts;
     }, stream),
   );
   if (!isAnalysed) return { ...metric, streams };
@@ -123,76 +159,89 @@ const withPairs = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState, pa
   return { ...metric, streams, ...(isPreset && { responses: withResponses(rollout, metric.responses ?? [], pairs) }) };
 };
 
-const withPending = (stream: Stream, arm: Arm, more: Tally): Stream => ({
+const addPendingCounts = (stream: Stream, version: Arm, counts: Tally): Stream => ({
   ...stream,
-  pending: { ...stream.pending, [arm]: addTallies(stream.pending[arm] ?? NOTHING, more) },
+  pending: { ...stream.pending, [version]: addTallies(stream.pending[version] ?? NOTHING, counts) },
 });
 
-/** The return to stable has two steps of its own. */
+/** After the promotion, traffic returns to stable in two analysed steps. */
 const RETURN_STEPS = 2;
 
-/** What waited for the other arm becomes evidence when the reference has had a request. */
-const withTick = (rollout: Rollout, spec: EvidenceSpec, stream: Stream, step: number): Stream => {
+/** Adds a stream's pending counts to its evidence, once the reference version has had at least one request. */
+const movePendingIntoEvidence = (rollout: Rollout, spec: EvidenceSpec, stream: Stream, step: number): Stream => {
   const subject = subjectOf(rollout);
-  const [mine, theirs] = [stream.pending[subject], stream.pending[other(subject)]];
-  const planned = calibrationOf(rollout.plan.judgement, spec.name);
-  const isAlone = hasNoReference(rollout, subject);
-  const isReady = mine !== null && (isAlone || (theirs !== null && theirs.requests > 0));
+  const [subjectCounts, referenceCounts] = [stream.pending[subject], stream.pending[other(subject)]];
+  const plannedCalibration = calibrationOf(rollout.plan.judgement, spec.name);
+  const isWithoutReference = isReferenceWithoutTraffic(rollout, subject);
+  const isReady =
+    subjectCounts !== null && (isWithoutReference || (referenceCounts !== null && referenceCounts.requests > 0));
   if (!isReady) return stream;
-  const learnt = relearnt(stream, planned);
-  const calibration = inForce(planned, learnt);
-  const frozen = isAlone ? frozenLimit(stream.total[other(subject)], calibration.phi) : null;
+  const rescaledStream = relearnt(stream, plannedCalibration);
+  const calibration = inForce(plannedCalibration, rescaledStream);
+  const frozen = isWithoutReference ? frozenLimit(stream.total[other(subject)], calibration.phi) : null;
   const tick = {
     step,
-    subject: mine,
-    reference: theirs ?? NOTHING,
+    subject: subjectCounts,
+    reference: referenceCounts ?? NOTHING,
     frozen,
   };
   const settings = settingsOf(spec, calibration, stepsOf(rollout, subject), stream.bound);
   const evidence = isIdle(rollout, spec, other(subject))
-    ? againstBaseline(learnt, tick, settings)
-    : addTick(learnt.evidence, tick, settings);
+    ? againstBaseline(rescaledStream, tick, settings)
+    : addTick(rescaledStream.evidence, tick, settings);
   return {
-    ...learnt,
-    pending: { stable: ahead(stream.pending.stable), canary: ahead(stream.pending.canary) },
+    ...rescaledStream,
+    pending: {
+      stable: carryOverExcessFailures(stream.pending.stable),
+      canary: carryOverExcessFailures(stream.pending.canary),
+    },
     evidence,
   };
 };
 
-/** Failures whose requests were not seen yet, because a scrape came between the two queries, count when these come. */
-const ahead = (pending: Tally | null): Tally | null =>
+/**
+ * A scrape between the two queries can make failures arrive before their requests. Those failures are counted when the
+ * requests arrive.
+ */
+const carryOverExcessFailures = (pending: Tally | null): Tally | null =>
   pending !== null && pending.failures > pending.requests
     ? { requests: 0, failures: pending.failures - pending.requests }
     : null;
 
-/** By plan no request goes to the arm that would be compared with; never concluded from counts, which come late. */
-const hasNoReference = ({ traffic, plan }: Rollout, subject: Arm): boolean =>
+/**
+ * True if the plan sends no traffic to the reference version. This is never inferred from request counts, because they
+ * arrive late.
+ */
+const isReferenceWithoutTraffic = ({ traffic, plan }: Rollout, subject: Arm): boolean =>
   plan.abilities.unit === 'requests' && traffic.wanted.canary === (subject === 'canary' ? ALL_TRAFFIC : 0);
 
 export const stepsOf = ({ plan }: Rollout, subject: Arm): number =>
   subject === 'canary' ? plan.steps.length : RETURN_STEPS;
 
-/** Index of the step that evidence is counted for now: of the weight in force, while capacity for the next is made. */
+/**
+ * Returns the index of the step that new evidence belongs to. While the canary scales up for the next step, this is
+ * still the step of the current weight.
+ */
 export const evidenceStep = (rollout: Rollout, subject: Arm): number =>
   subject === 'canary'
     ? Math.max(0, Math.min(rollout.step, rollout.steps.length - 1))
-    : Number(hasNoReference(rollout, subject));
+    : Number(isReferenceWithoutTraffic(rollout, subject));
 
-// New pods are slow at first: empty caches, lazy connections, a JIT compiler. Routers do not count by pod, so the warm-up is
-// that of the whole arm, and begins again whenever it gets more ready pods.
+// New pods are slow at first because of empty caches, lazy connections and JIT compilation. Routers do not count by
+// pod, so the warm-up applies to the whole version, and restarts whenever it gets more ready pods.
 
-/** After the first a gross slowdown counts, after the second any that matters. */
+/** After `started`, only a severe slowdown can fail the analysis. After `warm`, any relevant slowdown can. */
 const WARM_UP_MS = { started: 30_000, warm: 120_000 } as const;
-/** Of each pod, however long they take to come. */
-const FIRST_REQUESTS = 20;
+/** Each pod also needs this many requests to warm up, however long they take to arrive. */
+const WARM_UP_REQUESTS_PER_POD = 20;
 
-const warmthOf = ({ since, pods, requests }: WarmUp, { from }: Reading): OpenReading['warmth'] => {
-  if (from - since < WARM_UP_MS.started || requests < FIRST_REQUESTS * pods) return 'cold';
+const classifyPodWarmth = ({ since, pods, requests }: WarmUp, { from }: Reading): OpenReading['warmth'] => {
+  if (from - since < WARM_UP_MS.started || requests < WARM_UP_REQUESTS_PER_POD * pods) return 'cold';
   return from - since < WARM_UP_MS.warm ? 'started' : 'warm';
 };
 
-/** The subject's new readings, each with its step and with how warm the pods were. */
-const warmedUp = (
+/** Labels each new reading of the version under test with its step and with how warm the pods were. */
+const trackPodWarmUp = (
   rollout: Rollout,
   before: WarmUp | undefined,
   readings: readonly Reading[],
@@ -201,10 +250,10 @@ const warmedUp = (
 ): { readonly warmUp: WarmUp; readonly opened: readonly OpenReading[] } => {
   const pods = Math.max(1, rollout.observation?.[subjectOf(rollout)]?.ready ?? before?.pods ?? 1);
   let warmUp = before === undefined || pods > before.pods ? { since: now, pods, requests: 0 } : { ...before, pods };
-  const opened = readings.map((reading) => {
-    const warmth = warmthOf(warmUp, reading);
+  const newReadings = readings.map((reading) => {
+    const warmth = classifyPodWarmth(warmUp, reading);
     warmUp = { ...warmUp, requests: warmUp.requests + (reading.to > warmUp.since ? reading.requests : 0) };
     return { ...reading, step, warmth };
   });
-  return { warmUp, opened };
+  return { warmUp, opened: newReadings };
 };

@@ -25,277 +25,338 @@ import { subjectOf } from './metric-state.ts';
 import { type OwnChecks, withoutProbes } from './probes.ts';
 import { isProbeRoute, MOST_ROUTES, OTHER_ROUTES, routeOf } from './routes.ts';
 
-/** What one answer brought of one arm. */
+/** One version's counts from a single poll. */
 export interface Counted {
   readonly cursors: Cursors;
   readonly doubts: readonly Doubt[];
   readonly lives: MetricState['lives'];
-  /** The new scrapes, oldest first, and those of them that may be analysed. */
+  /** The new readings, oldest first. `analysed` is the subset that qualifies for analysis. */
   readonly readings: readonly Reading[];
   readonly analysed: readonly Reading[];
-  /** The routes that are counted by name. */
+  /** The routes that are counted under their own name. */
   readonly routes: readonly string[];
-  /** Of the first stream: since the step began, and all of it. */
+  /**
+   * The first stream's counts from this poll. `step` has only the readings since the step began, and `all` has every
+   * reading.
+   */
   readonly step: Tally;
   readonly all: Tally;
-  /** How many pods counted them. */
+  /** The number of pods that are currently being scraped. */
   readonly pods: number;
-  /** The oldest of these pods' newest scrapes; null: there are none. */
+  /** The time up to which every current pod has been scraped. Null if there are no pods. */
   readonly scrapedUntil: Ms | null;
-  /** In the requests. */
+  /** Whether requests are missing because a request counter decreased. */
   readonly gap: Gap;
   readonly failuresByPod: Readonly<Record<string, number>>;
-  /** Pods whose counters went down although they did not begin anew. */
+  /** The pods whose counters decreased although they did not restart. */
   readonly dropped: readonly string[];
 }
 
 export interface CountingScope {
   readonly arm: Arm;
-  /** By stream: the bound, or null for failures. */
+  /** The latency bound of each stream, or null for the stream that counts failed requests. */
   readonly bounds: readonly (number | null)[];
-  /** Counting starts here where there is no cursor yet, and the step's tallies do. */
+  /** The time at which the step's totals start. Series without a cursor are also counted from here. */
   readonly since: Ms;
-  /** Of a store of buckets: where the step's tallies start instead. What it has from before `since` is not of this rollout. */
+  /**
+   * The start of the step's totals for a metrics provider with time buckets. Its data from before `since` does not
+   * belong to this rollout.
+   */
   readonly stepSince?: Ms;
   readonly scrapeMs: Ms;
   readonly ignoreFirstMs: Ms;
-  /** As in `Scope`. */
+  /** A pod that first appears after this time is assumed to have started counting at zero. */
   readonly bornAfter?: Ms | undefined;
   readonly isNew?: (series: Series) => boolean;
   readonly firstSince?: Ms | undefined;
-  /** Scrapes after this are analysed; absent: those after `since`. */
+  /** Only scrapes after this time are analysed. Defaults to `since`. */
   readonly analysedSince?: Ms;
-  /** Of a preset. */
+  /** The preset's signal settings. Unset if the metric does not come from a preset. */
   readonly signals?: Signals | undefined;
-  /** The requests of the action's own checks. */
+  /** The requests that the action's own smoke tests sent. */
   readonly checks?: OwnChecks | undefined;
-  readonly update?: Update | null;
+  readonly update?: StableUpdateWindow | null;
   readonly seen: ArmStatus | null;
-  /** When the look behind `seen` was begun. */
+  /** The time at which the poll that produced `podStatus` started. */
   readonly seenAt: Ms;
   readonly now: Ms;
 }
 
-/** Folds one arm's raw points into readings, by the rules of docs/concepts/canary-analysis.md: what a pod counted, once, and only while it was ours. */
-export const countArm = (metric: MetricState, answer: Answer, options: CountingScope): Counted => {
+/**
+ * Turns one version's raw counter samples into readings. Each request is counted once, and only if it belongs to this
+ * rollout. See docs/concepts/canary-analysis.md.
+ */
+export const countArm = (metric: MetricState, sample: CounterSample, options: CountingScope): Counted => {
   const { arm, since, stepSince = since, analysedSince = since, bounds, signals } = options;
-  const sides = sidesOf(answer);
-  const falls = fallsOf(metric, sides, options);
-  const taken = takeAll(metric.cursors, sides, { ...options, podScope: `pod|${arm}`, falls }, arm);
+  const groups = groupSeriesByRole(sample);
+  const decreases = classifyCounterDecreases(metric, groups, options);
+  const extracted = extractAllIncrements(
+    metric.cursors,
+    groups,
+    { ...options, podScope: `pod|${arm}`, falls: decreases },
+    arm,
+  );
   const routes = metric.routes ?? signals?.routes ?? [];
-  const read = toReadings(answer, taken.sides, { bounds, signals, routes });
-  const { generated, kind } = answer;
-  const load = { arm, signals, generated: generated ?? [], series: sides[0]?.series ?? [] };
-  const others = withoutGenerated(read.readings, taken.cursors, { ...load, isHistogram: kind === 'buckets' });
-  const { readings, cursors } = withoutProbes(others.readings, others.cursors, options);
-  const all = tallyOf(readings);
-  const scrapes = newestScrapes(sides[0]?.series ?? [], options);
-  // The canary's pods are the rollout's own: what they counted before their first scrape is harm too, unless it may be `load`.
-  const [started = 0, failed = 0] = taken.sides.map((side) => side.started);
-  const first = { requests: started, failures: answer.kind === 'counters' ? failed : 0 };
+  const converted = toReadings(sample, extracted.sides, { bounds, signals, routes });
+  const { generated, kind } = sample;
+  const load = { arm, signals, generated: generated ?? [], series: groups[0]?.series ?? [] };
+  const userTraffic = withoutGenerated(converted.readings, extracted.cursors, {
+    ...load,
+    isHistogram: kind === 'buckets',
+  });
+  const { readings, cursors } = withoutProbes(userTraffic.readings, userTraffic.cursors, options);
+  const totalCounts = tallyOf(readings);
+  const scrapes = listLatestScrapeTimes(groups[0]?.series ?? [], options);
+  // The canary's pods were created by this rollout, so failures before their first scrape also count as harm, unless
+  // they may come from `load`.
+  const [started = 0, failed = 0] = extracted.sides.map((group) => group.started);
+  const firstScrapeCounts = { requests: started, failures: sample.kind === 'counters' ? failed : 0 };
   return {
     cursors,
-    doubts: doubtsAfter(metric, falls, options),
-    lives: livesAfter(metric, falls, options),
+    doubts: updateUnexplainedDecreases(metric, decreases, options),
+    lives: updateLivesAfterDecrease(metric, decreases, options),
     readings,
-    analysed: readings.filter((one) => one.to > analysedSince && isJudged(one, cursors, options)),
-    routes: read.routes,
+    analysed: readings.filter(
+      (reading) => reading.to > analysedSince && shouldAnalyseReading(reading, cursors, options),
+    ),
+    routes: converted.routes,
     step: tallyOf(readings.filter(({ to }) => to > stepSince)),
-    all: signals === undefined && generated === undefined ? addTallies(all, first) : all,
+    all: signals === undefined && generated === undefined ? addTallies(totalCounts, firstScrapeCounts) : totalCounts,
     pods: scrapes.length,
     scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
-    gap: gapOf(metric.cursors, cursors, sides[0]?.series ?? [], { scope: `requests|${arm}`, falls }),
-    failuresByPod: bounds[0] === null ? byPod(readings) : {},
-    dropped: [...falls].flatMap(([pod, fall]) => (fall === 'drop' ? [pod] : [])),
+    gap: gapOf(metric.cursors, cursors, groups[0]?.series ?? [], { scope: `requests|${arm}`, falls: decreases }),
+    failuresByPod: bounds[0] === null ? sumFailuresByPod(readings) : {},
+    dropped: [...decreases].flatMap(([pod, decrease]) => (decrease === 'drop' ? [pod] : [])),
   };
 };
 
-/** Deletes the cursors that lie at or before their series' end. `ends` is by series id. */
+/** Deletes the cursors that lie at or before the end of their series. `ends` maps series ids to end times. */
 export const forgetCursors = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
   if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
-  const kept = { ...cursors };
-  for (const { word, series } of sidesOf(sample)) {
+  const remaining = { ...cursors };
+  for (const { word, series } of groupSeriesByRole(sample)) {
     for (const { id } of series) {
       const key = `${word}|${sample.arm}|${id}`;
       const end = ends.get(word === 'buckets' ? id.slice(id.indexOf(' ') + 1) : id);
-      if (end !== undefined && (kept[key]?.[0] ?? end) <= end) delete kept[key];
+      if (end !== undefined && (remaining[key]?.[0] ?? end) <= end) delete remaining[key];
     }
   }
-  return kept;
+  return remaining;
 };
 
-/** Of one stream. */
+/** Sums the requests and failures of one stream over several readings. */
 export const tallyOf = (readings: readonly Pick<Reading, 'requests' | 'failures'>[], stream = 0): Tally => ({
   requests: readings.reduce((total, { requests, failures }) => total + (stream < failures.length ? requests : 0), 0),
   failures: readings.reduce((total, { failures }) => total + (failures[stream] ?? 0), 0),
 });
 
-const fallsOf = (metric: MetricState, sides: readonly Side[], options: CountingScope): Falls => {
+const classifyCounterDecreases = (
+  metric: MetricState,
+  groups: readonly SeriesGroup[],
+  options: CountingScope,
+): Falls => {
   const { arm, since } = options;
-  const fell = sides
+  const drops = groups
     .filter(({ word }) => word !== 'sums')
     .flatMap(({ word, series }) => fallen(metric.cursors, series, { scope: `${word}|${arm}`, since }));
   return new Map(
-    [...new Set(fell.map(({ pod }) => pod))].map((pod) => {
-      const isTold = fell.some((one) => one.pod === pod && one.isTold);
-      return [pod, fallOf(metric, pod, { deep: isDeep(fell, pod), isTold }, options)];
+    [...new Set(drops.map(({ pod }) => pod))].map((pod) => {
+      const hasSustainedDrop = drops.some((drop) => drop.pod === pod && drop.isTold);
+      return [
+        pod,
+        classifyPodCounterDecrease(
+          metric,
+          pod,
+          { deep: hasCounterDroppedByHalf(drops, pod), isTold: hasSustainedDrop },
+          options,
+        ),
+      ];
     }),
   );
 };
 
-/** A pod that is there has been scraped within one interval of any other, and a little. */
-const SCRAPES_APART = 1.25;
+/** Every live pod is scraped within one scrape interval of any other, plus a margin. */
+const MAX_SCRAPE_INTERVALS_APART = 1.25;
 
 /**
- * A store still tells of pods that are gone. Those of a release of the same version a moment ago have names like the canary's,
- * whose template has the same hash.
+ * Returns the last scrape time of each live pod. A metrics provider still returns series of deleted pods. Those of a
+ * recent release of the same version even have the canary's name prefix, because the pod template hash is the same.
  */
-const newestScrapes = (series: readonly Series[], { scrapeMs }: Pick<CountingScope, 'scrapeMs'>): readonly Ms[] => {
-  const last = new Map<string | null, Ms>();
-  for (const { pod, points } of series) last.set(pod, Math.max(last.get(pod) ?? 0, points.at(-1)?.[0] ?? 0));
-  const newest = Math.max(0, ...last.values());
-  return [...last.values()].filter((at) => newest - at <= SCRAPES_APART * scrapeMs);
+const listLatestScrapeTimes = (
+  series: readonly Series[],
+  { scrapeMs }: Pick<CountingScope, 'scrapeMs'>,
+): readonly Ms[] => {
+  const lastScrapeByPod = new Map<string | null, Ms>();
+  for (const { pod, points } of series)
+    lastScrapeByPod.set(pod, Math.max(lastScrapeByPod.get(pod) ?? 0, points.at(-1)?.[0] ?? 0));
+  const newest = Math.max(0, ...lastScrapeByPod.values());
+  return [...lastScrapeByPod.values()].filter((at) => newest - at <= MAX_SCRAPE_INTERVALS_APART * scrapeMs);
 };
 
-const takeAll = (
+const extractAllIncrements = (
   cursors: Cursors,
-  sides: readonly Side[],
+  groups: readonly SeriesGroup[],
   scope: Omit<Scope, 'scope'>,
   arm: Arm,
 ): { readonly cursors: Cursors; readonly sides: readonly Taken[] } =>
-  sides.reduce<{ cursors: Cursors; sides: readonly Taken[] }>(
-    (done, { word, series }) => {
-      const side = { ...scope, scope: `${word}|${arm}` };
-      const taken = takeIncrements(restarted(done.cursors, series, side), series, side);
-      return { cursors: taken.cursors, sides: [...done.sides, taken] };
+  groups.reduce<{ cursors: Cursors; sides: readonly Taken[] }>(
+    (result, { word, series }) => {
+      const groupOptions = { ...scope, scope: `${word}|${arm}` };
+      const groupResult = takeIncrements(restarted(result.cursors, series, groupOptions), series, groupOptions);
+      return { cursors: groupResult.cursors, sides: [...result.sides, groupResult] };
     },
     { cursors, sides: [] },
   );
 
-const isYoung = ({ pod, to }: Reading, cursors: Cursors, { arm, ignoreFirstMs }: CountingScope): boolean =>
+const isWithinIgnoreFirst = ({ pod, to }: Reading, cursors: Cursors, { arm, ignoreFirstMs }: CountingScope): boolean =>
   ignoreFirstMs > 0 && to <= (seenSince(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
 
-const mayBeOld = ({ pod, from }: Reading, cursors: Cursors, { arm, update }: CountingScope): boolean =>
+const mayContainOldVersion = ({ pod, from }: Reading, cursors: Cursors, { arm, update }: CountingScope): boolean =>
   update != null && from < update.to && (pod === null || (seenSince(cursors, `pod|${arm}`, pod) ?? 0) <= update.from);
 
-const isJudged = (one: Reading, cursors: Cursors, options: CountingScope): boolean =>
-  !isYoung(one, cursors, options) && !mayBeOld(one, cursors, options);
+const shouldAnalyseReading = (reading: Reading, cursors: Cursors, options: CountingScope): boolean =>
+  !isWithinIgnoreFirst(reading, cursors, options) && !mayContainOldVersion(reading, cursors, options);
 
-/** The canary's pods that were read more than once. Those that start for the next weight are ready before they can show a failure. */
+/**
+ * Counts the canary pods that were scraped more than once. Pods that start for the next step are ready before they can
+ * show a failure.
+ */
 export const countedPods = ({ cursors }: MetricState): number => {
-  const timesOf = (scope: string): readonly Ms[] =>
+  const listCursorTimes = (scope: string): readonly Ms[] =>
     Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(`${scope}|canary|`) ? [at] : []));
-  const newest = timesOf('requests').reduce((latest, at) => Math.max(latest, at), 0);
-  return timesOf('pod').filter((since) => since < newest).length;
+  const newest = listCursorTimes('requests').reduce((latest, at) => Math.max(latest, at), 0);
+  return listCursorTimes('pod').filter((since) => since < newest).length;
 };
 
-const byPod = (readings: readonly Reading[]): Readonly<Record<string, number>> => {
-  const found = new Map<string, number>();
+const sumFailuresByPod = (readings: readonly Reading[]): Readonly<Record<string, number>> => {
+  const failuresByPod = new Map<string, number>();
   for (const {
     pod,
     failures: [failed = 0],
   } of readings)
-    if (pod !== null && failed > 0) found.set(pod, (found.get(pod) ?? 0) + failed);
-  return Object.fromEntries(found);
+    if (pod !== null && failed > 0) failuresByPod.set(pod, (failuresByPod.get(pod) ?? 0) + failed);
+  return Object.fromEntries(failuresByPod);
 };
 
-// --- counters that went down ----------------------------------------------------
+// --- Counters that decreased ------------------------------------------------------
 
-/** Nobody begins anew above half of what was counted before; a store that lags does. */
-const isDeep = (fell: readonly Depth[], pod: string): boolean => {
-  const own = fell.filter((one) => one.pod === pod);
-  const total = (of: (one: Depth) => number): number => own.reduce((all, one) => all + of(one), 0);
-  return total(({ after }) => after) * 2 < total(({ before }) => before);
+/**
+ * A restarted counter is assumed to drop below half of its previous value. A smaller drop indicates a lagging metrics
+ * provider.
+ */
+const hasCounterDroppedByHalf = (drops: readonly Depth[], pod: string): boolean => {
+  const podDrops = drops.filter((drop) => drop.pod === pod);
+  const sumDrops = (getValue: (drop: Depth) => number): number =>
+    podDrops.reduce((sum, drop) => sum + getValue(drop), 0);
+  return sumDrops(({ after }) => after) * 2 < sumDrops(({ before }) => before);
 };
 
-/** Whether the pod began anew can only be told by a look at it that is later than the fall. */
-const fallOf = (
+/**
+ * Classifies why a pod's counter decreased. A restart can only be confirmed by a pod status that was read after the
+ * decrease.
+ */
+const classifyPodCounterDecrease = (
   metric: MetricState,
   pod: string,
   { deep, isTold }: { readonly deep: boolean; readonly isTold: boolean },
   { arm, seen, seenAt }: CountingScope,
 ): Fall => {
-  const doubt = metric.doubts.find((one) => one.pod === pod && one.arm === arm);
+  const doubt = metric.doubts.find((candidate) => candidate.pod === pod && candidate.arm === arm);
   const lives = seen?.lives ?? null;
   if (doubt === undefined || lives === null || seenAt <= doubt.since) return 'wait';
   const life = Object.hasOwn(lives, pod) ? lives[pod] : undefined;
-  const known = metric.lives[lifeKey(arm, pod)];
-  if (deep && life !== undefined && known !== undefined && life !== known) return 'reset';
+  const countedLife = metric.lives[buildPodLifeKey(arm, pod)];
+  if (deep && life !== undefined && countedLife !== undefined && life !== countedLife) return 'reset';
   return isTold ? 'restart' : 'drop';
 };
 
-const lifeKey = (arm: Arm, pod: string): string => `${arm}|${pod}`;
+const buildPodLifeKey = (arm: Arm, pod: string): string => `${arm}|${pod}`;
 
-const doubtsAfter = (metric: MetricState, falls: Falls, { arm, now }: CountingScope): readonly Doubt[] => {
-  const others = metric.doubts.filter((one) => one.arm !== arm);
-  const waiting = [...falls].flatMap(([pod, fall]) => (fall === 'wait' ? [pod] : []));
+const updateUnexplainedDecreases = (
+  metric: MetricState,
+  decreases: Falls,
+  { arm, now }: CountingScope,
+): readonly Doubt[] => {
+  const otherVersionDoubts = metric.doubts.filter((candidate) => candidate.arm !== arm);
+  const undecidedPods = [...decreases].flatMap(([pod, decrease]) => (decrease === 'wait' ? [pod] : []));
   return [
-    ...others,
-    ...waiting.map(
-      (pod) => metric.doubts.find((one) => one.arm === arm && one.pod === pod) ?? { arm, pod, since: now },
+    ...otherVersionDoubts,
+    ...undecidedPods.map(
+      (pod) =>
+        metric.doubts.find((candidate) => candidate.arm === arm && candidate.pod === pod) ?? { arm, pod, since: now },
     ),
   ];
 };
 
-/** Counters that began anew are of the life that was seen then; so are those of a pod that was never looked at before. */
-const livesAfter = (metric: MetricState, falls: Falls, { arm, seen }: CountingScope): MetricState['lives'] => {
+/**
+ * After a counter reset, records the pod's current container instance (its life) as the source of its counters. The
+ * same is done after a drop on a pod without a recorded life.
+ */
+const updateLivesAfterDecrease = (
+  metric: MetricState,
+  decreases: Falls,
+  { arm, seen }: CountingScope,
+): MetricState['lives'] => {
   const lives = seen?.lives ?? {};
-  const seenAnew = [...falls].flatMap(([pod, fall]) => {
-    const key = lifeKey(arm, pod);
+  const newLives = [...decreases].flatMap(([pod, decrease]) => {
+    const key = buildPodLifeKey(arm, pod);
     const life = Object.hasOwn(lives, pod) ? lives[pod] : undefined;
-    const isNews = fall === 'reset' || (fall === 'drop' && metric.lives[key] === undefined);
-    return isNews && life !== undefined ? [[key, life] as const] : [];
+    const shouldRecord = decrease === 'reset' || (decrease === 'drop' && metric.lives[key] === undefined);
+    return shouldRecord && life !== undefined ? [[key, life] as const] : [];
   });
-  return seenAnew.length === 0 ? metric.lives : { ...metric.lives, ...Object.fromEntries(seenAnew) };
+  return newLives.length === 0 ? metric.lives : { ...metric.lives, ...Object.fromEntries(newLives) };
 };
 
 /**
- * The life that the counters of each pod belong to, from a look that read pods: the newest as long as nothing of the pod
- * was counted, and from then on the one that it was counted in.
+ * Records which container instance (life) each pod's counters belong to, from a poll of the pods. The record follows
+ * the newest instance until the pod is first counted, and then stays fixed.
  */
 export const withLives = (metric: MetricState, arm: Arm, lives: ArmStatus['lives']): MetricState => {
   if (lives === null || metric.streams.length === 0) return metric;
-  const known = Object.entries(lives).flatMap(([pod, life]) => {
-    const key = lifeKey(arm, pod);
-    const isKept = metric.lives[key] !== undefined && seenSince(metric.cursors, `pod|${arm}`, pod) !== null;
-    return isKept ? [] : [[key, life] as const];
+  const newLives = Object.entries(lives).flatMap(([pod, life]) => {
+    const key = buildPodLifeKey(arm, pod);
+    const isAlreadyCounted = metric.lives[key] !== undefined && seenSince(metric.cursors, `pod|${arm}`, pod) !== null;
+    return isAlreadyCounted ? [] : [[key, life] as const];
   });
-  return { ...metric, lives: { ...metric.lives, ...Object.fromEntries(known) } };
+  return { ...metric, lives: { ...metric.lives, ...Object.fromEntries(newLives) } };
 };
 
-// Increments of single series become one reading per scrape target and scrape, with its counts by route and status.
+// The following functions merge the increments of single series into one reading per target and scrape, with counts by
+// route and status.
 
-type Answer = Extract<Sample, { kind: 'counters' | 'buckets' }>;
+type CounterSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
 
-/** Counters of one kind, by the word that keeps their cursors apart. */
-interface Side {
+/** The counter series with one role in a metric. The role is also the prefix of their cursor keys. */
+interface SeriesGroup {
   readonly word: 'requests' | 'failures' | 'buckets' | 'sums';
   readonly series: readonly Series[];
 }
 
-/** Requests first. A bucket's id is `BOUND ID`. */
-const sidesOf = (answer: Answer): readonly Side[] => {
-  if (answer.kind === 'counters')
+/**
+ * Groups a sample's series by role, with the request counters first. The id of a histogram bucket becomes `BOUND ID`.
+ */
+const groupSeriesByRole = (sample: CounterSample): readonly SeriesGroup[] => {
+  if (sample.kind === 'counters')
     return [
-      { word: 'requests', series: answer.requests },
-      { word: 'failures', series: answer.failures },
+      { word: 'requests', series: sample.requests },
+      { word: 'failures', series: sample.failures },
     ];
-  const finite = answer.buckets.filter(({ bound }) => Number.isFinite(bound));
+  const finite = sample.buckets.filter(({ bound }) => Number.isFinite(bound));
   return [
-    { word: 'requests', series: answer.buckets.filter(({ bound }) => !Number.isFinite(bound)) },
-    { word: 'buckets', series: finite.map((one) => ({ ...one, id: `${one.bound} ${one.id}` })) },
-    { word: 'sums', series: answer.sums ?? [] },
+    { word: 'requests', series: sample.buckets.filter(({ bound }) => !Number.isFinite(bound)) },
+    { word: 'buckets', series: finite.map((bucket) => ({ ...bucket, id: `${bucket.bound} ${bucket.id}` })) },
+    { word: 'sums', series: sample.sums ?? [] },
   ];
 };
 
-interface Options {
+interface ReadingOptions {
   readonly bounds: readonly (number | null)[];
   readonly signals: Signals | undefined;
-  /** Those that are counted by name so far. */
+  /** The routes that are already counted under their own name. */
   readonly routes: readonly string[];
 }
 
-interface Draft {
+interface DraftReading {
   readonly pod: string | null;
   from: number;
   readonly to: number;
@@ -304,74 +365,88 @@ interface Draft {
   readonly counts: Record<string, number>;
 }
 
-/** `route` null: probes and scrapes. */
-interface Labelled {
+/** The route and HTTP status of a series. `route` is null for health probes and metrics scrapes. */
+interface RouteAndStatus {
   readonly route: string | null;
   readonly status: string | null;
 }
 
-/** Adds new routes to `named` while there is room: label values are untrusted, and may be whole URLs. */
-const labelled = (id: string, signals: Signals | undefined, named: Set<string>): Labelled => {
+/**
+ * Reads a series' route and status labels. New routes are added to `namedRoutes` only up to a limit, because label
+ * values are untrusted and may be whole URLs.
+ */
+const readRouteAndStatus = (id: string, signals: Signals | undefined, namedRoutes: Set<string>): RouteAndStatus => {
   if (signals === undefined) return { route: '', status: null };
   const labels = labelsOf(id);
   const route = routeOf(labels, signals.routeLabels);
   if (isOn(signals, 'exclude-probes') && isProbeRoute(route)) return { route: null, status: null };
-  if (named.size < MOST_ROUTES) named.add(route);
+  if (namedRoutes.size < MOST_ROUTES) namedRoutes.add(route);
   const status = labels.get(signals.statusLabel ?? '')?.toLowerCase() ?? '';
-  return { route: named.has(route) ? route : OTHER_ROUTES, status: isHttpStatus(status) ? status : null };
+  return { route: namedRoutes.has(route) ? route : OTHER_ROUTES, status: isHttpStatus(status) ? status : null };
 };
 
-const add = ({ counts }: Draft, what: string, route: string, amount: number): void => {
-  counts[keyOf(what, route)] = (counts[keyOf(what, route)] ?? 0) + amount;
+const addRouteCount = ({ counts }: DraftReading, countName: string, route: string, amount: number): void => {
+  counts[keyOf(countName, route)] = (counts[keyOf(countName, route)] ?? 0) + amount;
 };
 
 /**
- * Requests of one histogram series that were slower than each of its bounds. A version with other buckets is read at its next
- * higher bound, which never counts a fast request as slow.
+ * Counts the requests of one histogram series that were slower than each bound. A version with different buckets is
+ * read at its next higher bound, which never counts a fast request as slow.
  */
-const addSlow = (
-  draft: Draft,
+const addSlowRequestCounts = (
+  draft: DraftReading,
   route: string,
-  all: number,
-  fast: ReadonlyMap<number, number>,
-  { bounds }: Options,
+  requests: number,
+  bucketCounts: ReadonlyMap<number, number>,
+  { bounds }: ReadingOptions,
 ): void => {
-  const own = [...fast.keys()].sort((a, b) => a - b);
-  const slow = (bound: number | undefined): number =>
-    bound === undefined ? 0 : Math.max(0, all - (fast.get(bound) ?? 0));
-  for (const bound of own) add(draft, slowerThan(bound), route, slow(bound));
+  const seriesBounds = [...bucketCounts.keys()].sort((a, b) => a - b);
+  const countSlowerThan = (bound: number | undefined): number =>
+    bound === undefined ? 0 : Math.max(0, requests - (bucketCounts.get(bound) ?? 0));
+  for (const bound of seriesBounds) addRouteCount(draft, slowerThan(bound), route, countSlowerThan(bound));
   for (const [index, bound] of bounds.entries())
-    draft.failures[index] = (draft.failures[index] ?? 0) + slow(own.find((one) => one >= (bound ?? 0)));
+    draft.failures[index] =
+      (draft.failures[index] ?? 0) + countSlowerThan(seriesBounds.find((seriesBound) => seriesBound >= (bound ?? 0)));
 };
 
-const momentOf = ({ to, pod }: Increment): string => `${to}|${pod}`;
+const buildScrapeKey = ({ to, pod }: Increment): string => `${to}|${pod}`;
 
-/** By scrape and series: the increment of each bucket. */
-const bucketsIn = (increments: readonly Increment[]): ReadonlyMap<string, ReadonlyMap<number, number>> => {
-  const found = new Map<string, Map<number, number>>();
-  for (const one of increments) {
-    const at = one.id.indexOf(' ');
-    const key = `${one.to}|${one.id.slice(at + 1)}`;
-    found.set(key, (found.get(key) ?? new Map<number, number>()).set(Number(one.id.slice(0, at)), one.amount));
+/** Groups histogram increments by scrape and series, and then by bucket bound. */
+const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<string, ReadonlyMap<number, number>> => {
+  const buckets = new Map<string, Map<number, number>>();
+  for (const increment of increments) {
+    const at = increment.id.indexOf(' ');
+    const key = `${increment.to}|${increment.id.slice(at + 1)}`;
+    buckets.set(
+      key,
+      (buckets.get(key) ?? new Map<number, number>()).set(Number(increment.id.slice(0, at)), increment.amount),
+    );
   }
-  return found;
+  return buckets;
 };
 
-/** `taken`: the increments of `sidesOf(answer)`. A scrape that found only probes is a reading without requests. */
+/**
+ * Builds one reading per target and scrape. `extracted` holds the increments of each series group, in the order of
+ * `groupSeriesByRole`. A scrape with only probe requests gives a reading without requests.
+ */
 const toReadings = (
-  answer: Answer,
-  taken: readonly Taken[],
-  options: Options,
+  sample: CounterSample,
+  extracted: readonly Taken[],
+  options: ReadingOptions,
 ): { readonly readings: readonly Reading[]; readonly routes: readonly string[] } => {
-  const [requests = [], second = [], sums = []] = taken.map(({ increments }) => increments);
-  const [drafts, known, named] = [new Map<string, Draft>(), new Map<string, Labelled>(), new Set(options.routes)];
-  const each = (
+  const [requests = [], failuresOrBuckets = [], sums = []] = extracted.map(({ increments }) => increments);
+  const [drafts, labelsById, namedRoutes] = [
+    new Map<string, DraftReading>(),
+    new Map<string, RouteAndStatus>(),
+    new Set(options.routes),
+  ];
+  const addIncrements = (
     increments: readonly Increment[],
-    count: (draft: Draft, one: Increment, route: string) => void,
+    count: (draft: DraftReading, increment: Increment, route: string) => void,
   ): void => {
-    for (const one of increments) {
-      const { pod, from, to, id } = one;
-      const draft = drafts.get(momentOf(one)) ?? {
+    for (const increment of increments) {
+      const { pod, from, to, id } = increment;
+      const draft = drafts.get(buildScrapeKey(increment)) ?? {
         pod,
         from,
         to,
@@ -381,44 +456,49 @@ const toReadings = (
       };
       // A series that has just appeared has no earlier scrape of its own.
       draft.from = Math.max(draft.from, from);
-      drafts.set(momentOf(one), draft);
-      const labels = known.get(id) ?? labelled(id, options.signals, named);
-      known.set(id, labels);
-      if (labels.route !== null) count(draft, one, labels.route);
+      drafts.set(buildScrapeKey(increment), draft);
+      const labels = labelsById.get(id) ?? readRouteAndStatus(id, options.signals, namedRoutes);
+      labelsById.set(id, labels);
+      if (labels.route !== null) count(draft, increment, labels.route);
     }
   };
-  const buckets = bucketsIn(answer.kind === 'buckets' ? second : []);
-  each(requests, (draft, { id, to, amount }, route) => {
-    const status = answer.kind === 'counters' ? known.get(id)?.status : null;
+  const buckets = groupBucketIncrements(sample.kind === 'buckets' ? failuresOrBuckets : []);
+  addIncrements(requests, (draft, { id, to, amount }, route) => {
+    const status = sample.kind === 'counters' ? labelsById.get(id)?.status : null;
     draft.requests += amount;
-    add(draft, REQUESTS, route, amount);
-    if (status != null) add(draft, status, route, amount);
-    if (answer.kind === 'buckets') addSlow(draft, route, amount, buckets.get(`${to}|${id}`) ?? new Map(), options);
+    addRouteCount(draft, REQUESTS, route, amount);
+    if (status != null) addRouteCount(draft, status, route, amount);
+    if (sample.kind === 'buckets')
+      addSlowRequestCounts(draft, route, amount, buckets.get(`${to}|${id}`) ?? new Map(), options);
   });
-  each(answer.kind === 'counters' ? second : [], (draft, { amount }, route) => {
+  addIncrements(sample.kind === 'counters' ? failuresOrBuckets : [], (draft, { amount }, route) => {
     draft.failures[0] = (draft.failures[0] ?? 0) + amount;
-    add(draft, FAILED, route, amount);
+    addRouteCount(draft, FAILED, route, amount);
   });
-  each(sums, (draft, { amount }, route) => add(draft, SUM, route, amount));
-  return { readings: [...drafts.values()].sort((a, b) => a.to - b.to), routes: [...named] };
+  addIncrements(sums, (draft, { amount }, route) => addRouteCount(draft, SUM, route, amount));
+  return { readings: [...drafts.values()].sort((a, b) => a.to - b.to), routes: [...namedRoutes] };
 };
 
-/** Until when stable's series may count the old version, and since when a pod that appears is of the new one. */
-interface Update {
+/**
+ * The time of stable's update. Its series may still count the old version until `to`, and a pod that appears after
+ * `from` runs the new version.
+ */
+interface StableUpdateWindow {
   readonly from: Ms;
   readonly to: Ms;
 }
 
 /**
- * The first scrape after stable's update has the old version's last requests too. Where the release is the fix, those are
- * failures. null: what the arm counts now is of one version.
+ * The first scrape after stable's update also contains the old version's last requests, which are failures if the
+ * release is a fix. Returns null if the series can only count one version.
  */
-export const updateOf = (rollout: Rollout, arm: Arm): Update | null => {
+export const updateOf = (rollout: Rollout, arm: Arm): StableUpdateWindow | null => {
   const { committedAt, stage, plan } = rollout;
   if (arm !== 'stable' || committedAt === null || subjectOf(rollout) !== 'stable') return null;
   if (stage.name === 'read-stable' || stage.name === 'await-stable')
     return { from: committedAt, to: Number.POSITIVE_INFINITY };
-  // `return-some` lasts two scrapes; without a router there is none.
-  const isFirst = stage.name === 'return-some' || !plan.abilities.allTraffic || plan.target.selectors !== undefined;
-  return isFirst ? { from: committedAt, to: stage.since } : null;
+  // The `return-some` stage lasts two scrapes. Without a router, that stage does not exist.
+  const isFirstStageAfterUpdate =
+    stage.name === 'return-some' || !plan.abilities.allTraffic || plan.target.selectors !== undefined;
+  return isFirstStageAfterUpdate ? { from: committedAt, to: stage.since } : null;
 };

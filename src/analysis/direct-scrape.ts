@@ -2,27 +2,31 @@ import type { Reading } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 
-/** Between two looks at pods that are read beside the store. */
+/** The interval at which pods are scraped directly, in addition to the metrics provider's scrapes. */
 export const AHEAD_MS: Ms = 1_000;
-/** The same while a new weight seems to fail: half of that time passes between the failure that decides and the verdict. */
-const ALARMED_MS: Ms = 250;
+/**
+ * The direct scrape interval while the canary appears to fail at a new weight. On average, the verdict comes half an
+ * interval after the deciding failure.
+ */
+const FAST_SCRAPE_INTERVAL_MS: Ms = 250;
 
-const seemsToFail = ({ step: { canary, stable } }: MetricState): boolean =>
+const isCanaryLikelyFailing = ({ step: { canary, stable } }: MetricState): boolean =>
   canary.failures > canary.requests * Math.max(0.05, (5 * stable.failures) / Math.max(1, stable.requests));
 
-/** One pace for all metrics, so that they share each reading. `isNew`: the weight is. */
-export const aheadPace = ({ phase, metrics }: Rollout, isNew: boolean): Ms =>
-  phase === 'progressing' && isNew && metrics.some(seemsToFail) ? ALARMED_MS : AHEAD_MS;
+/** Returns one direct scrape interval for all metrics, so that they can share each scrape. */
+export const aheadPace = ({ phase, metrics }: Rollout, isWeightNew: boolean): Ms =>
+  phase === 'progressing' && isWeightNew && metrics.some(isCanaryLikelyFailing) ? FAST_SCRAPE_INTERVAL_MS : AHEAD_MS;
 
 /**
- * How many scrapes of each pod the readings are. `scrapeMs`: of the store, where pods are read between its scrapes; a
- * reading is its part of one then, or a path would be taken for empty after a quiet second.
+ * Counts how many scrapes of each pod the readings amount to. If pods are scraped directly, `scrapeMs` is the
+ * provider's interval and a reading counts as a fraction of it. Otherwise one quiet second would make a version look
+ * drained.
  */
 export const scrapesIn = (readings: readonly Reading[], scrapeMs: Ms | null): readonly number[] =>
-  [...Map.groupBy(readings, ({ pod }) => pod ?? '').values()].map((ofPod) => {
-    const moments = [...Map.groupBy(ofPod, ({ to }) => to)];
-    if (scrapeMs === null) return moments.length;
-    const spans = moments.map(([to, own]) => to - Math.max(...own.map(({ from }) => from)));
-    // Scrapes and readings come a little early too.
+  [...Map.groupBy(readings, ({ pod }) => pod ?? '').values()].map((podReadings) => {
+    const scrapes = [...Map.groupBy(podReadings, ({ to }) => to)];
+    if (scrapeMs === null) return scrapes.length;
+    const spans = scrapes.map(([to, scrapeReadings]) => to - Math.max(...scrapeReadings.map(({ from }) => from)));
+    // The 5% margin allows for scrapes that arrive slightly early.
     return spans.reduce((sum, ms) => sum + Math.min(1, (1.05 * ms) / scrapeMs), 0);
   });

@@ -10,11 +10,11 @@ import type { Answers } from './metric-state.ts';
 import { byAppPods, isScraped, mapSeries, requestSeries } from './new-series.ts';
 
 /** A series without a point for this many scrape intervals has missed a scrape. */
-const MAX_SCRAPE_GAP = 1.5;
+const MAX_SCRAPE_GAP_INTERVALS = 1.5;
 
-interface Context {
+interface ScrapeContext {
   readonly arm: Arm;
-  /** When the rollout's first step began. */
+  /** The time at which the rollout's first step began. */
   readonly start: Ms;
   readonly scrapeMs: Ms;
   /** The request series of both versions. They show when each target was scraped. */
@@ -38,55 +38,59 @@ export const excludeEarlierCanary = (
     sample === undefined ? [] : [byAppPods(sample, spec.signals)],
   );
   const scraped = samples.flatMap(requestSeries);
-  const own = new Map<Arm, Sample>();
+  const samplesByVersion = new Map<Arm, Sample>();
   let { cursors } = metric;
   for (const sample of samples) {
     const { arm } = sample;
-    const ends = findEnds(sample, { arm, start, scrapeMs: plan.timings.counterMs, scraped });
+    const ends = findDeletedSeriesEnds(sample, { arm, start, scrapeMs: plan.timings.counterMs, scraped });
     cursors = forgetCursors(cursors, sample, ends);
-    own.set(arm, ends.size === 0 ? sample : removePoints(sample, ends));
+    samplesByVersion.set(arm, ends.size === 0 ? sample : removeDeletedSeriesPoints(sample, ends));
   }
-  return { metric: { ...metric, cursors }, answers: (arm) => own.get(arm) };
+  return { metric: { ...metric, cursors }, answers: (arm) => samplesByVersion.get(arm) };
 };
 
 /** Returns the time of the last old point of each deleted series, by id. All buckets of a histogram share one id. */
-const findEnds = (sample: Sample, context: Context): ReadonlyMap<string, Ms> => {
+const findDeletedSeriesEnds = (sample: Sample, context: ScrapeContext): ReadonlyMap<string, Ms> => {
   const newest = context.scraped.reduce((latest, { points }) => Math.max(latest, points.at(-1)?.[0] ?? 0), 0);
   const ends = new Map<string, Ms>();
-  for (const series of listCounters(sample)) {
-    const end = findEnd(series, newest, context);
+  for (const series of listCounterSeries(sample)) {
+    const end = findDeletedSeriesEnd(series, newest, context);
     if (end !== null) ends.set(series.id, end);
   }
   return ends;
 };
 
-const listCounters = (sample: Sample): readonly Series[] => {
+const listCounterSeries = (sample: Sample): readonly Series[] => {
   if (sample.kind === 'counters') return [...sample.requests, ...sample.failures];
   return sample.kind === 'buckets' ? sample.buckets : [];
 };
 
-const findEnd = ({ pod, points }: Series, newest: Ms, { arm, start, scrapeMs, scraped }: Context): Ms | null => {
+const findDeletedSeriesEnd = (
+  { pod, points }: Series,
+  newest: Ms,
+  { arm, start, scrapeMs, scraped }: ScrapeContext,
+): Ms | null => {
   const atStart = points.findLast(([at]) => at <= start);
   if (atStart === undefined) return null;
   // Traefik exports a deleted series once more, and that scrape may come just after the start.
   const repeated = points.find(
-    ([at, value]) => at > start && at - atStart[0] <= MAX_SCRAPE_GAP * scrapeMs && value === atStart[1],
+    ([at, value]) => at > start && at - atStart[0] <= MAX_SCRAPE_GAP_INTERVALS * scrapeMs && value === atStart[1],
   );
   const [lastAt, lastValue] = repeated ?? atStart;
   const next = points.find(([at]) => at > lastAt);
-  if (next === undefined) return newest - lastAt > MAX_SCRAPE_GAP * scrapeMs ? lastAt : null;
+  if (next === undefined) return newest - lastAt > MAX_SCRAPE_GAP_INTERVALS * scrapeMs ? lastAt : null;
 
   const hasFallen = next[1] < lastValue;
   const wasAbsent =
-    next[0] - lastAt > MAX_SCRAPE_GAP * scrapeMs &&
+    next[0] - lastAt > MAX_SCRAPE_GAP_INTERVALS * scrapeMs &&
     isScraped(scraped, pod, lastAt + scrapeMs / 2, next[0] - scrapeMs / 2);
-  // An IngressRoute gives stable another name beside a canary, so its series are deleted too. Stable's counters can be days
-  // old, and counting one from 0 by mistake would distort the comparison.
+  // An IngressRoute renames stable's series while a canary exists, so they are deleted too. Stable needs stronger proof
+  // of a deletion: its counters can be days old, and counting one from 0 by mistake would distort the comparison.
   const wasDeleted = arm === 'canary' ? hasFallen || wasAbsent : hasFallen && wasAbsent;
   return wasDeleted ? lastAt : null;
 };
 
-const removePoints = (sample: Sample, ends: ReadonlyMap<string, Ms>): Sample => {
+const removeDeletedSeriesPoints = (sample: Sample, ends: ReadonlyMap<string, Ms>): Sample => {
   const trimmed = mapSeries(sample, (series) => {
     const end = ends.get(series.id);
     return end === undefined ? series : { ...series, points: series.points.filter(([at]) => at > end) };

@@ -1,48 +1,59 @@
-// The sequential test.
+// The sequential test that compares the version under test (the subject) with the other version (the reference).
 import type { Evidence, Start, Tally } from '../rollout/model/metric.ts';
 import { addDifference, compareRates, compareWithLimit } from './backstop.ts';
 
-/** What one look brought: increments of both arms over the same time. */
+/** The new requests and failures of both versions over the same time range, from one poll. */
 export interface Tick {
-  /** Index of the step, from 0. */
+  /** The zero-based index of the rollout step. */
   readonly step: number;
   readonly subject: Tally;
   readonly reference: Tally;
-  /** The highest failure ratio of the reference that its past allows, where it gets no traffic by plan; else null. */
+  /**
+   * The upper limit of the reference version's failure ratio, derived from its earlier counts. Null unless the plan
+   * sends it no traffic.
+   */
   readonly frozen: number | null;
 }
 
 export interface EvidenceSettings {
-  /** Steps of the plan. */
+  /** The number of steps in the plan. */
   readonly steps: number;
-  /** The subject may fail so many times as often. */
+  /** The version under test may fail this many times as often as the reference version. */
   readonly tolerance: number;
-  /** Failures come in clumps of about so many: the evidence is divided by it. */
+  /**
+   * The dispersion factor, which is roughly the size of a burst of failures. Log-likelihood ratios are divided by it.
+   */
   readonly phi: number;
   readonly ceiling: number | null;
   readonly floor: number | null;
 }
 
-/** How much worse the subject may be beyond the tolerance, and how likely each is held before the start. */
-const RATIOS = [1.5, 2, 3, 5, 10, 30, 100, 1000] as const;
-const PRIOR = [0.2, 0.22, 0.2, 0.14, 0.1, 0.06, 0.05, 0.03] as const;
-/** Of the evidence that counts from the first step on; the rest is for faults that only begin in a later one. */
-const FROM_FIRST = 0.7;
-const OF_CEILING = 0.1;
+/**
+ * The alternative hypotheses: how many times worse than the tolerance the version under test may be. Their prior
+ * weights follow below.
+ */
+const ALTERNATIVE_RATIOS = [1.5, 2, 3, 5, 10, 30, 100, 1000] as const;
+const PRIOR_WEIGHTS = [0.2, 0.22, 0.2, 0.14, 0.1, 0.06, 0.05, 0.03] as const;
+/**
+ * The weight of the test that runs from the first step. The rest goes to the tests of later steps, which detect faults
+ * that begin late.
+ */
+const FIRST_STEP_WEIGHT = 0.7;
+const CEILING_TEST_WEIGHT = 0.1;
 export const MULTIPLES = [1.1, 1.25, 1.5, 1.75, 2, 2.5, 3, 4, 5, 7, 10, 15, 20, 30, 50, 100] as const;
-/** An upper bound is named when it is this likely to hold: 95 %. */
-const SURE_ODDS = 20;
-/** What JSON and readers can hold. */
-const MOST_ODDS = 1e12;
+/** An upper bound is reported at this likelihood ratio, which corresponds to 95% confidence. */
+const CONFIDENCE_95_ODDS = 20;
+/** Caps the evidence score, so that it stays finite in JSON and readable in reports. */
+const MAX_EVIDENCE_SCORE = 1e12;
 
 export const NONE: Tally = { requests: 0, failures: 0 };
-const zeros = (of: readonly unknown[]): readonly number[] => of.map(() => 0);
+const createZerosLike = (template: readonly unknown[]): readonly number[] => template.map(() => 0);
 
 export const NO_EVIDENCE: Evidence = {
   starts: [],
   ceiling: { subject: [], reference: [] },
   floor: [],
-  safe: zeros(MULTIPLES),
+  safe: createZerosLike(MULTIPLES),
   subject: NONE,
   reference: NONE,
 };
@@ -55,189 +66,251 @@ export const addTallies = (a: Tally, b: Tally): Tally => ({
 export const failureRatio = ({ requests, failures }: Tally): number =>
   requests > 0 ? Math.min(1, failures / requests) : 0;
 
-/** What no counter can mean says nothing, and failures beyond the requests say no more than all of them. */
-const sound = ({ requests, failures }: Tally): Tally => {
-  const all = countable(requests);
-  return { requests: all, failures: Math.min(countable(failures), all) };
+/** Replaces impossible counts with 0, and caps the failures at the number of requests. */
+const sanitiseCounts = ({ requests, failures }: Tally): Tally => {
+  const validRequests = clampToValidCount(requests);
+  return { requests: validRequests, failures: Math.min(clampToValidCount(failures), validRequests) };
 };
 
-const countable = (count: number): number =>
+const clampToValidCount = (count: number): number =>
   Number.isFinite(count) ? Math.min(Math.max(0, count), Number.MAX_SAFE_INTEGER) : 0;
 
-/** Folds one tick in. Ticks may be split or joined at will: only the sums of what had the same weight matter. */
-export const addTick = (evidence: Evidence, tick: Tick, settings: EvidenceSettings): Evidence => {
-  const subject = sound(tick.subject);
-  const reference = sound(tick.reference);
+/**
+ * Adds one observation to the evidence. Observations at the same traffic share can be split or merged freely, because
+ * only their sums matter.
+ */
+export const addTick = (evidence: Evidence, observation: Tick, settings: EvidenceSettings): Evidence => {
+  const subject = sanitiseCounts(observation.subject);
+  const reference = sanitiseCounts(observation.reference);
   const { phi, ceiling, floor } = settings;
-  const gain =
-    tick.frozen === null ? relativeGain(subject, reference, settings) : frozenGain(subject, tick.frozen, settings);
-  // `tick.frozen` allows for bursts, and the backstop must not.
+  const logRatios =
+    observation.frozen === null
+      ? computeTwoSampleLogRatios(subject, reference, settings)
+      : computeFrozenReferenceLogRatios(subject, observation.frozen, settings);
+  // The limit is recomputed with phi = 1, because `observation.frozen` allows for bursts and the backstop must not.
   const difference =
-    tick.frozen === null
+    observation.frozen === null
       ? compareRates(subject, reference)
       : compareWithLimit(subject, frozenLimit(evidence.reference, 1));
-  const starts = startsIn(evidence, tick.step, settings);
-  const limited = (logs: readonly number[], tally: Tally, limit: number | null): readonly number[] =>
-    limit === null ? [] : plus(logs, repeated(absoluteGain(tally, limit, phi), starts.length));
+  const starts = ensureTestForStep(evidence, observation.step, settings);
+  const updateLimitTest = (logs: readonly number[], tally: Tally, limit: number | null): readonly number[] =>
+    limit === null
+      ? []
+      : addLogRatios(logs, repeatLogRatios(computeOneSampleLogRatios(tally, limit, phi), starts.length));
   return {
     starts: starts.map((start) => ({
       step: start.step,
-      logs: plus(start.logs, gain),
+      logs: addLogRatios(start.logs, logRatios),
       subject: addTallies(start.subject, subject),
       reference: addTallies(start.reference, reference),
       difference: addDifference(start.difference, difference),
     })),
     ceiling: {
-      subject: limited(evidence.ceiling.subject, subject, ceiling),
-      reference: limited(evidence.ceiling.reference, reference, ceiling),
+      subject: updateLimitTest(evidence.ceiling.subject, subject, ceiling),
+      reference: updateLimitTest(evidence.ceiling.reference, reference, ceiling),
     },
-    floor: limited(evidence.floor, subject, floor),
-    safe: tick.frozen === null ? plus(evidence.safe, safeGain(subject, reference, phi)) : evidence.safe,
+    floor: updateLimitTest(evidence.floor, subject, floor),
+    safe:
+      observation.frozen === null
+        ? addLogRatios(evidence.safe, computeUpperBoundLogRatios(subject, reference, phi))
+        : evidence.safe,
     subject: addTallies(evidence.subject, subject),
     reference: addTallies(evidence.reference, reference),
   };
 };
 
-/** A step seen for the first time begins a count of its own; more than were planned would have no part in the mixture. */
-const startsIn = ({ starts }: Evidence, step: number, { steps }: EvidenceSettings): Evidence['starts'] =>
+/**
+ * Starts a separate test for a step that is seen for the first time. Steps beyond the plan get none, because they have
+ * no weight in the mixture.
+ */
+const ensureTestForStep = ({ starts }: Evidence, step: number, { steps }: EvidenceSettings): Evidence['starts'] =>
   starts.some((start) => start.step === step) || starts.length >= Math.max(1, steps)
     ? starts
-    : [...starts, { step, logs: zeros(RATIOS), subject: NONE, reference: NONE }];
+    : [...starts, { step, logs: createZerosLike(ALTERNATIVE_RATIOS), subject: NONE, reference: NONE }];
 
-const plus = (logs: readonly number[], gain: readonly number[]): readonly number[] =>
-  gain.map((more, index) => (logs[index] ?? 0) + more);
+const addLogRatios = (logs: readonly number[], logRatios: readonly number[]): readonly number[] =>
+  logRatios.map((logRatio, index) => (logs[index] ?? 0) + logRatio);
 
-const repeated = (gain: readonly number[], times: number): readonly number[] =>
-  Array.from({ length: times }, () => gain).flat();
+const repeatLogRatios = (logRatios: readonly number[], times: number): readonly number[] =>
+  Array.from({ length: times }, () => logRatios).flat();
 
-/** The subject's part of all requests. */
-const partOf = (subject: Tally, reference: Tally): number => subject.requests / (subject.requests + reference.requests);
+/** Returns the share of all requests that went to the version under test. */
+const computeSubjectTrafficShare = (subject: Tally, reference: Tally): number =>
+  subject.requests / (subject.requests + reference.requests);
 
 /**
- * Of k + m failures, k on the subject: with a part w of the requests and r times the failure ratio, the subject has
- * r w / (r w + 1 - w) of them. Binomial given their number; https://arxiv.org/abs/2011.03567 has the constant-w case.
- * Its expectation is at most 1 for every ratio up to the tolerance: also where each request fails for itself, because
- * (1 + p (a - 1))^n <= exp(n p (a - 1)); and a root of it (phi) has none above 1 either.
+ * Computes the log-likelihood ratio of each alternative, from how the failures split between the versions.
+ *
+ * With a share w of the requests and r times the failure ratio, the version under test expects the share r w / (r w + 1
+ * - w) of the failures. Given the total failures, its count is binomial. https://arxiv.org/abs/2011.03567 covers a
+ * constant w.
+ *
+ * For every ratio up to the tolerance, the expected likelihood ratio is at most 1. This also holds if each request
+ * fails independently, because (1 + p (a - 1))^n <= exp(n p (a - 1)), and after taking the phi-th root.
  */
-const relativeGain = (subject: Tally, reference: Tally, { tolerance, phi }: EvidenceSettings): readonly number[] => {
-  if (subject.requests === 0 || reference.requests === 0) return zeros(RATIOS);
-  const w = partOf(subject, reference);
-  const all = subject.failures + reference.failures;
-  const allowed = Math.log1p((tolerance - 1) * w);
-  return RATIOS.map(
-    (ratio) => (subject.failures * Math.log(ratio) + all * (allowed - Math.log1p((tolerance * ratio - 1) * w))) / phi,
+const computeTwoSampleLogRatios = (
+  subject: Tally,
+  reference: Tally,
+  { tolerance, phi }: EvidenceSettings,
+): readonly number[] => {
+  if (subject.requests === 0 || reference.requests === 0) return createZerosLike(ALTERNATIVE_RATIOS);
+  const w = computeSubjectTrafficShare(subject, reference);
+  const totalFailures = subject.failures + reference.failures;
+  const nullLogTerm = Math.log1p((tolerance - 1) * w);
+  return ALTERNATIVE_RATIOS.map(
+    (ratio) =>
+      (subject.failures * Math.log(ratio) + totalFailures * (nullLogTerm - Math.log1p((tolerance * ratio - 1) * w))) /
+      phi,
   );
 };
 
-const frozenGain = (subject: Tally, frozen: number, { tolerance, phi }: EvidenceSettings): readonly number[] =>
-  absoluteGain(subject, tolerance * frozen, phi);
+const computeFrozenReferenceLogRatios = (
+  subject: Tally,
+  referenceLimit: number,
+  { tolerance, phi }: EvidenceSettings,
+): readonly number[] => computeOneSampleLogRatios(subject, tolerance * referenceLimit, phi);
 
-/** Below this a limit means "none at all", of which one failure would be infinite evidence. */
-const LEAST_LIMIT = 1e-9;
+/** A smaller limit is raised to this value, because with a limit of 0 a single failure would be infinite evidence. */
+const MIN_FAILURE_RATIO_LIMIT = 1e-9;
 
-/** One sample against a limit on its failure ratio. Alternatives stay below 1; a limit of 1 cannot be broken. */
-const absoluteGain = ({ requests, failures }: Tally, asked: number, phi: number): readonly number[] => {
-  if (asked >= 1) return zeros(RATIOS);
-  const limit = Math.max(LEAST_LIMIT, asked);
-  return RATIOS.map((ratio) => {
-    const worse = Math.min(limit * ratio, (1 + limit) / 2);
-    const [failed, passed] = [Math.log(worse / limit), Math.log1p(-worse) - Math.log1p(-limit)];
-    return (failures * failed + (requests - failures) * passed) / phi;
+/**
+ * Tests one version's failure ratio against a fixed limit. The alternative ratios stay below 1, and a limit of 1 can
+ * never be exceeded.
+ */
+const computeOneSampleLogRatios = (
+  { requests, failures }: Tally,
+  requestedLimit: number,
+  phi: number,
+): readonly number[] => {
+  if (requestedLimit >= 1) return createZerosLike(ALTERNATIVE_RATIOS);
+  const limit = Math.max(MIN_FAILURE_RATIO_LIMIT, requestedLimit);
+  return ALTERNATIVE_RATIOS.map((ratio) => {
+    const alternativeRatio = Math.min(limit * ratio, (1 + limit) / 2);
+    const [logPerFailure, logPerSuccess] = [
+      Math.log(alternativeRatio / limit),
+      Math.log1p(-alternativeRatio) - Math.log1p(-limit),
+    ];
+    return (failures * logPerFailure + (requests - failures) * logPerSuccess) / phi;
   });
 };
 
-const safeGain = (subject: Tally, reference: Tally, phi: number): readonly number[] => {
-  if (subject.requests === 0 || reference.requests === 0) return zeros(MULTIPLES);
-  const w = partOf(subject, reference);
-  const all = subject.failures + reference.failures;
+const computeUpperBoundLogRatios = (subject: Tally, reference: Tally, phi: number): readonly number[] => {
+  if (subject.requests === 0 || reference.requests === 0) return createZerosLike(MULTIPLES);
+  const w = computeSubjectTrafficShare(subject, reference);
+  const totalFailures = subject.failures + reference.failures;
   return MULTIPLES.map(
-    (multiple) => (all * Math.log1p((multiple - 1) * w) - subject.failures * Math.log(multiple)) / phi,
+    (multiple) => (totalFailures * Math.log1p((multiple - 1) * w) - subject.failures * Math.log(multiple)) / phi,
   );
 };
 
-const mixed = (logs: readonly number[]): number =>
-  PRIOR.reduce((sum, part, index) => sum + part * Math.exp(logs[index] ?? 0), 0);
+const mixLikelihoodRatios = (logs: readonly number[]): number =>
+  PRIOR_WEIGHTS.reduce((sum, weight, index) => sum + weight * Math.exp(logs[index] ?? 0), 0);
 
-/** Over the starts, by parts that were fixed before the first: what did not begin yet stands at 1. */
-const overStarts = (starts: readonly (readonly number[])[], steps: number): number => {
-  const counted = starts.slice(0, Math.max(1, steps));
-  const begun = counted.reduce((sum, _, index) => sum + partOfStart(index, steps), 0);
-  return counted.reduce((sum, logs, index) => sum + partOfStart(index, steps) * mixed(logs), Math.max(0, 1 - begun));
+/**
+ * Combines the tests that start at each step, with weights that are fixed in advance. A test that has not started yet
+ * counts as 1.
+ */
+const combineStepTests = (starts: readonly (readonly number[])[], steps: number): number => {
+  const plannedStarts = starts.slice(0, Math.max(1, steps));
+  const startedWeight = plannedStarts.reduce((sum, _, index) => sum + getStepTestWeight(index, steps), 0);
+  return plannedStarts.reduce(
+    (sum, logs, index) => sum + getStepTestWeight(index, steps) * mixLikelihoodRatios(logs),
+    Math.max(0, 1 - startedWeight),
+  );
 };
 
-const partOfStart = (index: number, steps: number): number => {
-  const later = Math.max(0, steps - 1);
-  const first = later === 0 ? 1 : FROM_FIRST;
-  return index === 0 ? first : index > later ? 0 : (1 - first) / later;
+const getStepTestWeight = (index: number, steps: number): number => {
+  const laterSteps = Math.max(0, steps - 1);
+  const firstWeight = laterSteps === 0 ? 1 : FIRST_STEP_WEIGHT;
+  return index === 0 ? firstWeight : index > laterSteps ? 0 : (1 - firstWeight) / laterSteps;
 };
 
-const startAfterStart = (logs: readonly number[]): readonly (readonly number[])[] =>
-  Array.from({ length: Math.ceil(logs.length / RATIOS.length) }, (_, start) =>
-    logs.slice(start * RATIOS.length, (start + 1) * RATIOS.length),
+const splitLogRatiosByStep = (logs: readonly number[]): readonly (readonly number[])[] =>
+  Array.from({ length: Math.ceil(logs.length / ALTERNATIVE_RATIOS.length) }, (_, start) =>
+    logs.slice(start * ALTERNATIVE_RATIOS.length, (start + 1) * ALTERNATIVE_RATIOS.length),
   );
 
-/** How many times likelier everything seen is if the subject is worse than allowed. 1: nothing speaks for it. */
+/**
+ * Computes the evidence score: how many times more likely the counts are if the version under test is worse than
+ * tolerated. A score of 1 is neutral.
+ */
 export const oddsOf = (evidence: Evidence, { steps, ceiling, floor }: EvidenceSettings): number => {
-  const relative = overStarts(
+  const relativeScore = combineStepTests(
     evidence.starts.map(({ logs }) => logs),
     steps,
   );
-  // Below the floor or not worse than allowed: each alone is harmless, so both must be unlikely.
-  const gated = floor === null ? relative : Math.min(relative, overStarts(startAfterStart(evidence.floor), steps));
+  // A version is acceptable if it is below the floor or within the tolerance, so the smaller of the two scores applies.
+  const flooredScore =
+    floor === null
+      ? relativeScore
+      : Math.min(relativeScore, combineStepTests(splitLogRatiosByStep(evidence.floor), steps));
   const odds =
-    ceiling === null ? gated : (1 - OF_CEILING) * gated + OF_CEILING * ceilingOdds(evidence, 'subject', steps);
-  return Math.min(odds, MOST_ODDS);
+    ceiling === null
+      ? flooredScore
+      : (1 - CEILING_TEST_WEIGHT) * flooredScore + CEILING_TEST_WEIGHT * ceilingOdds(evidence, 'subject', steps);
+  return Math.min(odds, MAX_EVIDENCE_SCORE);
 };
 
 /**
- * How many times likelier it is that an arm is above the ceiling. 1 without a ceiling. `steps` of the plan: an arm may
- * also have got above it only in a later one.
+ * Computes the evidence score for a version exceeding the `ceiling`, or 1 without a ceiling. `steps` is the plan's step
+ * count, because the version may only exceed it in a later step.
  */
-export const ceilingOdds = ({ ceiling }: Evidence, arm: 'subject' | 'reference', steps = 1): number =>
-  Math.min(overStarts(startAfterStart(ceiling[arm]), steps), MOST_ODDS);
+export const ceilingOdds = ({ ceiling }: Evidence, version: 'subject' | 'reference', steps = 1): number =>
+  Math.min(combineStepTests(splitLogRatiosByStep(ceiling[version]), steps), MAX_EVIDENCE_SCORE);
 
 /**
- * The start that the evidence comes from, against the reference or the ceiling: of a fault that began in a later step,
- * that step. Where nothing failed before a step, it is that one too. null before the first tick.
+ * Finds the step whose test contributes the most evidence, against the reference version or the ceiling. A later step
+ * is also chosen if nothing failed before it. Returns null before the first observation.
  */
 export const loudestStart = (evidence: Evidence, steps: number, against: 'reference' | 'ceiling'): Start | null => {
   const { starts, ceiling } = evidence;
   const { failures } = evidence.subject;
-  const hasAll = starts.findLast(({ subject }) => failures > 0 && subject.failures === failures);
-  if (hasAll !== undefined && hasAll !== starts[0]) return hasAll;
-  const logs = against === 'ceiling' ? startAfterStart(ceiling.subject) : starts.map((start) => start.logs);
-  const parts = logs.map((one, index) => partOfStart(index, steps) * mixed(one));
-  return starts[parts.indexOf(Math.max(...parts))] ?? null;
+  const startWithAllFailures = starts.findLast(({ subject }) => failures > 0 && subject.failures === failures);
+  if (startWithAllFailures !== undefined && startWithAllFailures !== starts[0]) return startWithAllFailures;
+  const logs = against === 'ceiling' ? splitLogRatiosByStep(ceiling.subject) : starts.map((start) => start.logs);
+  const contributions = logs.map(
+    (startLogs, index) => getStepTestWeight(index, steps) * mixLikelihoodRatios(startLogs),
+  );
+  return starts[contributions.indexOf(Math.max(...contributions))] ?? null;
 };
 
-/** The smallest of MULTIPLES that the subject is not worse than, at 95 %; null where none can be excluded. */
+/**
+ * Returns the smallest multiple of the reference's failure ratio that the version under test stays below, with 95%
+ * confidence. Returns null if no multiple can be ruled out.
+ */
 export const upperBound = ({ safe }: Evidence): number | null => {
-  const possible = MULTIPLES.findLastIndex((_, index) => (safe[index] ?? 0) < Math.log(SURE_ODDS));
-  return MULTIPLES[possible + 1] ?? null;
+  const lastPlausibleIndex = MULTIPLES.findLastIndex((_, index) => (safe[index] ?? 0) < Math.log(CONFIDENCE_95_ODDS));
+  return MULTIPLES[lastPlausibleIndex + 1] ?? null;
 };
 
-/** Without any failure the ratio cannot be known, only that the failure ratio is below this, at 95 %. Clumps say less. */
+/**
+ * Returns the 95% upper confidence bound of the failure ratio for a version without any failures. A larger burst size
+ * (phi) widens the bound.
+ */
 export const failuresBelow = ({ subject }: Evidence, phi = 1): number =>
-  Math.min(1, (phi * Math.log(SURE_ODDS)) / subject.requests);
+  Math.min(1, (phi * Math.log(CONFIDENCE_95_ODDS)) / subject.requests);
 
-/** How surely a frozen reference is below its limit: 1 - 0.003. */
-const FROZEN_LOG = Math.log(1 / 0.003);
-const BISECTIONS = 60;
+/** The upper limit of a reference version without traffic holds with a confidence of 1 - 0.003. */
+const UPPER_LIMIT_LOG_ODDS = Math.log(1 / 0.003);
+const BISECTION_STEPS = 60;
 
-/** The largest failure ratio that these counts allow (Chernoff): the largest p with N kl(m/N, p) <= ln(1 / 0.003). */
+/**
+ * Returns the largest failure ratio that is consistent with the counts, by the Chernoff bound: the largest p with N
+ * KL(m/N, p) <= phi ln(1 / 0.003).
+ */
 export const frozenLimit = (tally: Tally, phi: number): number => {
-  const { requests, failures } = sound(tally);
+  const { requests, failures } = sanitiseCounts(tally);
   if (requests === 0) return 1;
-  const seen = failures / requests;
-  let [low, high] = [seen, 1];
-  for (let turn = 0; turn < BISECTIONS; turn += 1) {
+  const observedRatio = failures / requests;
+  let [low, high] = [observedRatio, 1];
+  for (let iteration = 0; iteration < BISECTION_STEPS; iteration += 1) {
     const middle = (low + high) / 2;
-    if ((requests * divergence(seen, middle)) / phi <= FROZEN_LOG) low = middle;
+    if ((requests * divergence(observedRatio, middle)) / phi <= UPPER_LIMIT_LOG_ODDS) low = middle;
     else high = middle;
   }
   return low;
 };
 
-/** Kullback-Leibler divergence of two coins. */
+/** Computes the Kullback-Leibler divergence between two Bernoulli distributions. */
 export const divergence = (p: number, q: number): number =>
   (p === 0 ? 0 : p * Math.log(p / q)) + (p === 1 ? 0 : (1 - p) * Math.log((1 - p) / (1 - q)));

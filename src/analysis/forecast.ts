@@ -12,92 +12,100 @@ import { heldAtLeast } from './query-windows.ts';
 import { ofUsers } from './user-history.ts';
 import { calibrationOf, type EvidenceSpec, judge, settingsOf } from './verdict.ts';
 
-// Power analysis and A/A backtest of a plan, from stable's history.
+// Computes the power analysis and the A/A backtest of a plan from stable's history.
 
-/** One of a plan judged on evidence that has a past. */
-interface Read {
+/** A metric of the plan that uses the sequential test and has a history. */
+interface ForecastInput {
   readonly past: PastMetric;
   readonly profile: Profile;
   readonly known: Known;
 }
 
 /**
- * `samples`: what `MetricsProvider.history` answered of stable over `askedMs`. null: no metric of the plan is judged on
- * evidence, so there is nothing to foresee.
+ * Forecasts a plan's sensitivity and false positives. `samples` is stable's history over `askedMs`, from
+ * `MetricsProvider.history`. Returns null if no metric uses the sequential test.
  */
 export const forecastOf = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Forecast | null => {
   const analysed = plan.metrics.filter((metric) => metric.kind !== 'measured');
   // The forecast models versions that share the traffic, which they never do with `route: selector`.
   if (analysed.length === 0 || plan.target.selectors !== undefined) return null;
-  const schedule = scheduleOf(plan);
-  const read = analysed.map((spec) => readMetric(plan, schedule, spec, samples));
-  const known = read.filter((one) => 'past' in one);
-  const deciding = known.find(({ past }) => !past.spec.dryRun);
+  const schedule = buildForecastSchedule(plan);
+  const inputs = analysed.map((spec) => forecastMetric(plan, schedule, spec, samples));
+  const withHistory = inputs.filter((input) => 'past' in input);
+  const firstDeciding = withHistory.find(({ past }) => !past.spec.dryRun);
   const { granularity, unit } = plan.abilities;
   return {
     askedMs,
-    metrics: read.map((one, index): MetricForecast => {
+    metrics: inputs.map((input, index): MetricForecast => {
       const { name, dryRun } = analysed[index] ?? { name: '', dryRun: false };
-      return { name, dryRun, ...('past' in one ? one.known : one) };
+      return { name, dryRun, ...('past' in input ? input.known : input) };
     }),
     placebo:
-      known.length === 0
+      withHistory.length === 0
         ? null
         : runBacktest(
-            known.map(({ past }) => past),
+            withHistory.map(({ past }) => past),
             { steps: schedule.steps, sampleMs: plan.timings.sampleMs, judgement: schedule.judgement },
           ),
     advice:
-      deciding === undefined
+      firstDeciding === undefined
         ? []
-        : adviceOn(deciding.profile, schedule, {
+        : suggestPlanChanges(firstDeciding.profile, schedule, {
             granularity: unit === 'requests' ? granularity : null,
             timeoutMs: plan.timings.timeoutMs,
           }),
   };
 };
 
-const scheduleOf = (plan: Plan): Schedule => ({
+const buildForecastSchedule = (plan: Plan): Schedule => ({
   steps: plan.steps.map(({ weight }, index) => ({ share: weight / 10_000, ms: heldAtLeast(plan, index) })),
   judgement: plan.judgement,
   sampleMs: plan.timings.sampleMs,
   scrapeMs: plan.timings.minWindowMs / 4,
-  ...providerSchedule(plan),
+  ...getProviderTimingOverrides(plan),
   ...(plan.metrics.every(({ kind, name }) => kind === 'measured' || plan.ahead?.metrics.includes(name)) && {
     sampleMs: AHEAD_MS,
     scrapeMs: AHEAD_MS,
   }),
 });
 
-/** Beside quicker sources a store's pace is taken for all: rather too slow than promised too much. */
-const providerSchedule = (plan: Plan): Partial<Schedule> => {
-  const store = awaitedProvider({ ...plan, metrics: plan.metrics.filter(({ kind }) => kind === 'counted') });
-  return store === null ? {} : { sampleMs: store.bucketMs, scrapeMs: store.bucketMs, delayMs: store.delayMs };
+/**
+ * A bucketed provider's slow timing is assumed for all metrics, even if others are faster, so that the forecast never
+ * promises too much.
+ */
+const getProviderTimingOverrides = (plan: Plan): Partial<Schedule> => {
+  const provider = awaitedProvider({ ...plan, metrics: plan.metrics.filter(({ kind }) => kind === 'counted') });
+  return provider === null
+    ? {}
+    : { sampleMs: provider.bucketMs, scrapeMs: provider.bucketMs, delayMs: provider.delayMs };
 };
 
-type Unknown = Extract<MetricForecast, { readonly kind: 'unknown' }>;
+type UnknownForecast = Extract<MetricForecast, { readonly kind: 'unknown' }>;
 
-const unknown = (why: Unknown['why']): Pick<Unknown, 'kind' | 'why'> => ({ kind: 'unknown', why });
+const buildUnknownForecast = (why: UnknownForecast['why']): Pick<UnknownForecast, 'kind' | 'why'> => ({
+  kind: 'unknown',
+  why,
+});
 
-const readMetric = (
+const forecastMetric = (
   plan: Plan,
   schedule: Schedule,
   spec: EvidenceSpec,
   samples: readonly Sample[],
-): Read | Pick<Unknown, 'kind' | 'why'> => {
+): ForecastInput | Pick<UnknownForecast, 'kind' | 'why'> => {
   const sample = samples.find(({ metric, arm }) => metric === spec.name && arm === 'stable');
-  if (sample?.kind === 'error') return unknown({ kind: 'error', message: sample.message });
-  if (sample?.kind !== 'counters' && sample?.kind !== 'buckets') return unknown({ kind: 'empty' });
+  if (sample?.kind === 'error') return buildUnknownForecast({ kind: 'error', message: sample.message });
+  if (sample?.kind !== 'counters' && sample?.kind !== 'buckets') return buildUnknownForecast({ kind: 'empty' });
   const calibration = calibrationOf(plan.judgement, spec.name);
-  const past = pastOf(spec, calibration, ofUsers(sample, spec.signals));
-  const [main] = past.streams;
-  if (main === undefined) return unknown({ kind: 'bounds' });
-  if (main.ticks.length === 0) return unknown({ kind: 'empty' });
-  const from = main.ticks.reduce((least, tick) => Math.min(least, tick.from), Number.POSITIVE_INFINITY);
-  const to = main.ticks.reduce((most, tick) => Math.max(most, tick.to), 0);
-  const requests = main.ticks.reduce((sum, tick) => sum + tick.requests, 0);
-  if (requests === 0 || to <= from) return unknown({ kind: 'idle' });
-  const rates = past.streams.map(({ bound, ticks }) => {
+  const history = buildMetricHistory(spec, calibration, ofUsers(sample, spec.signals));
+  const [mainStream] = history.streams;
+  if (mainStream === undefined) return buildUnknownForecast({ kind: 'bounds' });
+  if (mainStream.ticks.length === 0) return buildUnknownForecast({ kind: 'empty' });
+  const from = mainStream.ticks.reduce((earliest, tick) => Math.min(earliest, tick.from), Number.POSITIVE_INFINITY);
+  const to = mainStream.ticks.reduce((latest, tick) => Math.max(latest, tick.to), 0);
+  const requests = mainStream.ticks.reduce((sum, tick) => sum + tick.requests, 0);
+  if (requests === 0 || to <= from) return buildUnknownForecast({ kind: 'idle' });
+  const rates = history.streams.map(({ bound, ticks }) => {
     const failures = ticks.reduce((sum, tick) => sum + tick.failures, 0);
     return { bound, failures, failureRatio: Math.min(1, failures / requests) };
   });
@@ -105,11 +113,15 @@ const readMetric = (
   const profile: Profile = { spec, calibration, requestsPerSecond, rates };
   const { phi, tolerance } = calibration;
   const unit = spec.kind === 'latency' ? spec.unit : null;
-  const measured = { phi, tolerance, ms: to - from, requests, requestsPerSecond, rates, unit };
-  return { past, profile, known: { kind: 'known', ...measured, ...seenOf(profile, schedule) } };
+  const historyStats = { phi, tolerance, ms: to - from, requests, requestsPerSecond, rates, unit };
+  return {
+    past: history,
+    profile,
+    known: { kind: 'known', ...historyStats, ...forecastDetectionsAndCost(profile, schedule) },
+  };
 };
 
-const seenOf = (profile: Profile, schedule: Schedule): Pick<Known, 'steps' | 'whole' | 'cost'> => ({
+const forecastDetectionsAndCost = (profile: Profile, schedule: Schedule): Pick<Known, 'steps' | 'whole' | 'cost'> => ({
   steps: schedule.steps.map(({ share, ms }, index) => ({
     weight: Math.round(share * 10_000),
     ms,
@@ -119,7 +131,7 @@ const seenOf = (profile: Profile, schedule: Schedule): Pick<Known, 'steps' | 'wh
   cost: costOfTotalFailure(profile, schedule),
 });
 
-const pastOf = (spec: EvidenceSpec, calibration: Calibration, sample: Sample): PastMetric => ({
+const buildMetricHistory = (spec: EvidenceSpec, calibration: Calibration, sample: Sample): PastMetric => ({
   spec,
   calibration,
   streams: (spec.kind === 'counted' ? [null] : calibration.bounds).map((bound) => ({
@@ -128,36 +140,40 @@ const pastOf = (spec: EvidenceSpec, calibration: Calibration, sample: Sample): P
   })),
 });
 
-// Changes to a plan that would detect regressions sooner, or at less cost.
+// The following functions suggest plan changes that would detect regressions sooner or at less cost.
 
-interface Bounds {
-  /** The smallest weight that the router can express; null: it splits pods, not requests. */
+interface AdviceLimits {
+  /** The smallest weight that the router can express. Null if traffic is split by pod count instead of by request. */
   readonly granularity: BasisPoints | null;
   readonly timeoutMs: Ms;
 }
 
-/** Canary requests that one look should have, so that a bad release is seen by the first, and the weights that are sensible. */
+/**
+ * The suggested first weight aims at this many canary requests per poll, so that the first poll detects a bad release.
+ */
 const REQUESTS_PER_POLL = 20;
-const LEAST_FIRST: BasisPoints = 100;
-const MOST_FIRST: BasisPoints = 500;
+const MIN_FIRST_WEIGHT: BasisPoints = 100;
+const MAX_FIRST_WEIGHT: BasisPoints = 500;
 const HALF_A_PERCENT: BasisPoints = 50;
-/** What is not at least this many requests is not worth a change. */
-const WORTH_REQUESTS = 10;
-const TIMES = [1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 60];
-/** Nobody waits longer for a release because a table says so. */
-const LONGEST_MS: Ms = 2 * 3_600_000;
+/** A plan change is only suggested if it saves at least this many failed requests. */
+const MIN_SAVED_REQUESTS = 10;
+const INTERVAL_MULTIPLIERS = [1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 60];
+/** A longer interval is only suggested if the rollout stays within this time, because users would not wait longer. */
+const MAX_SUGGESTED_ROLLOUT_MS: Ms = 2 * 3_600_000;
 const SECOND: Ms = 1_000;
 
-const adviceOn = (profile: Profile, schedule: Schedule, bounds: Bounds): readonly Advice[] =>
-  [firstWeight(profile, schedule, bounds), interval(profile, schedule, bounds), sooner(profile, schedule)].filter(
-    (one) => one !== null,
-  );
+const suggestPlanChanges = (profile: Profile, schedule: Schedule, limits: AdviceLimits): readonly Advice[] =>
+  [
+    suggestFirstWeight(profile, schedule, limits),
+    suggestLongerInterval(profile, schedule, limits),
+    suggestDirectScraping(profile, schedule),
+  ].filter((advice) => advice !== null);
 
-const firstWeight = (profile: Profile, schedule: Schedule, { granularity }: Bounds): Advice | null => {
+const suggestFirstWeight = (profile: Profile, schedule: Schedule, { granularity }: AdviceLimits): Advice | null => {
   const [first, second] = schedule.steps;
   if (granularity === null || first === undefined) return null;
   const perPoll = (profile.requestsPerSecond * schedule.sampleMs) / 1000;
-  const share = Math.min(MOST_FIRST, Math.max(LEAST_FIRST, (10_000 * REQUESTS_PER_POLL) / perPoll));
+  const share = Math.min(MAX_FIRST_WEIGHT, Math.max(MIN_FIRST_WEIGHT, (10_000 * REQUESTS_PER_POLL) / perPoll));
   const unit = Math.max(granularity, HALF_A_PERCENT);
   const weight = Math.ceil(share / unit) * unit;
   if (weight >= (second?.share ?? 1) * 10_000) return null;
@@ -168,151 +184,184 @@ const firstWeight = (profile: Profile, schedule: Schedule, { granularity }: Boun
       steps: [{ ...first, share: weight / 10_000 }, ...schedule.steps.slice(1)],
     }),
   ];
-  return now !== null && better !== null && isWorth(now, better) ? { kind: 'first-weight', weight, now, better } : null;
+  return now !== null && better !== null && isCostMuchLower(now, better)
+    ? { kind: 'first-weight', weight, now, better }
+    : null;
 };
 
-const isWorth = (now: Cost, better: Cost): boolean =>
-  better.requests <= now.requests / 2 && now.requests - better.requests >= WORTH_REQUESTS;
+const isCostMuchLower = (currentCost: Cost, improvedCost: Cost): boolean =>
+  improvedCost.requests <= currentCost.requests / 2 &&
+  currentCost.requests - improvedCost.requests >= MIN_SAVED_REQUESTS;
 
-/** Twice as many failures should be seen; where that takes too long, five times as many. */
-const interval = (profile: Profile, schedule: Schedule, { timeoutMs }: Bounds): Advice | null => {
+/**
+ * Suggests an interval that detects a doubled failure rate. If that would take too long, it aims at five times the rate
+ * instead.
+ */
+const suggestLongerInterval = (profile: Profile, schedule: Schedule, { timeoutMs }: AdviceLimits): Advice | null => {
   const [first] = schedule.steps;
   if (first === undefined || profile.rates.every(({ failureRatio }) => failureRatio === 0)) return null;
-  const now = smallestSure(detectionsIn(profile, schedule, 0, schedule.steps.length - 1));
-  const whole = schedule.steps.reduce((sum, { ms }) => sum + ms, 0);
-  const possible = TIMES.filter((times) => whole * times <= Math.min(timeoutMs / 2, LONGEST_MS));
+  const now = findSmallestDetectableRegression(detectionsIn(profile, schedule, 0, schedule.steps.length - 1));
+  const totalMs = schedule.steps.reduce((sum, { ms }) => sum + ms, 0);
+  const multipliers = INTERVAL_MULTIPLIERS.filter(
+    (times) => totalMs * times <= Math.min(timeoutMs / 2, MAX_SUGGESTED_ROLLOUT_MS),
+  );
   for (const goal of [2, 5]) {
     if (now !== null && now <= goal) return null;
-    for (const times of possible) {
+    for (const times of multipliers) {
       const steps = schedule.steps.map((step) => ({ ...step, ms: step.ms * times }));
-      const better = smallestSure(detectionsIn(profile, { ...schedule, steps }, 0, steps.length - 1));
+      const better = findSmallestDetectableRegression(
+        detectionsIn(profile, { ...schedule, steps }, 0, steps.length - 1),
+      );
       if (better !== null && better <= goal) return { kind: 'interval', times, firstMs: first.ms * times, now, better };
     }
   }
   return { kind: 'little-traffic', worse: 5 };
 };
 
-const smallestSure = (sights: readonly Detection[]): number | null => {
-  const found = sights.find(({ isSure, ms }) => isSure && ms !== null)?.worse ?? null;
-  return found === 'all' ? null : found;
+const findSmallestDetectableRegression = (detections: readonly Detection[]): number | null => {
+  const regression = detections.find(({ isSure, ms }) => isSure && ms !== null)?.worse ?? null;
+  return regression === 'all' ? null : regression;
 };
 
-const sooner = (profile: Profile, schedule: Schedule): Advice | null => {
+const suggestDirectScraping = (profile: Profile, schedule: Schedule): Advice | null => {
   if (schedule.scrapeMs < 5 * SECOND) return null;
   const [now, better] = [
     costOfTotalFailure(profile, schedule),
     costOfTotalFailure(profile, { ...schedule, sampleMs: SECOND, scrapeMs: SECOND, delayMs: 0 }),
   ];
-  return now !== null && better !== null && isWorth(now, better) ? { kind: 'sooner', now, better } : null;
+  return now !== null && better !== null && isCostMuchLower(now, better) ? { kind: 'sooner', now, better } : null;
 };
 
-// Power analysis: which regressions a plan detects, and when.
+// The power analysis below estimates which regressions a plan detects, and when.
 
-/** A metric and what stable's traffic is like. */
+/** A metric with stable's request rate and failure ratios. */
 export interface Profile {
   readonly spec: EvidenceSpec;
   readonly calibration: Calibration;
-  /** Of both arms together. */
+  /** The request rate of both versions together. */
   readonly requestsPerSecond: number;
-  /** What stable fails, 0 to 1: of a latency at each bound. */
+  /** Stable's failure ratio from 0 to 1. A latency metric has one entry for each bound. */
   readonly rates: readonly { readonly bound: number | null; readonly failureRatio: number }[];
 }
 
 export interface Schedule {
-  /** `share`: the canary's part of all requests, 0 to 1. */
+  /** The steps of the plan. `share` is the canary's share of all requests, from 0 to 1. */
   readonly steps: readonly { readonly share: number; readonly ms: Ms }[];
   readonly judgement: PlannedAnalysis;
-  /** Time between two samples, and between two scrapes. */
+  /** The time between two polls of the metrics. `scrapeMs` is the time between two scrapes. */
   readonly sampleMs: Ms;
   readonly scrapeMs: Ms;
-  /** How late a store of buckets tells; absent: there is none. */
+  /** The reporting delay of a metrics provider with time buckets. Unset if there is no such provider. */
   readonly delayMs?: Ms;
 }
 
-const REGRESSIONS: readonly Worse[] = [1.3, 1.5, 2, 3, 5, 10, 'all'];
+const REGRESSION_SIZES: readonly Worse[] = [1.3, 1.5, 2, 3, 5, 10, 'all'];
 
-/** 9 of 10 are luckier than this many standard deviations. */
-const UNLUCKY = 1.28;
+/** Nine of ten releases have a failure count that is less than this many standard deviations below the mean. */
+const Z_SCORE_90_PERCENT = 1.28;
 const RESOLUTION_MS: Ms = 100;
 
 /**
- * Regressions that are there from step `first` on, seen up to the end of step `last`.
+ * Estimates when regressions that start in step `first` are detected, up to the end of step `last`.
  *
- * The expected counts of both arms, as fractions, go through the judge itself. Each log-likelihood ratio of the mixture
- * then grows by its expected drift: per second, of R requests with a share w for the canary and a failure ratio p of
- * stable, k = R w p r failures fall on the canary and m = R (1-w) p on stable, and hypothesis j gains
- * [k ln(r_j) + (k+m) (ln(d w + 1-w) - ln(d r_j w + 1-w))] / phi. Where the mixture of these passes the limit, with three
- * failures, half of the real walks have. Steps before `first` had no regression. The sum of exponentials is convex in
- * time: it passes the limit once, which a bisection finds. For 9 of 10 the canary's failures are taken as 1.28 standard
- * deviations sqrt(phi k (1-p)) fewer.
+ * The expected counts of both versions, as fractions, are passed to the real analysis, so each log-likelihood ratio
+ * grows by its expected drift. With R requests per second, a canary share w and stable's failure ratio p, the canary
+ * has k = R w p r failures and stable has m = R (1-w) p. Hypothesis j then gains [k ln(r_j) + (k+m) (ln(d w + 1-w) -
+ * ln(d r_j w + 1-w))] / phi.
+ *
+ * When the mixture reaches the threshold with three failures, half of real releases have done so too. The sum of
+ * exponentials is convex in time, so it crosses the threshold once, and bisection finds that time. For 90% power, the
+ * canary's failures are lowered by 1.28 standard deviations, each sqrt(phi k (1-p)).
  */
 export const detectionsIn = (profile: Profile, schedule: Schedule, first: number, last: number): readonly Detection[] =>
-  regressionsOf(profile).map((worse) => ({
+  listPossibleRegressions(profile).map((worse) => ({
     worse,
-    ms: detectedAfter(profile, schedule, { worse, first, last, unlucky: 0 }, schedule.scrapeMs / 2),
-    isSure: detectedAfter(profile, schedule, { worse, first, last, unlucky: UNLUCKY }, schedule.scrapeMs / 2) !== null,
+    ms: estimateTimeToRollback(profile, schedule, { worse, first, last, unlucky: 0 }, schedule.scrapeMs / 2),
+    isSure:
+      estimateTimeToRollback(
+        profile,
+        schedule,
+        { worse, first, last, unlucky: Z_SCORE_90_PERCENT },
+        schedule.scrapeMs / 2,
+      ) !== null,
   }));
 
-/** Where stable never failed, nothing is some times as much. */
-const regressionsOf = ({ rates }: Profile): readonly Worse[] => {
-  const most = Math.max(0, ...rates.map(({ failureRatio }) => failureRatio));
-  return REGRESSIONS.filter((worse) => worse === 'all' || (most > 0 && most * worse < 1));
+/** If stable never failed, multiples of its failure ratio are meaningless, so only a total failure is forecast. */
+const listPossibleRegressions = ({ rates }: Profile): readonly Worse[] => {
+  const maxFailureRatio = Math.max(0, ...rates.map(({ failureRatio }) => failureRatio));
+  return REGRESSION_SIZES.filter((worse) => worse === 'all' || (maxFailureRatio > 0 && maxFailureRatio * worse < 1));
 };
 
-/** null: the plan ends before it is seen. */
+/**
+ * Estimates the time and requests until a canary that fails every request is rolled back. Returns null if the plan ends
+ * first.
+ */
 export const costOfTotalFailure = (profile: Profile, schedule: Schedule): Cost | null => {
-  const course: Fault = { worse: 'all', first: 0, last: schedule.steps.length - 1, unlucky: 0 };
-  const ms = detectedAfter(profile, schedule, course, schedule.scrapeMs / 2);
+  const totalFailure: SimulatedRegression = { worse: 'all', first: 0, last: schedule.steps.length - 1, unlucky: 0 };
+  const ms = estimateTimeToRollback(profile, schedule, totalFailure, schedule.scrapeMs / 2);
   if (ms === null) return null;
-  const most = detectedAfter(profile, schedule, course, schedule.scrapeMs) ?? ms;
+  const worstCaseMs = estimateTimeToRollback(profile, schedule, totalFailure, schedule.scrapeMs) ?? ms;
   return {
     ms,
-    requests: canaryRequests(profile, schedule, ms),
-    mostRequests: canaryRequests(profile, schedule, most),
+    requests: estimateCanaryRequests(profile, schedule, ms),
+    mostRequests: estimateCanaryRequests(profile, schedule, worstCaseMs),
   };
 };
 
-const canaryRequests = ({ requestsPerSecond }: Profile, { steps }: Schedule, ms: Ms): number => {
-  let left = ms;
+const estimateCanaryRequests = ({ requestsPerSecond }: Profile, { steps }: Schedule, ms: Ms): number => {
+  let remainingMs = ms;
   return steps.reduce((sum, step) => {
-    const part = Math.min(left, step.ms);
-    left -= part;
-    return sum + (requestsPerSecond * step.share * part) / 1000;
+    const stepMs = Math.min(remainingMs, step.ms);
+    remainingMs -= stepMs;
+    return sum + (requestsPerSecond * step.share * stepMs) / 1000;
   }, 0);
 };
 
-interface Fault {
+interface SimulatedRegression {
   readonly worse: Worse;
   readonly first: number;
   readonly last: number;
   readonly unlucky: number;
 }
 
-/** Data is `lag` old when it is looked at, and looks are a sample apart. */
-const detectedAfter = (profile: Profile, schedule: Schedule, fault: Fault, lag: Ms): Ms | null => {
-  const whole = schedule.steps.slice(fault.first, fault.last + 1).reduce((sum, { ms }) => sum + ms, 0);
-  const isSeen = (ms: Ms): boolean => isRolledBack(profile, schedule, fault, ms);
-  if (!isSeen(whole)) return null;
-  let [low, high] = [0, whole];
+/**
+ * Returns the time until a regression causes a rollback, or null if it is not detected. Data is `lag` old when it is
+ * polled, and polls are `sampleMs` apart.
+ */
+const estimateTimeToRollback = (
+  profile: Profile,
+  schedule: Schedule,
+  regression: SimulatedRegression,
+  lag: Ms,
+): Ms | null => {
+  const totalMs = schedule.steps.slice(regression.first, regression.last + 1).reduce((sum, { ms }) => sum + ms, 0);
+  const isDetectedBy = (ms: Ms): boolean => wouldRollBackRegression(profile, schedule, regression, ms);
+  if (!isDetectedBy(totalMs)) return null;
+  let [low, high] = [0, totalMs];
   while (high - low > RESOLUTION_MS) {
     const middle = (low + high) / 2;
-    if (isSeen(middle)) high = middle;
+    if (isDetectedBy(middle)) high = middle;
     else low = middle;
   }
-  const look = Math.ceil((high + lag) / schedule.sampleMs) * schedule.sampleMs + (schedule.delayMs ?? 0);
-  return look > whole ? null : look;
+  const pollMs = Math.ceil((high + lag) / schedule.sampleMs) * schedule.sampleMs + (schedule.delayMs ?? 0);
+  return pollMs > totalMs ? null : pollMs;
 };
 
-const isRolledBack = (profile: Profile, schedule: Schedule, fault: Fault, ms: Ms): boolean => {
+const wouldRollBackRegression = (
+  profile: Profile,
+  schedule: Schedule,
+  regression: SimulatedRegression,
+  ms: Ms,
+): boolean => {
   const { spec, calibration, rates } = profile;
-  const past = schedule.steps.slice(0, fault.first).reduce((sum, step) => sum + step.ms, 0);
+  const healthyMs = schedule.steps.slice(0, regression.first).reduce((sum, step) => sum + step.ms, 0);
   const streams = rates.map(({ bound, failureRatio }) => ({
     bound,
     pending: { stable: null, canary: null },
-    total: BOTH,
-    evidence: expected(profile, schedule, fault, { bound, failureRatio }, past + ms),
+    total: ZERO_COUNTS_BY_VERSION,
+    evidence: simulateExpectedEvidence(profile, schedule, regression, { bound, failureRatio }, healthyMs + ms),
   }));
-  const [verdict] = judge([{ spec, state: { streams, step: BOTH, failuresByPod: {} } }], {
+  const [verdict] = judge([{ spec, state: { streams, step: ZERO_COUNTS_BY_VERSION, failuresByPod: {} } }], {
     judgement: { ...schedule.judgement, metrics: { [spec.name]: calibration } },
     subject: 'canary',
     steps: schedule.steps.length,
@@ -323,41 +372,50 @@ const isRolledBack = (profile: Profile, schedule: Schedule, fault: Fault, ms: Ms
   return verdict?.kind === 'failed';
 };
 
-const BOTH = { stable: NONE, canary: NONE };
+const ZERO_COUNTS_BY_VERSION = { stable: NONE, canary: NONE };
 
-/** Evidence of the expected counts after `until`. One tick a step is enough: within a step nothing changes. */
-const expected = (
+/**
+ * Builds the evidence that the expected counts give by the time `until`. One observation per step is enough, because
+ * the rates are constant within a step.
+ */
+const simulateExpectedEvidence = (
   { spec, calibration, requestsPerSecond }: Profile,
   schedule: Schedule,
-  { worse, first, unlucky }: Fault,
+  { worse, first, unlucky }: SimulatedRegression,
   { bound, failureRatio }: Profile['rates'][number],
   until: Ms,
 ): Evidence => {
   const settings = settingsOf(spec, calibration, schedule.steps.length, bound);
-  const bad = worse === 'all' ? 1 : Math.min(1, failureRatio * worse);
-  const ticks = ticksOf(schedule, requestsPerSecond, until);
-  const faulty = ticks.slice(first).reduce((sum, { canary }) => sum + canary * bad, 0);
-  const luck = faulty === 0 ? 1 : Math.max(0, 1 - unlucky * Math.sqrt((calibration.phi * (1 - bad)) / faulty));
+  const regressedRatio = worse === 'all' ? 1 : Math.min(1, failureRatio * worse);
+  const stepRequests = estimateRequestsPerStep(schedule, requestsPerSecond, until);
+  const expectedFailures = stepRequests.slice(first).reduce((sum, { canary }) => sum + canary * regressedRatio, 0);
+  const failureScale =
+    expectedFailures === 0
+      ? 1
+      : Math.max(0, 1 - unlucky * Math.sqrt((calibration.phi * (1 - regressedRatio)) / expectedFailures));
   let reference = NONE;
-  return ticks.reduce((evidence, { canary, stable }, step) => {
-    const subject = { requests: canary, failures: canary * (step < first ? failureRatio : bad * luck) };
-    const other = { requests: stable, failures: stable * failureRatio };
-    reference = { requests: reference.requests + stable, failures: reference.failures + other.failures };
+  return stepRequests.reduce((evidence, { canary, stable }, step) => {
+    const subject = {
+      requests: canary,
+      failures: canary * (step < first ? failureRatio : regressedRatio * failureScale),
+    };
+    const stableCounts = { requests: stable, failures: stable * failureRatio };
+    reference = { requests: reference.requests + stable, failures: reference.failures + stableCounts.failures };
     const frozen = stable === 0 && canary > 0 ? frozenLimit(reference, calibration.phi) : null;
-    return addTick(evidence, { step, subject, reference: other, frozen }, settings);
+    return addTick(evidence, { step, subject, reference: stableCounts, frozen }, settings);
   }, NO_EVIDENCE);
 };
 
-const ticksOf = (
+const estimateRequestsPerStep = (
   { steps }: Schedule,
   requestsPerSecond: number,
   until: Ms,
 ): readonly { readonly canary: number; readonly stable: number }[] => {
-  let left = until;
+  let remainingMs = until;
   return steps.flatMap(({ share, ms }) => {
-    const part = Math.min(left, ms);
-    left -= part;
-    const requests = (requestsPerSecond * part) / 1000;
-    return part <= 0 ? [] : [{ canary: requests * share, stable: requests * (1 - share) }];
+    const stepMs = Math.min(remainingMs, ms);
+    remainingMs -= stepMs;
+    const requests = (requestsPerSecond * stepMs) / 1000;
+    return stepMs <= 0 ? [] : [{ canary: requests * share, stable: requests * (1 - share) }];
   });
 };

@@ -1,5 +1,5 @@
-// Finds incidents in stable's history. An incident says nothing about how failures usually arrive, and it would dominate any
-// variance that includes it.
+// Finds incidents in stable's history. An incident does not show how failures usually arrive, and it would dominate any
+// variance estimate that includes it.
 
 import type { Tally } from '../rollout/model/metric.ts';
 import type { Ms } from '../util/units.ts';
@@ -7,17 +7,26 @@ import { addTallies, failureRatio, NONE } from './evidence.ts';
 import type { PodTick } from './history.ts';
 
 const MIN_BLOCK_MS: Ms = 30_000;
-/** Outliers that come more often than this are the service's usual bursts, and the remaining ones show their size. */
+/**
+ * At most this many outliers are removed as incidents. More frequent ones are the service's usual bursts, and the
+ * remaining ones show their size.
+ */
 const MAX_INCIDENTS = 3;
-/** A block whose error rate differs this much is an incident however often it recurs, as in an outage that flaps. */
+/**
+ * A time block whose error rate is this far from the median is always an incident, however often it recurs, as in a
+ * flapping outage.
+ */
 const MIN_SEVERE_DIFFERENCE = 0.1;
-/** Otherwise an outlier differs from its expected failures by at least this share of them. */
+/** A less severe outlier must differ from its expected failures by at least this share of them. */
 const MIN_RELATIVE_DIFFERENCE = 0.5;
-/** Every outlier exceeds the sum of these two, so that a few small bursts in one block are not an incident. */
+/**
+ * An outlier must deviate by this many failures plus `MIN_STANDARD_DEVIATIONS` standard deviations, so that a few small
+ * bursts in one time block are not an incident.
+ */
 const MIN_EXTRA_FAILURES = 12;
 const MIN_STANDARD_DEVIATIONS = 3;
 
-/** Consecutive blocks of time that are outliers. */
+/** A run of consecutive time blocks whose error rates are outliers. */
 interface Episode {
   readonly first: number;
   last: number;
@@ -25,25 +34,32 @@ interface Episode {
   isSevere: boolean;
 }
 
-/** Removes the severe and the largest episodes in which the error rate of all pods together was far from its median. */
-export const withoutIncidents = (ticks: readonly PodTick[], scrapeMs: Ms): readonly PodTick[] => {
+/**
+ * Removes the severe and the largest incidents from stable's history. An incident is a period in which the error rate
+ * of all pods together was far from its median.
+ */
+export const withoutIncidents = (intervals: readonly PodTick[], scrapeMs: Ms): readonly PodTick[] => {
   const blockMs = Math.max(MIN_BLOCK_MS, scrapeMs);
-  const findBlock = ({ from, to }: PodTick): number => Math.floor((from + to) / 2 / blockMs);
+  const getBlockIndex = ({ from, to }: PodTick): number => Math.floor((from + to) / 2 / blockMs);
   const blocks = new Map<number, Tally>();
-  for (const tick of ticks.toSorted((a, b) => findBlock(a) - findBlock(b)))
-    if (tick.requests > 0) blocks.set(findBlock(tick), addTallies(blocks.get(findBlock(tick)) ?? NONE, tick));
+  for (const interval of intervals.toSorted((a, b) => getBlockIndex(a) - getBlockIndex(b)))
+    if (interval.requests > 0)
+      blocks.set(getBlockIndex(interval), addTallies(blocks.get(getBlockIndex(interval)) ?? NONE, interval));
 
-  const incidents = findEpisodes(blocks)
+  const incidents = findOutlierEpisodes(blocks)
     .sort((a, b) => b.deviation - a.deviation)
     .filter(({ isSevere }, rank) => isSevere || rank < MAX_INCIDENTS);
-  // An incident begins and ends within a block, so its neighbours may hold a part of it.
-  return ticks.filter((tick) =>
-    incidents.every(({ first, last }) => findBlock(tick) < first - 1 || findBlock(tick) > last + 1),
+  // An incident starts and ends in the middle of a time block, so the neighbouring blocks are removed too.
+  return intervals.filter((interval) =>
+    incidents.every(({ first, last }) => getBlockIndex(interval) < first - 1 || getBlockIndex(interval) > last + 1),
   );
 };
 
-/** If an incident fills most of the history, the calm time is the outlier. Removing that also leaves a steady rate. */
-const findEpisodes = (blocks: ReadonlyMap<number, Tally>): Episode[] => {
+/**
+ * If an incident fills most of the history, the healthy period is the outlier. Removing that period also leaves a
+ * steady error rate.
+ */
+const findOutlierEpisodes = (blocks: ReadonlyMap<number, Tally>): Episode[] => {
   const rates = [...blocks.values()].map(failureRatio).sort((a, b) => a - b);
   const medianRate = rates[(rates.length - 1) >> 1] ?? 0;
   const episodes: Episode[] = [];

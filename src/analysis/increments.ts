@@ -1,83 +1,99 @@
 import type { Series } from '../rollout/model/sample.ts';
 import type { Ms } from '../util/units.ts';
 
-/** Increase of one counter between two points that follow each other. */
+/** The increase of one counter between two consecutive points. */
 export interface Increment {
   readonly from: Ms;
   readonly to: Ms;
   readonly amount: number;
   readonly pod: string | null;
-  /** Of its series. */
+  /** The id of the series that increased. */
   readonly id: string;
 }
 
 /**
- * By series: the last point taken, with the highest value so far. A pod's own key remembers when any of its series was
- * first seen, and one of a series since when it is lower than it was.
+ * The last processed point of each series, with its highest value so far. Extra keys record when each pod was first
+ * seen, and since when a series has been below its highest value.
  */
 export type Cursors = Readonly<Record<string, readonly [at: Ms, value: number]>>;
 
-/** `scope` keeps metrics, arms and sides apart; the pods of one arm are shared by its sides through `podScope`. */
+/**
+ * The options for extracting increments. `scope` is the key prefix that separates versions and counter roles. All
+ * counters of one version share their pod records through `podScope`.
+ */
 export interface Scope {
   readonly scope: string;
   readonly podScope: string;
-  /** Counting starts at the last point before, where there is no cursor yet. */
+  /** A series without a cursor is counted from its last point before this time. */
   readonly since: Ms;
   readonly scrapeMs: Ms;
   readonly falls: Falls;
-  /** Pods come and go with their requests: one that is first told of after this has counted from zero since. */
+  /**
+   * For pods that scale with requests: a pod that first appears after this time is assumed to have started counting at
+   * zero.
+   */
   readonly bornAfter?: Ms | undefined;
-  /** Whether a series that has no point before `since` began at zero in this rollout; absent: not known. */
+  /**
+   * Returns true if a series without a point before `since` started at zero in this rollout. Unset if that is unknown.
+   */
   readonly isNew?: (series: Series) => boolean;
-  /** The first point of such a series is an increment, of requests that came after this. Absent: it is a part of `started`. */
+  /**
+   * If set, the first point of a new series counts as an increment of requests after this time. Otherwise it is added
+   * to `started`.
+   */
   readonly firstSince?: Ms | undefined;
 }
 
 /**
- * What a counter that went down means, by pod: its containers began anew, something in them did, two stores tell it
- * differently, or it is not known yet.
+ * Why a pod's counter decreased. `reset` is a container restart, and `restart` is a restart of something inside the
+ * container. `drop` means that two Prometheus replicas disagree, and `wait` that the cause is not known yet.
  */
 export type Fall = 'reset' | 'restart' | 'drop' | 'wait';
 export type Falls = ReadonlyMap<string, Fall>;
 
 export interface Taken {
   readonly increments: readonly Increment[];
-  /** What new series had counted at their first point, where that is no increment. */
+  /** The sum of the first values of new series, where those do not count as increments. */
   readonly started: number;
   readonly cursors: Cursors;
 }
 
 /**
- * Increments of cumulative counters since the cursors (notes: Prometheus' `rate` extrapolates, this does not). The first
- * point of a pod is only a start, unless `firstSince` is given; a series that appears on a pod already
- * known (its first 500, say) started at zero. A pod whose counters went down counts as `falls` says: from zero, only what
- * rises above all it counted before, or not before that is known.
+ * Extracts the increments of cumulative counters since the cursors. Unlike Prometheus's `rate`, this does not
+ * extrapolate.
+ *
+ * A pod's first point is only a starting value, unless `firstSince` is set. A series that appears on a known pod, such
+ * as its first 500, started at zero. If a pod's counters decreased, `falls` decides whether they count from zero, only
+ * above their previous maximum, or not until the cause is known.
  */
 export const takeIncrements = (cursors: Cursors, series: readonly Series[], options: Scope): Taken => {
-  const next: Record<string, Point> = { ...cursors, ...firstOfPods(cursors, series, options) };
+  const next: Record<string, Point> = { ...cursors, ...recordNewPodsFirstSeen(cursors, series, options) };
   const increments: Increment[] = [];
   let started = 0;
-  for (const one of series) {
-    const { id, pod, points: all } = one;
+  for (const currentSeries of series) {
+    const { id, pod, points: allPoints } = currentSeries;
     const key = `${options.scope}|${id}`;
-    const fall = options.falls.get(pod ?? '') ?? 'drop';
-    const points = fall === 'wait' ? [] : pointsAfter(all, next[key], options.since);
+    const decrease = options.falls.get(pod ?? '') ?? 'drop';
+    const points = decrease === 'wait' ? [] : listPointsAfterCursor(allPoints, next[key], options.since);
     const first = points[0];
     if (first === undefined) continue;
-    const known =
+    const startPoint =
       next[key] ??
-      zeroBefore(one, first, options) ??
-      startOf(first, next[`${options.podScope}|${pod ?? ''}`], options.scrapeMs) ??
-      bornAt(first, options);
-    if (known === null && isNew(one, first, options)) started += first[1];
-    const from = known ?? first;
-    const rest = known === null ? points.slice(1) : points;
+      inferZeroPointOfNewSeries(currentSeries, first, options) ??
+      inferZeroPointOnKnownPod(first, next[`${options.podScope}|${pod ?? ''}`], options.scrapeMs) ??
+      inferZeroPointOfNewPod(first, options);
+    if (startPoint === null && isSeriesNewInRollout(currentSeries, first, options)) started += first[1];
+    const from = startPoint ?? first;
+    const rest = startPoint === null ? points.slice(1) : points;
     const lowKey = `low|${key}`;
     const lowSince = next[lowKey]?.[0] ?? null;
-    const taken = fall === 'reset' ? anew(from, rest) : rising(from, rest, lowSince, options.scrapeMs);
-    for (const step of taken.steps) increments.push({ ...step, pod, id });
-    next[key] = taken.last;
-    if (taken.lowSince !== null) next[lowKey] = [taken.lowSince, 0];
+    const progress =
+      decrease === 'reset'
+        ? countIncreasesAcrossReset(from, rest)
+        : countMonotonicIncreases(from, rest, lowSince, options.scrapeMs);
+    for (const step of progress.steps) increments.push({ ...step, pod, id });
+    next[key] = progress.last;
+    if (progress.lowSince !== null) next[lowKey] = [progress.lowSince, 0];
     else if (lowSince !== null) delete next[lowKey];
   }
   return { increments, started, cursors: next };
@@ -85,26 +101,34 @@ export const takeIncrements = (cursors: Cursors, series: readonly Series[], opti
 
 type Point = readonly [at: Ms, value: number];
 
-interface Followed {
+interface CounterProgress {
   readonly steps: readonly Omit<Increment, 'pod' | 'id'>[];
   readonly last: Point;
   readonly lowSince: Ms | null;
 }
 
-/** A counter that stays low for so long is no second store that lags: something in the pod, or in a sum over pods, began anew. */
-const LOW_MS: Ms = 60_000;
+/**
+ * A counter that stays low for this long is not a lagging Prometheus replica. Something in the pod, or in a sum over
+ * pods, has restarted.
+ */
+const MAX_LAGGING_MS: Ms = 60_000;
 
 /**
- * Two stores whose clocks differ tell the same counter as going up and down: what counts is how far it got for good, or
- * the way up would count again and again. A point above a later one is not for good.
+ * Two Prometheus replicas with different clocks can report the same counter as rising and falling. Only lasting
+ * increases count, so that the same rise is not counted repeatedly. A value above a later one is not lasting.
  */
-const rising = (from: Point, points: Series['points'], low: Ms | null, scrapeMs: Ms): Followed => {
+const countMonotonicIncreases = (
+  from: Point,
+  points: Series['points'],
+  initialLowSince: Ms | null,
+  scrapeMs: Ms,
+): CounterProgress => {
   const levels = points.map(([, value]) => value);
   for (let index = levels.length - 2; index >= 0; index -= 1)
     levels[index] = Math.min(levels[index] ?? 0, levels[index + 1] ?? 0);
   const steps: Omit<Increment, 'pod' | 'id'>[] = [];
   let last = from;
-  let lowSince = low;
+  let lowSince = initialLowSince;
   for (const [index, [at, value]] of points.entries()) {
     const level = levels[index] ?? value;
     const from = lowSince ?? last[0];
@@ -112,30 +136,37 @@ const rising = (from: Point, points: Series['points'], low: Ms | null, scrapeMs:
     if (level >= last[1]) {
       steps.push({ from, to: at, amount: level - last[1] });
       last = [at, level];
-    } else if (lowSince !== null && at - lowSince > Math.max(LOW_MS, 4 * scrapeMs))
+    } else if (lowSince !== null && at - lowSince > Math.max(MAX_LAGGING_MS, 4 * scrapeMs))
       [last, lowSince] = [[at, value], null];
     else last = [at, last[1]];
   }
   return { steps, last, lowSince };
 };
 
-/** A counter that began at zero between two points: what was counted before the first fall, and all since the last. */
-const anew = (from: Point, points: Series['points']): Followed => {
-  const all = [from, ...points];
-  const falls = all.flatMap(([, value], index) => (value < (all[index - 1]?.[1] ?? 0) ? [index] : []));
-  const [first, last] = [falls[0] ?? all.length, falls.at(-1) ?? all.length];
-  const steps = all.flatMap(([to, value], index) => {
-    const before = all[index - 1];
+/**
+ * For a counter that was reset to zero, counts the increases before the first drop and everything since the last drop.
+ */
+const countIncreasesAcrossReset = (from: Point, points: Series['points']): CounterProgress => {
+  const allPoints = [from, ...points];
+  const dropIndexes = allPoints.flatMap(([, value], index) =>
+    value < (allPoints[index - 1]?.[1] ?? 0) ? [index] : [],
+  );
+  const [first, last] = [dropIndexes[0] ?? allPoints.length, dropIndexes.at(-1) ?? allPoints.length];
+  const steps = allPoints.flatMap(([to, value], index) => {
+    const before = allPoints[index - 1];
     if (before === undefined || (index >= first && index < last)) return [];
     return [{ from: before[0], to, amount: index === last ? value : value - before[1] }];
   });
-  return { steps, last: all.at(-1) ?? from, lowSince: null };
+  return { steps, last: allPoints.at(-1) ?? from, lowSince: null };
 };
 
-/** Whether requests of series that are lower than they were are missing: they may still be told, or never will be. */
+/**
+ * Whether requests are missing because a series is below its earlier value. With `open` they may still be reported, and
+ * with `lost` they never will be.
+ */
 export type Gap = 'none' | 'open' | 'lost';
 
-/** What is missing of an answer that was taken, by the cursors before and after it. */
+/** Determines whether a processed sample left requests uncounted, by comparing the cursors before and after it. */
 export const gapOf = (
   before: Cursors,
   after: Cursors,
@@ -144,23 +175,23 @@ export const gapOf = (
 ): Gap => {
   const gaps = series.map(({ id, pod }): Gap => {
     const key = `${scope}|${id}`;
-    const fall = falls.get(pod ?? '');
-    if (fall === 'wait' || after[`low|${key}`] !== undefined) return 'open';
-    return fall !== 'reset' && (after[key]?.[1] ?? 0) < (before[key]?.[1] ?? 0) ? 'lost' : 'none';
+    const decrease = falls.get(pod ?? '');
+    if (decrease === 'wait' || after[`low|${key}`] !== undefined) return 'open';
+    return decrease !== 'reset' && (after[key]?.[1] ?? 0) < (before[key]?.[1] ?? 0) ? 'lost' : 'none';
   });
   return gaps.find((gap) => gap === 'lost') ?? gaps.find((gap) => gap === 'open') ?? 'none';
 };
 
-/** How far a counter of a pod went down. */
+/** The values of a pod's counter before and after a decrease. */
 export interface Depth {
   readonly pod: string;
   readonly before: number;
   readonly after: number;
-  /** One answer has it high, and then low for several scrapes. */
+  /** True if a single query result shows the counter high, and then low for several scrapes. */
   readonly isTold: boolean;
 }
 
-/** What went down since the cursors, series by series. */
+/** Finds the first decrease of each series since its cursor. */
 export const fallen = (
   cursors: Cursors,
   series: readonly Series[],
@@ -168,28 +199,36 @@ export const fallen = (
 ): readonly Depth[] =>
   series.flatMap(({ id, pod, points }) => {
     const cursor = cursors[`${scope}|${id}`];
-    const values = [...(cursor === undefined ? [] : [cursor]), ...pointsAfter(points, cursor, since)].map(
+    const values = [...(cursor === undefined ? [] : [cursor]), ...listPointsAfterCursor(points, cursor, since)].map(
       ([, value]) => value,
     );
     const index = values.findIndex((value, at) => value < (values[at - 1] ?? 0));
     const [before, after] = [values[index - 1] ?? 0, values[index] ?? 0];
-    return index < 0 ? [] : [{ pod: pod ?? '', before, after, isTold: beganAgain(points, cursor) !== null }];
+    return index < 0
+      ? []
+      : [{ pod: pod ?? '', before, after, isTold: findCounterRestartPoint(points, cursor) !== null }];
   });
 
-/** Of two stores that are asked in turns each answer only rises; where one answer has both, they take turns in it. */
-const LOW_POINTS = 3;
+/**
+ * A counter must stay low for this many points to prove a restart. With two Prometheus replicas, each response only
+ * rises, or else their points alternate within it.
+ */
+const MIN_LOW_POINTS_FOR_RESTART = 3;
 
-/** Where an answer that goes back to what was counted shows by itself that it began anew; null: it does not. */
-const beganAgain = (points: Series['points'], cursor: Point | undefined): Point | null => {
+/**
+ * Finds the point at which a counter restarted, if the query result proves that by itself and reaches back to the
+ * cursor. Returns null otherwise.
+ */
+const findCounterRestartPoint = (points: Series['points'], cursor: Point | undefined): Point | null => {
   const index = points.findLastIndex(([, value], at) => value < (points[at - 1]?.[1] ?? 0));
   const high = points[index - 1]?.[1] ?? 0;
   const after = points.slice(index);
-  const isLow = index > 0 && after.length >= LOW_POINTS && after.every(([, value]) => value < high);
-  const isOfOurs = cursor === undefined || (points[0]?.[1] ?? 0) <= cursor[1];
-  return isLow && isOfOurs ? (after[0] ?? null) : null;
+  const staysLow = index > 0 && after.length >= MIN_LOW_POINTS_FOR_RESTART && after.every(([, value]) => value < high);
+  const reachesBackToCursor = cursor === undefined || (points[0]?.[1] ?? 0) <= cursor[1];
+  return staysLow && reachesBackToCursor ? (after[0] ?? null) : null;
 };
 
-/** Counters of pods in which something began anew go on from where they are since. */
+/** For pods in which a process restarted, moves each cursor to the counter's first value after the restart. */
 export const restarted = (
   cursors: Cursors,
   series: readonly Series[],
@@ -199,69 +238,79 @@ export const restarted = (
   const next: Record<string, Point> = { ...cursors };
   for (const { id, pod, points } of series) {
     const key = `${scope}|${id}`;
-    const low = falls.get(pod ?? '') === 'restart' ? beganAgain(points, next[key]) : null;
-    if (low === null || low[1] >= (next[key]?.[1] ?? Number.POSITIVE_INFINITY)) continue;
-    next[key] = low;
+    const restartPoint = falls.get(pod ?? '') === 'restart' ? findCounterRestartPoint(points, next[key]) : null;
+    if (restartPoint === null || restartPoint[1] >= (next[key]?.[1] ?? Number.POSITIVE_INFINITY)) continue;
+    next[key] = restartPoint;
     delete next[`low|${key}`];
   }
   return next;
 };
 
-/** When a pod was first seen by any of its series; null: not yet. */
+/** Returns when any series of a pod was first seen, or null if none has been. */
 export const seenSince = (cursors: Cursors, podScope: string, pod: string | null): Ms | null =>
   cursors[`${podScope}|${pod ?? ''}`]?.[0] ?? null;
 
-/** When each new pod was first seen, by any of its series: their order in the answer means nothing. */
-const firstOfPods = (cursors: Cursors, series: readonly Series[], options: Scope): Cursors => {
-  const firsts: Record<string, readonly [Ms, number]> = {};
-  for (const one of series) {
-    const podKey = `${options.podScope}|${one.pod ?? ''}`;
+/**
+ * Records when each new pod was first seen. All of its series are checked, because their order in a query result is
+ * arbitrary.
+ */
+const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], options: Scope): Cursors => {
+  const firstSeenByPod: Record<string, readonly [Ms, number]> = {};
+  for (const currentSeries of series) {
+    const podKey = `${options.podScope}|${currentSeries.pod ?? ''}`;
     if (cursors[podKey] !== undefined) continue;
-    const first = pointsAfter(one.points, cursors[`${options.scope}|${one.id}`], options.since)[0];
-    const known = firsts[podKey];
-    const seen = first === undefined ? undefined : (bornAt(first, options)?.[0] ?? first[0]);
-    if (seen !== undefined && (known === undefined || seen < known[0])) firsts[podKey] = [seen, 0];
+    const first = listPointsAfterCursor(
+      currentSeries.points,
+      cursors[`${options.scope}|${currentSeries.id}`],
+      options.since,
+    )[0];
+    const earliest = firstSeenByPod[podKey];
+    const firstSeenAt = first === undefined ? undefined : (inferZeroPointOfNewPod(first, options)?.[0] ?? first[0]);
+    if (firstSeenAt !== undefined && (earliest === undefined || firstSeenAt < earliest[0]))
+      firstSeenByPod[podKey] = [firstSeenAt, 0];
   }
-  return firsts;
+  return firstSeenByPod;
 };
 
-/** Points that are new. Of those before `since` only the last matters: it is where counting starts. */
-const pointsAfter = (
+/** Lists the points after a series' cursor. Without a cursor, counting starts at the last point before `since`. */
+const listPointsAfterCursor = (
   points: Series['points'],
   cursor: readonly [Ms, number] | undefined,
   since: Ms,
 ): Series['points'] => {
-  const fresh = points.filter(([at, value]) => isCount(value) && (cursor === undefined || at > cursor[0]));
-  if (cursor !== undefined) return fresh;
-  const before = fresh.filter(([at]) => at <= since).at(-1);
-  const after = fresh.filter(([at]) => at > since);
+  const newPoints = points.filter(
+    ([at, value]) => isValidCounterValue(value) && (cursor === undefined || at > cursor[0]),
+  );
+  if (cursor !== undefined) return newPoints;
+  const before = newPoints.filter(([at]) => at <= since).at(-1);
+  const after = newPoints.filter(([at]) => at > since);
   return before === undefined ? after : [before, ...after];
 };
 
 /**
- * A new series of a pod that was seen before it began at zero; of a new pod it is unknown. Two targets in one pod are
- * scraped at different moments of an interval, so only what appears clearly later than one is new.
+ * A new series on a known pod started at zero, whereas on a new pod its start is unknown. Two targets in one pod are
+ * scraped at different moments, so a series must appear clearly more than one scrape interval later to be new.
  */
-const startOf = (
+const inferZeroPointOnKnownPod = (
   first: readonly [Ms, number],
-  podSeen: readonly [Ms, number] | undefined,
+  podFirstSeen: readonly [Ms, number] | undefined,
   scrapeMs: Ms,
 ): readonly [Ms, number] | null =>
-  podSeen !== undefined && first[0] - podSeen[0] > 1.5 * scrapeMs ? [podSeen[0], 0] : null;
+  podFirstSeen !== undefined && first[0] - podFirstSeen[0] > 1.5 * scrapeMs ? [podFirstSeen[0], 0] : null;
 
-const isNew = (series: Series, [at]: Point, options: Scope): boolean =>
+const isSeriesNewInRollout = (series: Series, [at]: Point, options: Scope): boolean =>
   at > options.since && options.isNew?.(series) === true;
 
-const zeroBefore = (series: Series, first: Point, options: Scope): Point | null =>
-  options.firstSince !== undefined && isNew(series, first, options)
+const inferZeroPointOfNewSeries = (series: Series, first: Point, options: Scope): Point | null =>
+  options.firstSince !== undefined && isSeriesNewInRollout(series, first, options)
     ? [Math.min(first[0], Math.max(options.firstSince, first[0] - options.scrapeMs)), 0]
     : null;
 
-const bornAt = ([at]: Point, { bornAfter, scrapeMs }: Scope): Point | null =>
+const inferZeroPointOfNewPod = ([at]: Point, { bornAfter, scrapeMs }: Scope): Point | null =>
   bornAfter === undefined || at <= bornAfter ? null : [Math.max(bornAfter, at - scrapeMs), 0];
 
-/** What no counter can show would make sums that JSON does not hold. */
-const isCount = (value: number): boolean => value >= 0 && value <= Number.MAX_SAFE_INTEGER;
+/** Impossible counter values are skipped, because they would produce sums that JSON cannot represent. */
+const isValidCounterValue = (value: number): boolean => value >= 0 && value <= Number.MAX_SAFE_INTEGER;
 
 export const sum = (increments: readonly Pick<Increment, 'amount'>[]): number =>
   increments.reduce((total, { amount }) => total + amount, 0);

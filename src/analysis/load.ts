@@ -1,4 +1,4 @@
-// Compares the responses to generated requests, with the same sequential test as metrics.
+// Compares both versions' responses to the generated requests of `load`, with the same sequential test as for metrics.
 import {
   LOAD_SIGNALS,
   type LoadResult,
@@ -18,35 +18,45 @@ import type { Arm, Ms } from '../util/units.ts';
 import { addTallies, addTick, type EvidenceSettings, NO_EVIDENCE, NONE, oddsOf } from './evidence.ts';
 import { formatOdds, rates } from './verdict-text.ts';
 
-/** Slow: twice stable's median, and this much more. Shrunk: under a quarter of stable's median, and empty or this much less. */
-const SLOW = { factor: 2, ms: 100 } as const;
-const SHRUNK = { factor: 4, bytes: 64 } as const;
-/** Stable's responses that a median is taken from. */
-const RECENT = 15;
+/**
+ * A response is slow if it takes twice stable's median and also 100 ms more. A body has shrunk if it is under a quarter
+ * of stable's median, and is empty or 64 bytes smaller.
+ */
+const SLOW_RESPONSE = { factor: 2, ms: 100 } as const;
+const SHRUNK_BODY = { factor: 4, bytes: 64 } as const;
+/** Stable's median latency and body size are computed from this many of its latest responses. */
+const MEDIAN_SAMPLE_SIZE = 15;
 
 /**
- * `tolerance`: the canary may fail so many times as often. `perRound`: one pause of a pod fails many requests at once, so
- * a round weighs no more than so many failures. The test is conditional on their number, so this keeps it valid.
+ * The test settings for each signal. The canary may fail `tolerance` times as often as stable. A round counts as at
+ * most `perRound` failures, because one pause of a pod fails many requests at once. The test is conditional on the
+ * number of failures, so it stays valid.
  */
-const TESTS: Readonly<Record<LoadSignal, { readonly tolerance: number; readonly perRound: number }>> = {
+const SIGNAL_TESTS: Readonly<Record<LoadSignal, { readonly tolerance: number; readonly perRound: number }>> = {
   errors: { tolerance: 1.1, perRound: 2 },
   latency: { tolerance: 2, perRound: 1 },
   size: { tolerance: 1.5, perRound: 3 },
 };
-/** Evidence is also counted afresh from each of the first steps, for faults that begin late. More would bloat the state. */
-const STARTS = 4;
-/** A score from this on holds the weight, until there was no such failure for so many rounds. */
-const SUSPECT = { odds: 2, rounds: 10 } as const;
+/**
+ * A separate test starts at each of the first few steps, to detect faults that begin late. More tests would bloat the
+ * saved state.
+ */
+const MAX_STEP_TESTS = 4;
+/**
+ * An evidence score of at least `odds` holds the weight, until `rounds` rounds have passed without another such
+ * failure.
+ */
+const HOLD_LIMITS = { odds: 2, rounds: 10 } as const;
 
-const settingsOf = (signal: LoadSignal, phi = 1): EvidenceSettings => ({
-  steps: STARTS,
-  tolerance: TESTS[signal].tolerance,
+const buildLoadTestSettings = (signal: LoadSignal, phi = 1): EvidenceSettings => ({
+  steps: MAX_STEP_TESTS,
+  tolerance: SIGNAL_TESTS[signal].tolerance,
   phi,
   ceiling: null,
   floor: null,
 });
 
-const NEW_REQUEST: RequestState = {
+const INITIAL_REQUEST_STATE: RequestState = {
   errors: NO_EVIDENCE,
   latency: NO_EVIDENCE,
   size: NO_EVIDENCE,
@@ -64,7 +74,7 @@ export const NO_LOAD: LoadState = {
   failure: null,
 };
 
-/** How a response fails, in words; null: it succeeds. The body is never quoted. */
+/** Describes why a response counts as failed, or returns null if it succeeded. The response body is never quoted. */
 export const errorOf = ({ status, withinMs }: PlannedRequest, response: LoadResult['response']): string | null => {
   if (response.kind !== 'response')
     return response.kind === 'timeout' ? `no response within ${formatDuration(withinMs)}` : 'connection error';
@@ -72,152 +82,183 @@ export const errorOf = ({ status, withinMs }: PlannedRequest, response: LoadResu
   return isExpected ? null : `status ${response.status}`;
 };
 
-const median = (values: readonly number[]): number | null =>
+const computeMedian = (values: readonly number[]): number | null =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? null;
 
-/** The slowest latency that is not slow; null: latency is not compared. */
-const latencyLimit = (request: PlannedRequest, { times }: RequestState): Ms | null => {
-  const usual = request.comparesLatency ? median(times) : null;
-  return usual === null ? null : Math.max(SLOW.factor * usual, usual + SLOW.ms);
+/** Returns the highest latency that does not count as slow, or null if latency is not compared. */
+const computeSlowResponseLimit = (request: PlannedRequest, { times }: RequestState): Ms | null => {
+  const stableMedian = request.comparesLatency ? computeMedian(times) : null;
+  return stableMedian === null ? null : Math.max(SLOW_RESPONSE.factor * stableMedian, stableMedian + SLOW_RESPONSE.ms);
 };
 
-/** The smallest body that has not shrunk; null: stable has not answered yet. */
-const sizeLimit = ({ minSize }: PlannedRequest, { sizes }: RequestState): number | null => {
-  const usual = median(sizes);
-  if (minSize !== null || usual === null) return minSize;
-  return usual === 0 ? 0 : Math.max(1, Math.min(Math.ceil(usual / SHRUNK.factor), usual - SHRUNK.bytes));
+/**
+ * Returns the smallest acceptable body size. Returns null if no minimum is configured and stable has not responded yet.
+ */
+const computeMinBodySize = ({ minSize }: PlannedRequest, { sizes }: RequestState): number | null => {
+  const stableMedian = computeMedian(sizes);
+  if (minSize !== null || stableMedian === null) return minSize;
+  return stableMedian === 0
+    ? 0
+    : Math.max(1, Math.min(Math.ceil(stableMedian / SHRUNK_BODY.factor), stableMedian - SHRUNK_BODY.bytes));
 };
 
-const bytesOf = ({ response }: LoadResult): number => (response.kind === 'response' ? response.bytes : 0);
+const getResponseBytes = ({ response }: LoadResult): number => (response.kind === 'response' ? response.bytes : 0);
 
 export interface LoadScope {
   readonly load: PlannedLoad;
   readonly judgement: Pick<PlannedAnalysis, 'rollbackOdds' | 'minFailures' | 'ignoreFirstMs'>;
-  /** Index of the step; -1 before the first. */
+  /** The index of the current step, or -1 before the first step. */
   readonly step: number;
 }
 
-const withTick = (
+const addLoadResultsToEvidence = (
   evidence: Evidence,
   signal: LoadSignal,
   { step }: LoadScope,
   results: readonly LoadResult[],
-  fails: (result: LoadResult) => boolean,
+  isFailure: (result: LoadResult) => boolean,
 ): Evidence => {
-  const tally = (arm: Arm): Tally => {
-    const own = results.filter((one) => one.arm === arm);
-    return { requests: own.length, failures: own.filter(fails).length };
+  const countResults = (version: Arm): Tally => {
+    const versionResults = results.filter((result) => result.arm === version);
+    return { requests: versionResults.length, failures: versionResults.filter(isFailure).length };
   };
-  const [subject, reference] = [tally('canary'), tally('stable')];
-  const phi = Math.max(1, (subject.failures + reference.failures) / TESTS[signal].perRound);
-  return addTick(evidence, { step: step + 1, subject, reference, frozen: null }, settingsOf(signal, phi));
+  const [subject, reference] = [countResults('canary'), countResults('stable')];
+  const phi = Math.max(1, (subject.failures + reference.failures) / SIGNAL_TESTS[signal].perRound);
+  return addTick(evidence, { step: step + 1, subject, reference, frozen: null }, buildLoadTestSettings(signal, phi));
 };
 
-/** Both versions are held to the same limits, so a response that varies a lot on stable is no evidence. */
-const foldRequest = (
+/**
+ * Both versions are tested against the same limits, so a response that also varies a lot on stable is not evidence
+ * against the canary.
+ */
+const updateLoadRequestState = (
   before: RequestState,
   request: PlannedRequest,
   results: readonly LoadResult[],
-  scope: LoadScope,
+  options: LoadScope,
 ): RequestState => {
-  const failure = ({ response }: LoadResult): string | null => errorOf(request, response);
-  const succeeded = results.filter((one) => failure(one) === null);
-  const ofStable = succeeded.filter(({ arm }) => arm === 'stable');
+  const describeFailure = ({ response }: LoadResult): string | null => errorOf(request, response);
+  const successes = results.filter((result) => describeFailure(result) === null);
+  const stableSuccesses = successes.filter(({ arm }) => arm === 'stable');
   const state = {
     ...before,
-    times: [...before.times, ...ofStable.map(({ ms }) => ms)].slice(-RECENT),
-    sizes: [...before.sizes, ...ofStable.map(bytesOf)].slice(-RECENT),
+    times: [...before.times, ...stableSuccesses.map(({ ms }) => ms)].slice(-MEDIAN_SAMPLE_SIZE),
+    sizes: [...before.sizes, ...stableSuccesses.map(getResponseBytes)].slice(-MEDIAN_SAMPLE_SIZE),
   };
-  const [slowest, smallest] = [latencyLimit(request, state), sizeLimit(request, state)];
+  const [maxLatencyMs, minBytes] = [computeSlowResponseLimit(request, state), computeMinBodySize(request, state)];
   // A new pod is slow until its caches and its JIT compiler are warm.
-  const warm = succeeded.filter(({ podAgeMs }) => podAgeMs >= (scope.load.rounds * ROUND_MS) / 2);
-  const errors = results.flatMap((one) => (one.arm === 'canary' ? (failure(one) ?? []) : []));
+  const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.rounds * ROUND_MS) / 2);
+  const errors = results.flatMap((result) => (result.arm === 'canary' ? (describeFailure(result) ?? []) : []));
   return {
     ...state,
-    errors: withTick(state.errors, 'errors', scope, results, (one) => failure(one) !== null),
+    errors: addLoadResultsToEvidence(
+      state.errors,
+      'errors',
+      options,
+      results,
+      (result) => describeFailure(result) !== null,
+    ),
     latency:
-      slowest === null ? state.latency : withTick(state.latency, 'latency', scope, warm, ({ ms }) => ms > slowest),
+      maxLatencyMs === null
+        ? state.latency
+        : addLoadResultsToEvidence(state.latency, 'latency', options, warmSuccesses, ({ ms }) => ms > maxLatencyMs),
     size:
-      smallest === null ? state.size : withTick(state.size, 'size', scope, succeeded, (one) => bytesOf(one) < smallest),
+      minBytes === null
+        ? state.size
+        : addLoadResultsToEvidence(
+            state.size,
+            'size',
+            options,
+            successes,
+            (result) => getResponseBytes(result) < minBytes,
+          ),
     lastError: errors.at(-1) ?? state.lastError,
   };
 };
 
-interface Scored {
+interface SignalScore {
   readonly index: number;
   readonly signal: LoadSignal;
   readonly evidence: Evidence;
   readonly odds: number;
 }
 
-const scoresOf = (requests: readonly RequestState[]): readonly Scored[] =>
+const scoreLoadSignals = (requests: readonly RequestState[]): readonly SignalScore[] =>
   requests.flatMap((state, index) =>
     LOAD_SIGNALS.map((signal) => ({
       index,
       signal,
       evidence: state[signal],
-      odds: oddsOf(state[signal], settingsOf(signal)),
+      odds: oddsOf(state[signal], buildLoadTestSettings(signal)),
     })),
   );
 
-const faultText = (signal: LoadSignal, request: PlannedRequest, state: RequestState): string => {
+const describeLoadFault = (signal: LoadSignal, request: PlannedRequest, state: RequestState): string => {
   if (signal === 'errors') return `failed (${state.lastError})`;
-  if (signal === 'latency') return `took longer than ${formatNumber((latencyLimit(request, state) ?? 0) / 1000, 's')}`;
-  const limit = sizeLimit(request, state) ?? 0;
-  const usual = `stable returns ${formatCount(median(state.sizes) ?? 0)} bytes`;
-  return `returned ${limit <= 1 ? 'an empty body' : `fewer than ${formatCount(limit)} bytes`} (${usual})`;
+  if (signal === 'latency')
+    return `took longer than ${formatNumber((computeSlowResponseLimit(request, state) ?? 0) / 1000, 's')}`;
+  const limit = computeMinBodySize(request, state) ?? 0;
+  const stableSizeText = `stable returns ${formatCount(computeMedian(state.sizes) ?? 0)} bytes`;
+  return `returned ${limit <= 1 ? 'an empty body' : `fewer than ${formatCount(limit)} bytes`} (${stableSizeText})`;
 };
 
-/** The mean of all scores decides, as it does for metrics. The highest one is named. */
-const failureOf = (requests: readonly RequestState[], { load, judgement }: LoadScope): LoadState['failure'] => {
-  const scores = scoresOf(requests).map((one) =>
-    one.evidence.subject.failures < judgement.minFailures ? { ...one, odds: Math.min(1, one.odds) } : one,
+/**
+ * The mean of all evidence scores decides, as it does for metrics. The explanation names the request and signal with
+ * the highest score.
+ */
+const findLoadTestFailure = (
+  requests: readonly RequestState[],
+  { load, judgement }: LoadScope,
+): LoadState['failure'] => {
+  const scores = scoreLoadSignals(requests).map((score) =>
+    score.evidence.subject.failures < judgement.minFailures ? { ...score, odds: Math.min(1, score.odds) } : score,
   );
-  const odds = scores.reduce((sum, one) => sum + one.odds, 0) / scores.length;
+  const odds = scores.reduce((sum, score) => sum + score.odds, 0) / scores.length;
   const [worst] = scores.toSorted((a, b) => b.odds - a.odds);
   const [request, state] = [load.requests[worst?.index ?? 0], requests[worst?.index ?? 0]];
   if (odds < judgement.rollbackOdds || worst === undefined || request === undefined || state === undefined) return null;
   const counts = rates({ canary: worst.evidence.subject, stable: worst.evidence.reference });
   return {
     signal: worst.signal,
-    explanation: `${requestText(request)} ${faultText(worst.signal, request, state)}: ${counts}. Evidence score ${formatOdds(odds)}; rollback threshold ${judgement.rollbackOdds}`,
+    explanation: `${requestText(request)} ${describeLoadFault(worst.signal, request, state)}: ${counts}. Evidence score ${formatOdds(odds)}; rollback threshold ${judgement.rollbackOdds}`,
   };
 };
 
-export const foldRound = (state: LoadState, round: LoadRound, scope: LoadScope): LoadState => {
-  const { load, judgement } = scope;
-  const failure = ({ request, response }: LoadResult): string | null => {
-    const planned = load.requests[request];
-    return planned === undefined ? 'an unknown request' : errorOf(planned, response);
+export const foldRound = (state: LoadState, round: LoadRound, options: LoadScope): LoadState => {
+  const { load, judgement } = options;
+  const describeFailure = ({ request, response }: LoadResult): string | null => {
+    const plannedRequest = load.requests[request];
+    return plannedRequest === undefined ? 'an unknown request' : errorOf(plannedRequest, response);
   };
   const [first] = round.results;
   if (first === undefined) return { ...state, trouble: round.trouble ?? state.trouble };
-  // An API server that hangs looks like this too. It must not count in the canary's favour.
-  if (round.results.every((one) => failure(one) !== null))
-    return { ...state, trouble: `all requests fail: ${failure(first)}` };
+  // A round in which every request fails is discarded. A hanging API server could be the cause, and that must not count
+  // in the canary's favour.
+  if (round.results.every((result) => describeFailure(result) !== null))
+    return { ...state, trouble: `all requests fail: ${describeFailure(first)}` };
   const results = round.results.filter(({ podAgeMs }) => podAgeMs >= judgement.ignoreFirstMs);
   if (!results.some(({ arm }) => arm === 'canary')) return { ...state, trouble: null };
   const requests = load.requests.map((request, index) => {
-    const own = results.filter((one) => one.request === index);
-    return foldRequest(state.requests[index] ?? NEW_REQUEST, request, own, scope);
+    const requestResults = results.filter((result) => result.request === index);
+    return updateLoadRequestState(state.requests[index] ?? INITIAL_REQUEST_STATE, request, requestResults, options);
   });
-  const isSuspect = scoresOf(requests).some(
+  const isSuspect = scoreLoadSignals(requests).some(
     ({ index, signal, evidence, odds }) =>
-      odds >= SUSPECT.odds && evidence.subject.failures > (state.requests[index]?.[signal].subject.failures ?? 0),
+      odds >= HOLD_LIMITS.odds && evidence.subject.failures > (state.requests[index]?.[signal].subject.failures ?? 0),
   );
-  const hasAnswered = results.some((one) => one.arm === 'canary' && failure(one) === null);
+  const hasAnswered = results.some((result) => result.arm === 'canary' && describeFailure(result) === null);
   return {
     requests,
     rounds: state.rounds + 1,
     answeredAt: hasAnswered ? Math.max(round.at, state.answeredAt ?? 0) : state.answeredAt,
-    suspectUntil: isSuspect ? state.rounds + 1 + SUSPECT.rounds : state.suspectUntil,
+    suspectUntil: isSuspect ? state.rounds + 1 + HOLD_LIMITS.rounds : state.suspectUntil,
     trouble: null,
-    failure: state.failure ?? failureOf(requests, scope),
+    failure: state.failure ?? findLoadTestFailure(requests, options),
   };
 };
 
-/** Over all requests of the plan. */
+/** Sums one signal's counts over all generated requests of the plan, for each version. */
 export const loadTotals = ({ requests }: LoadState, signal: LoadSignal): Readonly<Record<Arm, Tally>> => ({
-  canary: requests.reduce((sum, one) => addTallies(sum, one[signal].subject), NONE),
-  stable: requests.reduce((sum, one) => addTallies(sum, one[signal].reference), NONE),
+  canary: requests.reduce((sum, request) => addTallies(sum, request[signal].subject), NONE),
+  stable: requests.reduce((sum, request) => addTallies(sum, request[signal].reference), NONE),
 });

@@ -8,9 +8,12 @@ import { calibrationOf } from './verdict.ts';
 
 export const NOTHING: Tally = { requests: 0, failures: 0 };
 export const NONE_UNSHARED: Unshared = { stable: 0, canary: 0, scrapes: 0 };
-const BOTH_NOTHING: Readonly<Record<Arm, Tally>> = { stable: NOTHING, canary: NOTHING };
+const ZERO_COUNTS_BY_VERSION: Readonly<Record<Arm, Tally>> = { stable: NOTHING, canary: NOTHING };
 
-/** `bounds`: of a metric judged on evidence, null for failures; none for a measured one. */
+/**
+ * Creates a metric's initial state, with one stream for each entry of `bounds`. A null bound counts failed requests,
+ * and a threshold metric has no bounds.
+ */
 export const newMetric = (name: string, bounds: readonly (number | null)[]): MetricState => ({
   name,
   nextAt: 0,
@@ -19,8 +22,8 @@ export const newMetric = (name: string, bounds: readonly (number | null)[]): Met
   doubts: [],
   subject: 'canary',
   wouldHave: null,
-  step: BOTH_NOTHING,
-  total: BOTH_NOTHING,
+  step: ZERO_COUNTS_BY_VERSION,
+  total: ZERO_COUNTS_BY_VERSION,
   share: { stable: 0, canary: 0 },
   shareScrapes: 0,
   shareMs: { stable: 0, canary: 0 },
@@ -41,28 +44,34 @@ export const newMetric = (name: string, bounds: readonly (number | null)[]): Met
 export const newStream = (bound: number | null): Stream => ({
   bound,
   pending: { stable: null, canary: null },
-  total: BOTH_NOTHING,
+  total: ZERO_COUNTS_BY_VERSION,
   evidence: NO_EVIDENCE,
 });
 
-/** Without what spoke for or against a version. How the service's failures come stays known. */
-const anew = ({ bound, total, clumps }: Stream): Stream => ({
+/**
+ * Clears a stream's evidence for or against a version. The totals and the burst size learned from the reference version
+ * are kept.
+ */
+const resetStreamEvidence = ({ bound, total, clumps }: Stream): Stream => ({
   ...newStream(bound),
   total,
   ...(clumps !== undefined && { clumps: { ...clumps, failures: 0, bursts: 0 } }),
 });
 
-/** What a metric is counted against: failures, or the bounds of its latency. */
+/** Lists the bound of each stream of a metric: null for failed requests, or the calibrated latency bounds. */
 export const boundsOf = (spec: MetricSpec, judgement: Rollout['plan']['judgement']): readonly (number | null)[] => {
   if (spec.kind === 'measured') return [];
   return spec.kind === 'counted' ? [null] : calibrationOf(judgement, spec.name).bounds;
 };
 
-/** What a new weight forgets: the tallies and measurements of the step before. Evidence stays: it is about the version. */
+/**
+ * Clears the previous step's counts and measurements when the weight changes. The evidence is kept, because it is about
+ * the version and not the step.
+ */
 export const newStep = (metric: MetricState, now: Ms): MetricState => ({
   ...metric,
   nextAt: now,
-  step: BOTH_NOTHING,
+  step: ZERO_COUNTS_BY_VERSION,
   share: { stable: 0, canary: 0 },
   shareScrapes: 0,
   shareMs: { stable: 0, canary: 0 },
@@ -76,7 +85,7 @@ export const newStep = (metric: MetricState, now: Ms): MetricState => ({
   verdict: { kind: 'pending', odds: null, explanation: 'not measured yet' },
 });
 
-/** What was compared beside the streams. */
+/** The empty values of all comparison state that a metric keeps in addition to its streams. */
 export const NOT_COMPARED = {
   recent: undefined,
   responses: undefined,
@@ -86,46 +95,49 @@ export const NOT_COMPARED = {
   warmUp: undefined,
 } as const;
 
-/** What a version did before somebody fixed it says nothing about it now. */
+/** Clears a metric's evidence, because a version's behaviour before a fix or an update does not apply afterwards. */
 export const withoutEvidence = (metric: MetricState): MetricState => ({
   ...metric,
   failedInAll: 0,
-  streams: metric.streams.map(anew),
+  streams: metric.streams.map(resetStreamEvidence),
   ...NOT_COMPARED,
 });
 
 /**
- * The arm under suspicion: the canary, until traffic returns to a stable that was just updated, when the canary is the
- * copy that is known to be good.
+ * Returns the version that the analysis tests. This is the canary until stable is updated. From then on it is stable,
+ * and the canary is the known good reference.
  */
 export const subjectOf = (rollout: Rollout): Arm =>
   rollout.phase === 'promoting' && rollout.committedAt !== null ? 'stable' : 'canary';
 
-export const other = (arm: Arm): Arm => (arm === 'stable' ? 'canary' : 'stable');
+export const other = (version: Arm): Arm => (version === 'stable' ? 'canary' : 'stable');
 
-/** A scrape may bring it at any moment: half of the time between two is as long as it may lie there. */
-const missingPace = ({ plan }: Rollout): Ms => Math.min(2_000, Math.max(500, plan.timings.minWindowMs / 8));
+/**
+ * Missing data can arrive with any scrape, so it is polled again after half a scrape interval, limited to between 0.5s
+ * and 2s.
+ */
+const getNoDataRetryMs = ({ plan }: Rollout): Ms => Math.min(2_000, Math.max(500, plan.timings.minWindowMs / 8));
 
-export type Answers = (arm: Arm) => Sample | undefined;
+export type Answers = (version: Arm) => Sample | undefined;
 
-/** Data that is missing is asked for again soon: somebody waits for it. */
-export const noData = (rollout: Rollout, metric: MetricState, why: string, now: Ms): MetricState => ({
+/** Records that a metric has no data, and schedules an early retry because the rollout is waiting for it. */
+export const noData = (rollout: Rollout, metric: MetricState, reason: string, now: Ms): MetricState => ({
   ...metric,
-  nextAt: Math.min(metric.nextAt, now + missingPace(rollout)),
+  nextAt: Math.min(metric.nextAt, now + getNoDataRetryMs(rollout)),
   noDataSince: metric.noDataSince ?? now,
-  noDataWhy: why,
+  noDataWhy: reason,
 });
 
-/** Why an answer cannot be used, in words; null when it can. */
-export const unusable = (sample: Sample | undefined, arm: Arm): string | null => {
-  if (sample === undefined) return `no query result for the ${arm}`;
+/** Describes why a sample cannot be used, or returns null if it can. */
+export const unusable = (sample: Sample | undefined, version: Arm): string | null => {
+  if (sample === undefined) return `no query result for the ${version}`;
   if (sample.kind === 'error') return sample.message;
   if (sample.kind !== 'no-data') return null;
-  const words = {
+  const descriptions = {
     empty: 'no data',
     nan: 'NaN',
     stale: 'only stale data',
     several: 'several series instead of one',
   };
-  return `${words[sample.why]} from the ${arm}`;
+  return `${descriptions[sample.why]} from the ${version}`;
 };

@@ -1,5 +1,6 @@
-// Which of the canary's series began in this rollout. A series appears with its first request and outlives its canary: a
-// router's has the Service's name, and an earlier canary's pods of the same image have the same prefix.
+// Determines which of the canary's series began in this rollout. A series appears with its first request and outlives
+// its canary. A router's series is named after the Service, and the pods of an earlier canary with the same image have
+// the same name prefix.
 
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
@@ -8,38 +9,47 @@ import { kindOf } from '../rollout/model/workload-kind.ts';
 import type { Ms } from '../util/units.ts';
 import type { CountingScope } from './counting.ts';
 
-/** The series that count all requests. */
+/** Lists the series of a sample that count all requests. For a histogram, these are the `+Inf` buckets. */
 export const requestSeries = (sample: Sample | null | undefined): readonly Series[] => {
   if (sample?.kind === 'counters') return sample.requests;
   return sample?.kind === 'buckets' ? sample.buckets.filter(({ bound }) => !Number.isFinite(bound)) : [];
 };
 
-export const mapSeries = (sample: Sample, change: <One extends Series>(series: One) => One): Sample => {
+export const mapSeries = (
+  sample: Sample,
+  change: <AnySeries extends Series>(series: AnySeries) => AnySeries,
+): Sample => {
   if (sample.kind === 'counters')
     return { ...sample, requests: sample.requests.map(change), failures: sample.failures.map(change) };
   if (sample.kind !== 'buckets') return sample;
   return { ...sample, buckets: sample.buckets.map(change), ...(sample.sums && { sums: sample.sums.map(change) }) };
 };
 
-/** Series by the app's pods, where a collector or an old scrape config names them by another label than `pod`. */
+/**
+ * Assigns each series to the app's pod, for collectors and old scrape configs that put its name in a label other than
+ * `pod`.
+ */
 export const byAppPods = (sample: Sample, signals: Pick<Signals, 'podLabel'> | undefined): Sample => {
   const label = signals?.podLabel ?? 'pod';
   return label === 'pod'
     ? sample
-    : mapSeries(sample, (one) => ({ ...one, pod: labelsOf(one.id).get(label) ?? one.pod }));
+    : mapSeries(sample, (series) => ({ ...series, pod: labelsOf(series.id).get(label) ?? series.pod }));
 };
 
-/** Whether one of the series has a point of this pod between the two times. */
+/** True if any of the series has a point for this pod between the two times. */
 export const isScraped = (series: readonly Series[], pod: string | null, from: Ms, to: Ms): boolean =>
-  series.some((one) => one.pod === pod && one.points.some(([at]) => at > from && at < to));
+  series.some((candidate) => candidate.pod === pod && candidate.points.some(([at]) => at > from && at < to));
 
-/** Before its first user the canary had requests of tests, copies or testers. */
-const wasTested = ({ plan: { smoke, workflows, load, target }, step }: Rollout): boolean =>
+/**
+ * True if the canary may have had requests from smoke tests, workflows, generated load or a preview before its first
+ * user.
+ */
+const hasCanaryHadTestTraffic = ({ plan: { smoke, workflows, load, target }, step }: Rollout): boolean =>
   step <= 0 && ((smoke ?? workflows ?? load) !== undefined || target.preview?.own === null);
 
 /**
- * A hand-written `failures` may select the failing probes of a pod that starts: only presets, which exclude probes, analyse
- * the first scrape.
+ * Only presets analyse a new series' first scrape, because they exclude probes. A custom `failures` selector may
+ * include the failing probes of a starting pod.
  */
 export const newSeriesScope = (
   rollout: Rollout,
@@ -50,13 +60,14 @@ export const newSeriesScope = (
   const hasHistory = requestSeries(stable).some(({ points }) => (points[0]?.[0] ?? since) < since);
   const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;
   const arePodsNew = hasHistory || (!isResumed && kindOf(target).canary !== 'borrowed' && engine === undefined);
-  const isOfCanary = (pod: string | null): boolean =>
+  const isCanaryPod = (pod: string | null): boolean =>
     signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) === true : signals.podLabel !== null;
   return {
     isNew: ({ pod, points }) =>
-      isOfCanary(pod)
+      isCanaryPod(pod)
         ? arePodsNew
         : isScraped(requestSeries(stable), pod, 0, (points[0]?.[0] ?? 0) - timings.counterMs / 2),
-    firstSince: signals === undefined || wasTested(rollout) ? undefined : (rollout.traffic.firstAt ?? since),
+    firstSince:
+      signals === undefined || hasCanaryHadTestTraffic(rollout) ? undefined : (rollout.traffic.firstAt ?? since),
   };
 };

@@ -2,39 +2,40 @@
 import { type Finding, finding } from '../findings/finding.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
 
-/** Stores of one pod whose points may alternate in a series, each with a clock of its own. */
-const MOST_PROVIDERS = 3;
-/** With fewer changes nothing is concluded. */
-const FEWEST_CHANGES = 8;
+/** The points of this many Prometheus replicas may alternate in one pod's series, each replica with its own clock. */
+const MAX_PROMETHEUS_REPLICAS = 3;
+/** A series with fewer value changes is never classified as a non-counter. */
+const MIN_VALUE_CHANGES = 8;
 
 /**
- * Whether a series cannot be a counter. A counter falls when its process begins anew, and then to near zero; what falls
- * again and again to values well above that is a gauge or a rate. Not taken for one:
- * - stores that read a counter at other moments and tell it in turns: every second or third point still only rises;
- * - processes of a pod that count each for itself, of which now one answers and now another;
- * - a sum over pods that are replaced: it falls for a while, not all the time.
+ * True if a series cannot be a counter. A counter only drops when its process restarts, and then to near zero. A series
+ * that repeatedly drops to values well above zero is a gauge or a rate. These cases still count as counters:
+ * - Prometheus replicas that scrape at different moments and respond in turn, where every second or third point still
+ * only rises.
+ * - Several processes in a pod that each have their own counter, and respond to scrapes in turn.
+ * - A sum over pods that are being replaced, which only drops for a while.
  */
 export const isNoCounter = ({ points }: Pick<Series, 'points'>): boolean => {
-  if (points.length <= FEWEST_CHANGES) return false;
+  if (points.length <= MIN_VALUE_CHANGES) return false;
   const values = points.map(([, value]) => value);
-  const keeps = Array.from({ length: MOST_PROVIDERS }, (_, index) => index + 1).every((apart) =>
-    keepsFalling(values, apart),
+  const fallsAtEveryStride = Array.from({ length: MAX_PROMETHEUS_REPLICAS }, (_, index) => index + 1).every((stride) =>
+    hasRepeatedPartialDrops(values, stride),
   );
-  return keeps && !isOfProcesses(values);
+  return fallsAtEveryStride && !looksLikeInterleavedCounters(values);
 };
 
 /**
- * Counters that are read in any order fall at most once for each of them in any row of values: as many as the longest
- * falling row has are enough to explain all values (Dilworth's theorem). Of values by chance that row grows with twice the
- * root of their number. A gauge of few different values has a short one too, but comes back to the same values.
+ * Interleaved counters contribute at most one value each to a decreasing subsequence. The length of the longest one is
+ * therefore the number of counters needed to explain all values (Dilworth's theorem). For n random values, that length
+ * grows like 2√n. A gauge with few distinct values also has a short one, but repeats its values.
  */
-const isOfProcesses = (values: readonly number[]): boolean => {
-  const processes = longestFall(values);
+const looksLikeInterleavedCounters = (values: readonly number[]): boolean => {
+  const processes = measureLongestDecreasingSubsequence(values);
   return processes <= Math.sqrt(values.length) && new Set(values).size >= 3 * processes;
 };
 
-const longestFall = (values: readonly number[]): number => {
-  // Of all falling rows of each length, the highest last value.
+const measureLongestDecreasingSubsequence = (values: readonly number[]): number => {
+  // For each length, `ends` holds the highest last value of any decreasing subsequence of that length.
   const ends: number[] = [];
   for (const value of values) {
     const at = ends.findIndex((end) => end <= value);
@@ -43,17 +44,17 @@ const longestFall = (values: readonly number[]): number => {
   return ends.length;
 };
 
-const keepsFalling = (values: readonly number[], apart: number): boolean => {
-  const falls = values.slice(apart).flatMap((value, index) => {
+const hasRepeatedPartialDrops = (values: readonly number[], stride: number): boolean => {
+  const falls = values.slice(stride).flatMap((value, index) => {
     const before = values[index] ?? value;
     return value === before ? [] : [value < before && value * 2 > before];
   });
   const third = Math.floor(falls.length / 3);
   const isThroughout = [0, third, 2 * third].every((from) => falls.slice(from, from + third).includes(true));
-  return falls.length >= FEWEST_CHANGES && isThroughout && falls.filter(Boolean).length * 4 >= falls.length;
+  return falls.length >= MIN_VALUE_CHANGES && isThroughout && falls.filter(Boolean).length * 4 >= falls.length;
 };
 
-/** The key of a metric whose series are no counters; null: nothing shows that. */
+/** Returns the config key whose selector yields series that are not counters, or null if there is no sign of that. */
 export const notCounted = (sample: Sample | null | undefined): 'requests' | 'failures' | 'histogram' | null => {
   if (sample?.kind === 'buckets') return sample.buckets.some(isNoCounter) ? 'histogram' : null;
   if (sample?.kind !== 'counters') return null;
@@ -61,16 +62,19 @@ export const notCounted = (sample: Sample | null | undefined): 'requests' | 'fai
   return sample.failures.some(isNoCounter) ? 'failures' : null;
 };
 
-/** Falls that no restart explains. Two Prometheus replicas that answer in turns only rise at every second point. */
-const hasWorkers = ({ points }: Series): boolean =>
-  [1, 2].every((apart) => {
-    const falls = points.filter(([, value], index) => value < (points[index - apart]?.[1] ?? 0)).length;
-    return falls >= Math.max(MOST_PROVIDERS, points.length / 8);
+/**
+ * True if a counter drops more often than restarts explain. Two Prometheus replicas that respond in turn are ruled out,
+ * because with them every second point still rises.
+ */
+const hasUnexplainedCounterDrops = ({ points }: Series): boolean =>
+  [1, 2].every((stride) => {
+    const falls = points.filter(([, value], index) => value < (points[index - stride]?.[1] ?? 0)).length;
+    return falls >= Math.max(MAX_PROMETHEUS_REPLICAS, points.length / 8);
   });
 
-/** Worker processes that share one metrics port each answer a scrape with their own counters. */
+/** Detects worker processes that share one metrics port, where each scrape returns the counters of only one worker. */
 export const severalWorkers = (where: string, history: Sample | null): Finding | null =>
-  history?.kind === 'counters' && notCounted(history) === null && history.requests.some(hasWorkers)
+  history?.kind === 'counters' && notCounted(history) === null && history.requests.some(hasUnexplainedCounterDrops)
     ? finding(
         'counter-several-workers',
         where,

@@ -3,67 +3,88 @@ import type { Ms } from '../util/units.ts';
 import type { PodTick } from './history.ts';
 import { withoutIncidents } from './incidents.ts';
 
-/** The canary may fail so many times as often, where pods do not differ. */
+/** The canary may fail this many times as often as stable, unless stable's pods differ from each other. */
 export const TOLERANCE = 1.1;
-/** Beyond it, stable has a broken pod rather than pods that differ, and the canary is not to be measured by that. */
-const MOST_TOLERANCE = 2;
-const BLOCKS_MS = [5_000, 30_000, 60_000] as const;
 /**
- * An estimate counts when it is so many standard errors above what is known without it, and by more than a trifle: taken
- * from chance it would hide releases that are a little worse.
+ * The tolerance is capped here. A larger spread means that stable has a broken pod, which must not set the standard for
+ * the canary.
  */
-const CLEAR = 3;
-const TRIFLE = 0.05;
-/** So many consecutive blocks of time are compared with each other. */
-const NEIGHBOURS = 6;
-/** They need fewer standard errors, because there are few of them and a missed burst size rolls back good releases. */
-const NEIGHBOURS_CLEAR = 2.5;
+const MAX_TOLERANCE = 2;
+const BLOCK_LENGTHS_MS = [5_000, 30_000, 60_000] as const;
+/**
+ * A dispersion estimate is only accepted if it exceeds the current value by this many standard errors, and by
+ * `MIN_RELATIVE_INCREASE`. An estimate that is inflated by chance would hide small regressions.
+ */
+const MIN_STANDARD_ERRORS = 3;
+const MIN_RELATIVE_INCREASE = 0.05;
+/** This many consecutive time blocks are compared with each other. */
+const NEIGHBOUR_BLOCK_COUNT = 6;
+/**
+ * Neighbouring time blocks need fewer standard errors, because there are few of them and a missed burst size rolls back
+ * good releases.
+ */
+const MIN_NEIGHBOUR_STANDARD_ERRORS = 2.5;
 
 export interface OverdispersionEstimate {
   readonly phi: number;
   readonly tolerance: number;
 }
 
-/** What a pod counted in one block of time. */
-interface Cell extends Tally {
+/** One pod's requests and failures in one time block. */
+interface PodBlockCounts extends Tally {
   readonly pod: string;
 }
 
-/** Cells among which failures split by requests if each comes for itself. */
-type Group = readonly Cell[];
+/** A group of counts among which independent failures would be split in proportion to the requests. */
+type CellGroup = readonly PodBlockCounts[];
 
 /**
- * How far failures are from coming one by one, and the same on every pod. Given the failures of all pods in a block of
- * time, chance splits them by requests. Clumps of c make the variance of that split c times as large, which is the phi
- * that the evidence is divided by; troubles that all pods share cancel, as they do in the evidence. The largest of
- * several block lengths, because troubles of one pod also last.
+ * Estimates the dispersion factor (phi) and the tolerance from stable's history, after removing incidents.
  *
- * A noisy estimate would cost more than it saves, so it counts only where chance does not explain it. With few failures
- * that leaves the larger clumps: a handful in one block that are all of one pod are clear, single failures tell nothing.
+ * Independent failures in a time block are split between the pods in proportion to their requests. Bursts of size c
+ * multiply the variance of that split by c, and this factor is phi. Errors that hit all pods cancel out, as they do in
+ * the evidence score. The largest estimate over several block lengths is used, because a problem on one pod can last.
  *
- * Neighbouring blocks of time are compared too. That is the only view of a single pod or a router, and it shows a burst that a
- * proxy's retries spread over several pods. Both views leave out incidents.
+ * A noisy estimate would do more harm than good, so only a significant one is accepted. With few failures, only large
+ * bursts are significant, such as a handful on one pod in one block.
+ *
+ * Neighbouring time blocks are compared too. This is the only possible comparison for a single pod or a router, and it
+ * reveals bursts that a proxy's retries spread over several pods.
  */
 export const unevenness = (history: readonly PodTick[], canaryPods: number): OverdispersionEstimate => {
-  const ticks = withoutIncidents(history, medianLength(history));
-  const blocks = blocksOf(ticks);
-  const [shortest = []] = blocks;
-  const overTime = clearest([groupNeighbours(shortest)], NEIGHBOURS_CLEAR);
-  if (!isByPod(shortest)) return { phi: overTime, tolerance: TOLERANCE };
-  const pods = podsOf(shortest, clearest([shortest]));
-  if (pods === null) return { phi: Math.max(overTime, clearest(blocks)), tolerance: TOLERANCE };
-  // What lasts is the pods' own and makes the tolerance; the rest is phi.
-  const level = (cell: Cell): Cell => ({ ...cell, requests: cell.requests * (pods.factors.get(cell.pod) ?? 1) });
-  const wider = 1 + 2 * pods.deviation * Math.sqrt(1 / Math.max(1, canaryPods) + 1 / pods.factors.size);
+  const intervals = withoutIncidents(history, computeMedianScrapeInterval(history));
+  const blocks = buildTimeBlocksPerLength(intervals);
+  const [shortestBlocks = []] = blocks;
+  const phiOverTime = selectSignificantDispersion(
+    [groupNeighbouringBlocks(shortestBlocks)],
+    MIN_NEIGHBOUR_STANDARD_ERRORS,
+  );
+  if (!canCompareFailuresByPod(shortestBlocks)) return { phi: phiOverTime, tolerance: TOLERANCE };
+  const podEffects = estimateLastingPodDifferences(shortestBlocks, selectSignificantDispersion([shortestBlocks]));
+  if (podEffects === null)
+    return { phi: Math.max(phiOverTime, selectSignificantDispersion(blocks)), tolerance: TOLERANCE };
+  // Lasting differences between pods go into the tolerance. Only the remaining variation goes into phi.
+  const adjustForPodEffect = (cell: PodBlockCounts): PodBlockCounts => ({
+    ...cell,
+    requests: cell.requests * (podEffects.factors.get(cell.pod) ?? 1),
+  });
+  const widenedTolerance =
+    1 + 2 * podEffects.deviation * Math.sqrt(1 / Math.max(1, canaryPods) + 1 / podEffects.factors.size);
   return {
-    phi: Math.max(overTime, clearest(blocks.map((groups) => groups.map((group) => group.map(level))))),
-    tolerance: Math.min(MOST_TOLERANCE, Math.max(TOLERANCE, wider)),
+    phi: Math.max(
+      phiOverTime,
+      selectSignificantDispersion(blocks.map((groups) => groups.map((group) => group.map(adjustForPodEffect)))),
+    ),
+    tolerance: Math.min(MAX_TOLERANCE, Math.max(TOLERANCE, widenedTolerance)),
   };
 };
 
-/** The phi of all pods together, between blocks of time. It includes incidents, because a sticky client's session looks like one. */
-export const burstiness = (ticks: readonly PodTick[]): number =>
-  clearest(blocksOf(ticks).map((groups) => [groups.map(joined)]));
+/**
+ * Estimates the dispersion factor (phi) between time blocks, for all pods together. Incidents are included, because a
+ * sticky client's session looks like one.
+ */
+export const burstiness = (intervals: readonly PodTick[]): number =>
+  selectSignificantDispersion(buildTimeBlocksPerLength(intervals).map((groups) => [groups.map(mergePodCounts)]));
 
 export const total = (cells: readonly Tally[]): Tally => {
   let [requests, failures] = [0, 0];
@@ -74,22 +95,27 @@ export const total = (cells: readonly Tally[]): Tally => {
   return { requests, failures };
 };
 
-const joined = (group: Group): Cell => ({ pod: '', ...total(group) });
+const mergePodCounts = (group: CellGroup): PodBlockCounts => ({ pod: '', ...total(group) });
 
-// --- blocks of time -------------------------------------------------------------
+// --- Time blocks ------------------------------------------------------------------
 
-const blocksOf = (ticks: readonly PodTick[]): readonly (readonly Group[])[] => {
-  const scrapeMs = medianLength(ticks);
-  return [...new Set(BLOCKS_MS.map((ms) => Math.max(ms, scrapeMs)))].map((ms) => inBlocks(ticks, ms));
+const buildTimeBlocksPerLength = (intervals: readonly PodTick[]): readonly (readonly CellGroup[])[] => {
+  const scrapeMs = computeMedianScrapeInterval(intervals);
+  return [...new Set(BLOCK_LENGTHS_MS.map((ms) => Math.max(ms, scrapeMs)))].map((ms) =>
+    groupIntoTimeBlocks(intervals, ms),
+  );
 };
 
-const medianLength = (ticks: readonly PodTick[]): Ms =>
-  ticks.map(({ from, to }) => to - from).sort((a, b) => a - b)[ticks.length >> 1] ?? 0;
+const computeMedianScrapeInterval = (intervals: readonly PodTick[]): Ms =>
+  intervals.map(({ from, to }) => to - from).sort((a, b) => a - b)[intervals.length >> 1] ?? 0;
 
-/** A tick is of the block that its middle is in; one that spans several would be of none. */
-const inBlocks = (ticks: readonly PodTick[], ms: Ms): readonly Group[] => {
+/**
+ * A scrape interval belongs to the time block that contains its midpoint. An interval longer than two blocks is
+ * skipped.
+ */
+const groupIntoTimeBlocks = (intervals: readonly PodTick[], ms: Ms): readonly CellGroup[] => {
   const blocks = new Map<number, Map<string, { requests: number; failures: number }>>();
-  for (const { pod, from, to, requests, failures } of ticks) {
+  for (const { pod, from, to, requests, failures } of intervals) {
     if (requests === 0 || to - from > 2 * ms) continue;
     const index = Math.floor((from + to) / 2 / ms);
     const block = blocks.get(index) ?? new Map<string, { requests: number; failures: number }>();
@@ -104,39 +130,49 @@ const inBlocks = (ticks: readonly PodTick[], ms: Ms): readonly Group[] => {
   return [...blocks].sort(([a], [b]) => a - b).map(([, block]) => [...block].map(([pod, cell]) => ({ pod, ...cell })));
 };
 
-/** A slow or lasting change of the error rate hardly shows between neighbours, and bursts do. */
-const groupNeighbours = (groups: readonly Group[]): readonly Group[] => [
-  ...Map.groupBy(groups.map(joined), (_, index) => Math.floor(index / NEIGHBOURS)).values(),
+/**
+ * Comparing neighbouring time blocks reveals bursts, but is hardly affected by a slow or lasting change of the error
+ * rate.
+ */
+const groupNeighbouringBlocks = (groups: readonly CellGroup[]): readonly CellGroup[] => [
+  ...Map.groupBy(groups.map(mergePodCounts), (_, index) => Math.floor(index / NEIGHBOUR_BLOCK_COUNT)).values(),
 ];
 
-/** Most failures came while several pods had requests. */
-const isByPod = (groups: readonly Group[]): boolean => {
-  const failures = (some: readonly Group[]): number => total(some.map(joined)).failures;
-  return 2 * failures(groups.filter(({ length }) => length > 1)) > failures(groups);
+/** True if most failures occurred while more than one pod had requests. */
+const canCompareFailuresByPod = (groups: readonly CellGroup[]): boolean => {
+  const countFailures = (subset: readonly CellGroup[]): number => total(subset.map(mergePodCounts)).failures;
+  return 2 * countFailures(groups.filter(({ length }) => length > 1)) > countFailures(groups);
 };
 
-// --- estimates ------------------------------------------------------------------
+// --- Dispersion estimates ---------------------------------------------------------
 
-interface Estimate {
-  /** Variance of the split as a multiple of what chance gives. */
+interface DispersionEstimate {
+  /** The variance of how failures are split, as a multiple of the variance expected by chance. */
   readonly value: number;
-  /** Its standard error where chance is all there is. */
+  /** The standard error of the estimate under the null hypothesis of independent failures. */
   readonly error: number;
 }
 
-/** From short blocks to long ones, which are noisier: each must be clearly above what is known by then. */
-const clearest = (candidates: readonly (readonly Group[])[], errors = CLEAR): number =>
+/**
+ * Goes from short time blocks to long ones, which are noisier. An estimate is only accepted if it is significantly
+ * above the previous result.
+ */
+const selectSignificantDispersion = (
+  candidates: readonly (readonly CellGroup[])[],
+  standardErrors = MIN_STANDARD_ERRORS,
+): number =>
   candidates.reduce((phi, groups) => {
-    const { value, error } = dispersion(groups);
-    return value > phi * (1 + Math.max(TRIFLE, errors * error)) ? value : phi;
+    const { value, error } = estimateDispersionOfGroups(groups);
+    return value > phi * (1 + Math.max(MIN_RELATIVE_INCREASE, standardErrors * error)) ? value : phi;
   }, 1);
 
 /**
- * With equal requests the same as Pearson's chi-squared by its degrees of freedom, each group weighed by its failures:
- * those make the evidence. Not divided cell by cell, so that one failure of a pod with few requests means little.
- * Mean and variance are those of a multinomial split.
+ * With equal request counts, this estimate equals Pearson's chi-squared divided by its degrees of freedom. Each group
+ * is weighted by its failures, because they produce the evidence. Deviations are not normalised cell by cell, so one
+ * failure on a pod with few requests has little effect. The mean and variance are those of a multinomial distribution.
  */
-const dispersion = (groups: readonly Group[]): Estimate => estimateOf(groups.reduce(withGroup, NO_SPLIT));
+const estimateDispersionOfGroups = (groups: readonly CellGroup[]): DispersionEstimate =>
+  estimateOf(groups.reduce(withGroup, NO_SPLIT));
 
 export const NO_SPLIT: Split = { failures: 0, deviation: 0, expected: 0, variance: 0 };
 
@@ -145,10 +181,10 @@ export const withGroup = (split: Split, group: readonly Tally[]): Split => {
   if (failures === 0) return split;
   let [deviation, squares, cubes] = [split.deviation, 0, 0];
   for (const cell of group) {
-    const part = cell.requests / requests;
-    deviation += (cell.failures - failures * part) ** 2;
-    squares += part ** 2;
-    cubes += part ** 3;
+    const share = cell.requests / requests;
+    deviation += (cell.failures - failures * share) ** 2;
+    squares += share ** 2;
+    cubes += share ** 3;
   }
   const variance =
     2 * failures * (failures - 1) * (squares - 2 * cubes + squares ** 2) + 4 * failures * (cubes - squares ** 2);
@@ -160,20 +196,23 @@ export const withGroup = (split: Split, group: readonly Tally[]): Split => {
   };
 };
 
-export const estimateOf = ({ deviation, expected, variance }: Split): Estimate =>
+export const estimateOf = ({ deviation, expected, variance }: Split): DispersionEstimate =>
   expected <= 0
     ? { value: 1, error: 0 }
     : { value: deviation / expected, error: Math.sqrt(Math.max(0, variance)) / expected };
 
-interface Pods {
-  /** How each differs from all. */
+interface PodEffects {
+  /** Each pod's failure ratio as a multiple of the ratio of all pods together. */
   readonly factors: ReadonlyMap<string, number>;
-  /** The standard deviation of these, without what chance explains. */
+  /** The standard deviation of the pod factors, after subtracting the part that chance explains. */
   readonly deviation: number;
 }
 
-/** Whether pods differ for good: over the whole time, beyond what clumps explain. null: not clearly. */
-const podsOf = (groups: readonly Group[], phi: number): Pods | null => {
+/**
+ * Estimates how much the pods' failure ratios differ over the whole history. Returns null unless they differ
+ * significantly more than bursts explain.
+ */
+const estimateLastingPodDifferences = (groups: readonly CellGroup[], phi: number): PodEffects | null => {
   const sums = new Map<string, { failures: number; expected: number }>();
   for (const group of groups) {
     const { requests, failures } = total(group);
@@ -185,13 +224,13 @@ const podsOf = (groups: readonly Group[], phi: number): Pods | null => {
     }
   }
   const cells = [...sums].map(([pod, { failures, expected }]) => ({ pod, failures, requests: expected }));
-  const { value, error } = dispersion([cells]);
-  if (value <= phi * (1 + CLEAR * error)) return null;
-  const all = total(cells).failures;
+  const { value, error } = estimateDispersionOfGroups([cells]);
+  if (value <= phi * (1 + MIN_STANDARD_ERRORS * error)) return null;
+  const totalFailures = total(cells).failures;
   const squares = cells.reduce((sum, { requests }) => sum + requests ** 2, 0);
-  const beyond = (value - phi) * (all - squares / all);
+  const excessDeviation = (value - phi) * (totalFailures - squares / totalFailures);
   return {
     factors: new Map(cells.map(({ pod, failures, requests }) => [pod, requests === 0 ? 1 : failures / requests])),
-    deviation: Math.sqrt((beyond / squares) * (cells.length / (cells.length - 1))),
+    deviation: Math.sqrt((excessDeviation / squares) * (cells.length / (cells.length - 1))),
   };
 };

@@ -1,5 +1,6 @@
-// A version that overloads something which both versions share makes both worse alike, and no comparison shows that. Both are
-// therefore also held against stable before the rollout. An outside incident looks the same, but passes.
+// A version that overloads a shared dependency degrades both versions equally, so comparing them shows nothing. Both
+// are therefore also compared with stable's baseline from before the rollout. An unrelated incident looks the same, but
+// is temporary.
 
 import { countsCohort } from '../rollout/model/cohort.ts';
 import type { MetricState, Rollout, Tally } from '../rollout/model/rollout.ts';
@@ -10,58 +11,71 @@ import { addTallies, divergence, failureRatio } from './evidence.ts';
 import { msPerUnit } from './slowdown.ts';
 import { calibrationOf, type EvidenceSpec } from './verdict.ts';
 
-/** For so long the weight is held. */
+/** The weight is held for at most this long while both versions are degraded. */
 export const DEGRADED_MS: Ms = 4 * 60_000;
-/** Degraded is so many times the usual ratio, and so much more than it: of failed and of slow requests. */
-const DEGRADED = { times: 3, failed: 0.01, slow: 0.1 } as const;
-/** A latency below this harms nobody. */
-const LEAST_BOUND_MS = 100;
-/** The logarithm of the odds from which it is no chance. */
-const CERTAIN = Math.log(20);
-const FEWEST = 5;
+/**
+ * A ratio counts as degraded at `times` the baseline. It must also exceed the baseline by `failed` for failed requests,
+ * or by `slow` for slow requests.
+ */
+const DEGRADATION_LIMITS = { times: 3, failed: 0.01, slow: 0.1 } as const;
+/** Latency bounds below this are ignored, because such a short delay does not harm users. */
+const MIN_HARMFUL_LATENCY_MS = 100;
+/** The log-likelihood ratio at which a degradation counts as significant. */
+const MIN_LOG_ODDS = Math.log(20);
+const MIN_DEGRADED_FAILURES = 5;
 
-/** What was usual for a stream; null: not known. Without history it is stable's first step. */
+/**
+ * Returns stable's usual failure ratio for a stream, or null if it is unknown. Without history, stable's ratio in the
+ * first step is used.
+ */
 export const baselineOf = ({ steps }: Rollout, spec: EvidenceSpec, index: number): number | null => {
-  const first = steps.length > 1 && index === 0 ? steps[0]?.metrics.find(({ name }) => name === spec.name) : undefined;
-  return spec.signals?.baseline[index] ?? first?.stable ?? null;
+  const firstStepMetric =
+    steps.length > 1 && index === 0 ? steps[0]?.metrics.find(({ name }) => name === spec.name) : undefined;
+  return spec.signals?.baseline[index] ?? firstStepMetric?.stable ?? null;
 };
 
-const thresholdOf = (spec: EvidenceSpec, bound: number | null, baseline: number): number | null => {
-  if (spec.kind === 'counted') return Math.max(DEGRADED.times * baseline, baseline + DEGRADED.failed, spec.floor ?? 0);
-  const matters = spec.bound === null ? (bound ?? 0) * (msPerUnit(spec) ?? 0) >= LEAST_BOUND_MS : bound === spec.bound;
-  return matters ? Math.max(DEGRADED.times * baseline, baseline + DEGRADED.slow) : null;
+const computeDegradationThreshold = (spec: EvidenceSpec, bound: number | null, baseline: number): number | null => {
+  if (spec.kind === 'counted')
+    return Math.max(DEGRADATION_LIMITS.times * baseline, baseline + DEGRADATION_LIMITS.failed, spec.floor ?? 0);
+  const isRelevantBound =
+    spec.bound === null ? (bound ?? 0) * (msPerUnit(spec) ?? 0) >= MIN_HARMFUL_LATENCY_MS : bound === spec.bound;
+  return isRelevantBound ? Math.max(DEGRADATION_LIMITS.times * baseline, baseline + DEGRADATION_LIMITS.slow) : null;
 };
 
-/** Notes since when both arms of a preset's metric are degraded. */
+/** Records since when both versions have been degraded, for a preset's metric. */
 export const withDegraded = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { recent, degraded } = metric;
-  const applies = metric.subject === 'canary' && rollout.phase !== 'rolling-back' && !countsCohort(rollout);
-  if (!applies || recent === undefined || !isOn(spec.signals, 'overload')) return metric;
+  const isApplicable = metric.subject === 'canary' && rollout.phase !== 'rolling-back' && !countsCohort(rollout);
+  if (!isApplicable || recent === undefined || !isOn(spec.signals, 'overload')) return metric;
   const at = Math.max(recent.readings.canary.at(-1)?.to ?? 0, recent.readings.stable.at(-1)?.to ?? 0);
   if (at === 0) return metric;
   const windowMs = Math.max(30_000, 1.25 * rollout.plan.timings.counterMs);
   const { phi } = calibrationOf(rollout.plan.judgement, spec.name);
-  const found = metric.streams.flatMap(({ bound }, index) => {
+  const degradedStreams = metric.streams.flatMap(({ bound }, index) => {
     const baseline = baselineOf(rollout, spec, index);
-    const threshold = baseline === null ? null : thresholdOf(spec, bound, baseline);
+    const threshold = baseline === null ? null : computeDegradationThreshold(spec, bound, baseline);
     if (baseline === null || threshold === null) return [];
-    const lately = (arm: Arm): Tally =>
+    const sumRecentCounts = (version: Arm): Tally =>
       tallyOf(
-        recent.readings[arm].filter(({ to }) => to > at - windowMs),
+        recent.readings[version].filter(({ to }) => to > at - windowMs),
         index,
       );
-    const [canary, stable] = [lately('canary'), lately('stable')];
-    const both = addTallies(canary, stable);
-    const ratio = failureRatio(both);
+    const [canary, stable] = [sumRecentCounts('canary'), sumRecentCounts('stable')];
+    const combined = addTallies(canary, stable);
+    const ratio = failureRatio(combined);
     if (ratio <= threshold) return [];
-    // One arm alone is the comparison's matter: a canary that fixes a failing stable must not wait.
-    const areBoth = [canary, stable].every(
-      (arm) => failureRatio(arm) >= Math.max((baseline + threshold) / 2, ratio / 4),
+    // If only one version is degraded, the normal comparison handles it. A canary that fixes a failing stable must not
+    // be held.
+    const areBothDegraded = [canary, stable].every(
+      (counts) => failureRatio(counts) >= Math.max((baseline + threshold) / 2, ratio / 4),
     );
-    const isCertain = both.failures >= FEWEST && (both.requests * divergence(ratio, threshold)) / phi >= CERTAIN;
-    const lasts = degraded?.index === index && (failureRatio(canary) > baseline || canary.requests < 1 / ratio);
-    return lasts || (areBoth && isCertain) ? [{ index, ratio }] : [];
+    const isSignificant =
+      combined.failures >= MIN_DEGRADED_FAILURES &&
+      (combined.requests * divergence(ratio, threshold)) / phi >= MIN_LOG_ODDS;
+    const isStillDegraded =
+      degraded?.index === index && (failureRatio(canary) > baseline || canary.requests < 1 / ratio);
+    return isStillDegraded || (areBothDegraded && isSignificant) ? [{ index, ratio }] : [];
   });
-  const worst = found.find(({ index }) => index === degraded?.index) ?? found[0];
+  const worst = degradedStreams.find(({ index }) => index === degraded?.index) ?? degradedStreams[0];
   return { ...metric, degraded: worst && { ...worst, since: degraded?.since ?? at, at } };
 };

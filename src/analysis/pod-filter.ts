@@ -2,23 +2,24 @@ import type { Target } from '../rollout/model/plan.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
 
 /**
- * `pod=~"web.*"` selects the pods of `web-canary` too. Counted for stable as well, their failures would pass for trouble of
- * both versions, and for clumps that are usual.
+ * A selector such as `pod=~"web.*"` also matches the pods of `web-canary`. If their failures were counted for stable
+ * too, they would look like a shared incident or like the service's usual bursts.
  */
 export const ofOwnPods = (
   sample: Sample,
   { deployment, canaryDeployment }: Pick<Target, 'deployment' | 'canaryDeployment'>,
 ): Sample => {
-  const [own, other] = sample.arm === 'stable' ? [deployment, canaryDeployment] : [canaryDeployment, deployment];
-  if (!other.startsWith(`${own}-`)) return sample;
-  const isOwn = ({ pod }: Series): boolean => pod?.startsWith(`${other}-`) !== true;
+  const [ownName, otherName] =
+    sample.arm === 'stable' ? [deployment, canaryDeployment] : [canaryDeployment, deployment];
+  if (!otherName.startsWith(`${ownName}-`)) return sample;
+  const isOwnPodSeries = ({ pod }: Series): boolean => pod?.startsWith(`${otherName}-`) !== true;
   if (sample.kind === 'buckets')
     return {
       ...sample,
-      buckets: sample.buckets.filter(isOwn),
-      ...(sample.sums && { sums: sample.sums.filter(isOwn) }),
+      buckets: sample.buckets.filter(isOwnPodSeries),
+      ...(sample.sums && { sums: sample.sums.filter(isOwnPodSeries) }),
     };
   return sample.kind === 'counters'
-    ? { ...sample, requests: sample.requests.filter(isOwn), failures: sample.failures.filter(isOwn) }
+    ? { ...sample, requests: sample.requests.filter(isOwnPodSeries), failures: sample.failures.filter(isOwnPodSeries) }
     : sample;
 };

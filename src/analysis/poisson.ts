@@ -1,9 +1,11 @@
-/** How badly a mean explains a count: the logarithm of the Poisson likelihood ratio against the best mean. */
+/**
+ * Measures how badly a Poisson mean explains a count, as the log-likelihood ratio of the best-fitting mean against it.
+ */
 export const misfit = (count: number, mean: number): number =>
   (count > 0 ? count * Math.log(count / mean) : 0) - (count - mean);
 
-/** The same where the count is above the mean, else 0. */
+/** Returns the Poisson log-likelihood ratio if the count is above the mean, and 0 otherwise. */
 export const excess = (count: number, mean: number): number => (count > mean ? misfit(count, mean) : 0);
 
-/** The same where the count is below the mean, else 0. */
+/** Returns the Poisson log-likelihood ratio if the count is below the mean, and 0 otherwise. */
 export const shortfall = (count: number, mean: number): number => (count < mean ? misfit(count, mean) : 0);

@@ -1,4 +1,4 @@
-// What a preset's signals say beside the comparison of error rate and latency.
+// Evaluates the signals that a preset checks in addition to comparing error rate and latency.
 
 import { isClientError } from '../promql/statuses.ts';
 import {
@@ -23,7 +23,7 @@ import { answeredAndDue, silenceOf, unansweredOf } from './unanswered.ts';
 import { calibrationOf, type EvidenceSpec } from './verdict.ts';
 import { formatOdds, quotedRoute, rates } from './verdict-text.ts';
 
-interface Subject {
+interface SignalInput {
   readonly rollout: Rollout;
   readonly spec: EvidenceSpec;
   readonly signals: Signals;
@@ -31,128 +31,141 @@ interface Subject {
   readonly phi: number;
 }
 
-type Test = (subject: Subject) => MetricVerdict | null;
+type SignalCheck = (input: SignalInput) => MetricVerdict | null;
 
-/** The tests on routes and statuses need so many times the evidence of the error rate, each. */
+/** Each test on routes or statuses needs this multiple of the error rate's rollback threshold. */
 export const STRICTER = 3;
-/** A route must fail twice as often as on stable: that adds next to no false positives. */
+/** A canary route must fail twice as often as on stable, so that this test adds almost no false positives. */
 const ROUTE_TOLERANCE = 2;
 
-const failed = (cause: Cause, odds: number | null, explanation: string): MetricVerdict => ({
+const buildFailedSignalVerdict = (cause: Cause, odds: number | null, explanation: string): MetricVerdict => ({
   kind: 'failed',
   odds,
   explanation,
   cause,
 });
 
-const failuresOn =
+const createRouteCountsSelector =
   (route: string) =>
   (counts: Counts): Tally => ({ requests: countIn(counts, REQUESTS, route), failures: countIn(counts, FAILED, route) });
 
-/** The route with the most evidence against it. Its odds are divided by the number of routes that were tested. */
-const worstRoute = ({
+/**
+ * Finds the route with the most evidence of a regression. Its score is divided by the number of routes, to correct for
+ * multiple tests.
+ */
+const findWorstRoute = ({
   metric: { responses = [] },
   signals,
   phi,
-}: Subject): (Comparison & { readonly route: string }) | null => {
+}: SignalInput): (Comparison & { readonly route: string }) | null => {
   const routes = isOn(signals, 'per-route') ? routesIn(addCounts(responses.map(({ canary }) => canary))) : [];
-  const tested = routes.map((route) => ({
-    ...compareResponses(responses, failuresOn(route), { phi, tolerance: ROUTE_TOLERANCE }),
+  const comparisons = routes.map((route) => ({
+    ...compareResponses(responses, createRouteCountsSelector(route), { phi, tolerance: ROUTE_TOLERANCE }),
     route,
   }));
-  const [worst] = tested.sort((a, b) => b.odds - a.odds);
+  const [worst] = comparisons.sort((a, b) => b.odds - a.odds);
   return worst === undefined || routes.length < 2 ? null : { ...worst, odds: worst.odds / routes.length };
 };
 
-const failingRoute: Test = (subject) => {
-  const { rollout, spec, metric } = subject;
+const checkRouteErrorRates: SignalCheck = (input) => {
+  const { rollout, spec, metric } = input;
   const { rollbackOdds, holdOdds, minFailures } = rollout.plan.judgement;
   const { requests, failures } = metric.total.canary;
-  const worst = spec.floor !== null && failures <= spec.floor * requests ? null : worstRoute(subject);
+  const worst = spec.floor !== null && failures <= spec.floor * requests ? null : findWorstRoute(input);
   if (worst === null || worst.odds < holdOdds) return null;
   const threshold = STRICTER * rollbackOdds;
   const explanation = `error rate on ${quotedRoute(worst.route)}: ${rates(worst)}. Evidence score ${formatOdds(worst.odds)}; rollback threshold ${threshold}`;
   if (worst.odds >= threshold && worst.canary.failures >= minFailures)
-    return failed('per-route', worst.odds, explanation);
+    return buildFailedSignalVerdict('per-route', worst.odds, explanation);
   return rollout.suspectedMs < rollout.plan.timings.noDataMs ? { kind: 'held', odds: worst.odds, explanation } : null;
 };
 
-const refusing: Test = ({ rollout, signals, metric, phi }) => {
+const checkClientErrorSignal: SignalCheck = ({ rollout, signals, metric, phi }) => {
   if (!isOn(signals, 'client-errors')) return null;
   const odds = STRICTER * rollout.plan.judgement.rollbackOdds;
-  const found = clientErrors(metric.responses ?? [], { odds, phi, byRoute: isOn(signals, 'per-route') });
-  if (found === null) return null;
-  const where = found.route === null ? '' : ` on ${quotedRoute(found.route)}`;
-  const text = `the canary returns ${found.status}${where} where stable succeeds. Share of all requests: ${rates(found)}`;
-  return failed('client-errors', found.odds, text);
+  const regression = clientErrors(metric.responses ?? [], { odds, phi, byRoute: isOn(signals, 'per-route') });
+  if (regression === null) return null;
+  const where = regression.route === null ? '' : ` on ${quotedRoute(regression.route)}`;
+  const text = `the canary returns ${regression.status}${where} where stable succeeds. Share of all requests: ${rates(regression)}`;
+  return buildFailedSignalVerdict('client-errors', regression.odds, text);
 };
 
-/** Probes that were not subtracted look like successes. */
-const STRAY_PROBES = 3;
+/** This many successes are disregarded, because health probes that were not subtracted look like successes. */
+const MAX_STRAY_PROBES = 3;
 
-/** Too few requests for any test, and hardly any succeeded: that is no pass. */
-const withoutSuccess: Test = ({ rollout, spec, signals, metric: { counts } }) => {
+/**
+ * Prevents a pass if hardly any canary request succeeded, even when there are too few requests for a statistical test.
+ */
+const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: { counts } }) => {
   if (counts === undefined || !isOn(signals, 'client-errors')) return null;
-  const tallyOf = (own: Counts): Tally => ({
-    requests: totalOf(own, REQUESTS),
-    failures: totalIn(own, (what) => what === FAILED || isClientError(what)),
+  const countUnsuccessful = (versionCounts: Counts): Tally => ({
+    requests: totalOf(versionCounts, REQUESTS),
+    failures: totalIn(versionCounts, (countName) => countName === FAILED || isClientError(countName)),
   });
-  const [canary, stable] = [tallyOf(counts.canary), tallyOf(counts.stable)];
+  const [canary, stable] = [countUnsuccessful(counts.canary), countUnsuccessful(counts.stable)];
   const successes = canary.requests - canary.failures;
-  const isNone = successes <= STRAY_PROBES && canary.failures > 5 * successes;
-  if (!isNone || 2 * stable.failures >= stable.requests) return null;
+  const hasHardlyAnySuccess = successes <= MAX_STRAY_PROBES && canary.failures > 5 * successes;
+  if (!hasHardlyAnySuccess || 2 * stable.failures >= stable.requests) return null;
   const explanation = `hardly any request to the canary succeeded. 3xx, 4xx and 5xx: ${rates({ canary, stable })}`;
-  // The test on statuses needs both versions at once. After a selector switch, all users would wait for it in vain.
+  // The status test needs traffic on both versions at once. After a selector switch it can never decide, and all users
+  // are on the canary, so this fails immediately.
   return usesBaseline(rollout, spec) && canary.requests >= rollout.plan.judgement.minRequests
-    ? failed('client-errors', null, explanation)
+    ? buildFailedSignalVerdict('client-errors', null, explanation)
     : { kind: 'pending', odds: null, explanation };
 };
 
-const silent: Test = ({ rollout: { plan }, signals, metric: { traffic, isPartial } }) => {
-  const applies = traffic !== undefined && isPartial !== true && isOn(signals, 'unanswered');
-  const silence = applies ? silenceOf(traffic, plan, signals) : null;
+const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan }, signals, metric: { traffic, isPartial } }) => {
+  const isApplicable = traffic !== undefined && isPartial !== true && isOn(signals, 'unanswered');
+  const silence = isApplicable ? silenceOf(traffic, plan, signals) : null;
   if (silence === null) return null;
   const state = `the canary served no user requests for ${formatDuration(silence.ms)}, although about ${formatCount(silence.due)} were expected`;
   // Only new clients reach a sticky canary, so it can be idle for a while without hanging.
   if (plan.target.sticky !== undefined) {
-    const idle = `the canary served no user requests for ${formatDuration(silence.ms)}. Either it hangs, or all clients are pinned to stable`;
+    const idleText = `the canary served no user requests for ${formatDuration(silence.ms)}. Either it hangs, or all clients are pinned to stable`;
     return silence.ms < plan.timings.noDataMs
-      ? { kind: 'held', odds: null, explanation: idle }
-      : failed('no-users', null, idle);
+      ? { kind: 'held', odds: null, explanation: idleText }
+      : buildFailedSignalVerdict('no-users', null, idleText);
   }
   if (silence.hasAnswered)
-    return failed('unanswered', null, `${state}. It served requests earlier, so it has started to hang`);
-  const elsewhere =
+    return buildFailedSignalVerdict(
+      'unanswered',
+      null,
+      `${state}. It served requests earlier, so it has started to hang`,
+    );
+  const otherCause =
     plan.abilities.unit === 'pods'
       ? 'keep-alive connections stay on stable'
       : 'users bypass the route or stay on stable';
-  return failed('no-users', null, `${state}. Either it hangs, or ${elsewhere}`);
+  return buildFailedSignalVerdict('no-users', null, `${state}. Either it hangs, or ${otherCause}`);
 };
 
-const partlyAnswering: Test = ({ rollout, signals, metric: { traffic, isPartial } }) => {
+const checkUnansweredRequests: SignalCheck = ({ rollout, signals, metric: { traffic, isPartial } }) => {
   const { plan, unwatched, suspectedMs } = rollout;
-  // These leave requests uncounted that were answered.
-  const isWhole = isPartial !== true && unwatched.length === 0 && plan.judgement.ignoreFirstMs === 0;
-  // The share of sticky clients lags behind the weight.
+  // Counter drops, unmonitored periods and `ignore-first` all leave served requests uncounted, which would look like
+  // hanging requests.
+  const areCountsComplete = isPartial !== true && unwatched.length === 0 && plan.judgement.ignoreFirstMs === 0;
+  // With sticky sessions, the canary's share of the traffic lags behind its weight.
   const followsWeight = plan.target.sticky === undefined;
-  const found =
-    traffic !== undefined && isWhole && followsWeight && isOn(signals, 'unanswered')
+  const unansweredEvidence =
+    traffic !== undefined && areCountsComplete && followsWeight && isOn(signals, 'unanswered')
       ? unansweredOf(traffic, plan)
       : null;
-  if (traffic === undefined || found === null || found.odds < plan.judgement.holdOdds) return null;
+  if (traffic === undefined || unansweredEvidence === null || unansweredEvidence.odds < plan.judgement.holdOdds)
+    return null;
   const { answered, due } = answeredAndDue(traffic, plan);
-  const explanation = `about ${formatRatio(1 - found.answers)} of the canary's requests get no response. It served ${formatCount(answered)} of about ${formatCount(due)}, and the total fell as its weight rose. Evidence score ${formatOdds(found.odds)}; rollback threshold ${plan.judgement.rollbackOdds}`;
-  if (found.odds >= plan.judgement.rollbackOdds) return failed('unanswered', found.odds, explanation);
-  return suspectedMs < plan.timings.noDataMs ? { kind: 'held', odds: found.odds, explanation } : null;
+  const explanation = `about ${formatRatio(1 - unansweredEvidence.answers)} of the canary's requests get no response. It served ${formatCount(answered)} of about ${formatCount(due)}, and the total fell as its weight rose. Evidence score ${formatOdds(unansweredEvidence.odds)}; rollback threshold ${plan.judgement.rollbackOdds}`;
+  if (unansweredEvidence.odds >= plan.judgement.rollbackOdds)
+    return buildFailedSignalVerdict('unanswered', unansweredEvidence.odds, explanation);
+  return suspectedMs < plan.timings.noDataMs ? { kind: 'held', odds: unansweredEvidence.odds, explanation } : null;
 };
 
-const overloading: Test = ({ rollout, spec, metric: { degraded, streams } }) => {
+const checkSharedOverload: SignalCheck = ({ rollout, spec, metric: { degraded, streams } }) => {
   if (degraded === undefined) return null;
   const { index, ratio, since, at } = degraded;
   const bound = streams[index]?.bound ?? null;
-  const what =
+  const symptom =
     bound === null || spec.kind === 'counted' ? 'fail' : `take longer than ${formatNumber(bound, spec.unit ?? '')}`;
-  const state = `${formatRatio(ratio)} of requests ${what} on both versions, up from ${formatRatio(baselineOf(rollout, spec, index) ?? 0)} before the rollout`;
+  const state = `${formatRatio(ratio)} of requests ${symptom} on both versions, up from ${formatRatio(baselineOf(rollout, spec, index) ?? 0)} before the rollout`;
   if (at - since < DEGRADED_MS)
     return {
       kind: 'held',
@@ -160,13 +173,24 @@ const overloading: Test = ({ rollout, spec, metric: { degraded, streams } }) => 
       explanation: `${state}. The weight is held until they recover, for up to ${formatDuration(DEGRADED_MS)}`,
     };
   const cause = 'The new version may overload a shared dependency, or an unrelated incident prevents the analysis';
-  return failed('overload', null, `${state}, and did not recover in ${formatDuration(at - since)}. ${cause}`);
+  return buildFailedSignalVerdict(
+    'overload',
+    null,
+    `${state}, and did not recover in ${formatDuration(at - since)}. ${cause}`,
+  );
 };
 
-const OF_FAILURES = [refusing, failingRoute, silent, partlyAnswering, overloading, withoutSuccess];
-const WORST_FIRST: readonly MetricVerdict['kind'][] = ['failed', 'held', 'pending'];
+const ERROR_METRIC_CHECKS = [
+  checkClientErrorSignal,
+  checkRouteErrorRates,
+  checkCanaryServesUsers,
+  checkUnansweredRequests,
+  checkSharedOverload,
+  checkCanaryHasSuccesses,
+];
+const VERDICTS_WORST_FIRST: readonly MetricVerdict['kind'][] = ['failed', 'held', 'pending'];
 
-/** `verdict`: of the comparison. A signal can only make it worse. */
+/** Combines the verdict of the main comparison with the preset's signals. A signal can only make the verdict worse. */
 export const withSignals = (
   rollout: Rollout,
   spec: EvidenceSpec,
@@ -177,20 +201,25 @@ export const withSignals = (
   const [stream] = metric.streams;
   if (signals === undefined || stream === undefined || metric.subject !== 'canary') return verdict;
   const { phi } = inForce(calibrationOf(rollout.plan.judgement, spec.name), stream);
-  const subject = { rollout, spec, signals, metric, phi };
-  if (verdict.kind === 'failed') return spec.kind === 'counted' ? withRoute(subject, verdict) : verdict;
-  const found = (spec.kind === 'counted' ? OF_FAILURES : [overloading]).flatMap((test) => test(subject) ?? []);
-  // A step that moves on for lack of traffic does not wait for a success either.
-  const all = [verdict, ...found.filter(({ kind }) => kind !== 'pending' || verdict.kind === 'pass')];
-  return WORST_FIRST.flatMap((kind) => all.filter((one) => one.kind === kind))[0] ?? verdict;
+  const input = { rollout, spec, signals, metric, phi };
+  if (verdict.kind === 'failed') return spec.kind === 'counted' ? appendWorstRouteToVerdict(input, verdict) : verdict;
+  const signalVerdicts = (spec.kind === 'counted' ? ERROR_METRIC_CHECKS : [checkSharedOverload]).flatMap(
+    (check) => check(input) ?? [],
+  );
+  // A step that moves on for lack of traffic does not wait for a successful request either.
+  const verdicts = [verdict, ...signalVerdicts.filter(({ kind }) => kind !== 'pending' || verdict.kind === 'pass')];
+  return VERDICTS_WORST_FIRST.flatMap((kind) => verdicts.filter((candidate) => candidate.kind === kind))[0] ?? verdict;
 };
 
-/** Names the route that has most of the failures, where that is not simply the busiest. */
-const withRoute = (subject: Subject, verdict: MetricVerdict): MetricVerdict => {
-  const worst = worstRoute(subject);
-  const all = subject.metric.streams[0]?.evidence.subject;
-  if (worst === null || all === undefined || 2 * worst.canary.requests > all.requests) return verdict;
-  const isWorst = worst.canary.failures * all.requests >= 3 * all.failures * worst.canary.requests;
+/**
+ * Adds the worst route to a failed verdict, if it has a disproportionate share of the failures and at most half of the
+ * requests.
+ */
+const appendWorstRouteToVerdict = (input: SignalInput, verdict: MetricVerdict): MetricVerdict => {
+  const worst = findWorstRoute(input);
+  const canaryTotals = input.metric.streams[0]?.evidence.subject;
+  if (worst === null || canaryTotals === undefined || 2 * worst.canary.requests > canaryTotals.requests) return verdict;
+  const isWorst = worst.canary.failures * canaryTotals.requests >= 3 * canaryTotals.failures * worst.canary.requests;
   return isWorst && worst.canary.failures > 1
     ? { ...verdict, explanation: `${verdict.explanation}. Error rate on ${quotedRoute(worst.route)}: ${rates(worst)}` }
     : verdict;

@@ -1,5 +1,5 @@
-// Probes, scrapes and the action's own checks are no users. Where no route label separates them from users, they are
-// subtracted: kubelet probes each pod at a fixed period, whatever the weight.
+// Health probes, metrics scrapes and the action's smoke tests are not user traffic. If no route label separates them
+// from users, their expected number is subtracted. The kubelet probes each pod at a fixed period, whatever the weight.
 import { isHttpStatus, statusClass } from '../promql/statuses.ts';
 import { FAILED, keyOf, partsOfKey, REQUESTS, type Reading } from '../rollout/model/readings.ts';
 import { isOn, type Signals } from '../rollout/model/signals.ts';
@@ -7,100 +7,140 @@ import type { Arm, Ms } from '../util/units.ts';
 import type { Cursors } from './increments.ts';
 import { isProbeRoute } from './routes.ts';
 
-/** The last round of `checks`: one request each, to one pod. */
+/** The last round of the `checks` input. Each check sent one request to one pod. */
 export interface OwnChecks {
   readonly at: Ms;
   readonly requests: readonly { readonly path: string; readonly status: number | null }[];
 }
 
-interface Options {
+interface ProbeOptions {
   readonly arm: Arm;
   readonly signals?: Signals | undefined;
   readonly checks?: OwnChecks | undefined;
 }
 
 /** A pod is probed from its start, and Prometheus discovers it some seconds later. */
-const DISCOVERY_MS: Ms = 10_000;
-/** What frameworks answer a readiness probe with while they start. */
-const NOT_READY = '503';
+const TARGET_DISCOVERY_MS: Ms = 10_000;
+/** The status that frameworks return to a readiness probe while they start. */
+const NOT_READY_STATUS = '503';
 
-/** Takes up to `most` requests out of a reading. `status` null: successes. `route` null: of any route, the busiest first. */
-const without = (reading: Reading, most: number, route: string | null, status: string | null): Reading => {
+/**
+ * Removes up to `maxRequests` requests from a reading. A null `status` means successes. A null `route` means any route,
+ * starting with the busiest.
+ */
+const subtractRequestsFromReading = (
+  reading: Reading,
+  maxRequests: number,
+  route: string | null,
+  status: string | null,
+): Reading => {
   const hasStatuses = Object.keys(reading.counts).some((key) => isHttpStatus(partsOfKey(key)[0]));
-  const fits = (what: string): boolean => {
-    if (!hasStatuses) return status === null && what === REQUESTS;
-    return status === null ? statusClass(what) === 2 : what === status || what === `${status[0]}xx`;
+  const matchesStatus = (countName: string): boolean => {
+    if (!hasStatuses) return status === null && countName === REQUESTS;
+    return status === null ? statusClass(countName) === 2 : countName === status || countName === `${status[0]}xx`;
   };
   const counts = { ...reading.counts };
-  let [left, failed] = [most, 0];
+  let [remaining, removedFailures] = [maxRequests, 0];
   for (const [key, count] of Object.entries(counts).sort(([, a], [, b]) => b - a)) {
-    const [what, own] = partsOfKey(key);
-    if (!fits(what) || (route !== null && own !== route)) continue;
-    // Without statuses, as of gRPC, failed requests are among those counted, and must stay.
-    const amount = Math.max(0, Math.min(left, count - (hasStatuses ? 0 : (counts[keyOf(FAILED, own)] ?? 0))));
-    const failures = statusClass(what) === 5 ? Math.min(amount, counts[keyOf(FAILED, own)] ?? 0) : 0;
-    for (const one of new Set([key, keyOf(REQUESTS, own)])) counts[one] = (counts[one] ?? 0) - amount;
-    if (failures > 0) counts[keyOf(FAILED, own)] = (counts[keyOf(FAILED, own)] ?? 0) - failures;
-    [left, failed] = [left - amount, failed + failures];
+    const [countName, countRoute] = partsOfKey(key);
+    if (!matchesStatus(countName) || (route !== null && countRoute !== route)) continue;
+    // Without HTTP statuses, as with gRPC, the request count includes the failed requests, which must not be removed.
+    const amount = Math.max(
+      0,
+      Math.min(remaining, count - (hasStatuses ? 0 : (counts[keyOf(FAILED, countRoute)] ?? 0))),
+    );
+    const failures = statusClass(countName) === 5 ? Math.min(amount, counts[keyOf(FAILED, countRoute)] ?? 0) : 0;
+    for (const countKey of new Set([key, keyOf(REQUESTS, countRoute)]))
+      counts[countKey] = (counts[countKey] ?? 0) - amount;
+    if (failures > 0) counts[keyOf(FAILED, countRoute)] = (counts[keyOf(FAILED, countRoute)] ?? 0) - failures;
+    [remaining, removedFailures] = [remaining - amount, removedFailures + failures];
   }
-  const requests = reading.requests - (most - left);
-  return { ...reading, requests, failures: reading.failures.map((count) => count - failed), counts };
+  const requests = reading.requests - (maxRequests - remaining);
+  return { ...reading, requests, failures: reading.failures.map((count) => count - removedFailures), counts };
 };
 
-/** What is remembered between polls lies among the cursors, and is not saved either. */
-type Memory = Record<string, Cursors[string]>;
+/** State that is kept between polls. It is stored with the series cursors, and like them is not saved. */
+type PollMemory = Record<string, Cursors[string]>;
 
-const withoutPeriodic = (reading: Reading, memory: Memory, arm: Arm, { probes, scrapes }: Signals): Reading => {
-  const pod = `${arm}|${reading.pod ?? ''}`;
+const subtractProbesAndScrapes = (
+  reading: Reading,
+  memory: PollMemory,
+  version: Arm,
+  { probes, scrapes }: Signals,
+): Reading => {
+  const pod = `${version}|${reading.pod ?? ''}`;
   const isFirst = memory[`probed|${pod}`] === undefined;
   const isStarting = memory[`served|${pod}`] === undefined;
-  const ms = reading.to - reading.from + (isFirst ? DISCOVERY_MS : 0);
+  const ms = reading.to - reading.from + (isFirst ? TARGET_DISCOVERY_MS : 0);
   // An app that counts its scrapes has at least one request in every reading.
   if (scrapes === 'maybe' && reading.requests === 0 && !isFirst) memory['scrapes'] = [reading.to, 0];
   const perScrape = scrapes === 'not-counted' || memory['scrapes'] !== undefined ? 0 : 1;
   let rest = reading;
   for (const route of new Set([...probes.map((probe) => probe.route), null])) {
-    const own = probes.filter((probe) => probe.route === route);
-    const dueOf = (isStartup: boolean): number =>
-      own.reduce((sum, probe) => sum + (probe.isStartup === isStartup ? ms / probe.everyMs : 0), 0);
+    const routeProbes = probes.filter((probe) => probe.route === route);
+    const estimateProbeCount = (isStartup: boolean): number =>
+      routeProbes.reduce((sum, probe) => sum + (probe.isStartup === isStartup ? ms / probe.everyMs : 0), 0);
     const key = `debt|${pod}|${route}`;
-    const due = dueOf(false) + (route === null ? perScrape : 0) + (memory[key]?.[1] ?? own.length);
+    const toSubtract =
+      estimateProbeCount(false) + (route === null ? perScrape : 0) + (memory[key]?.[1] ?? routeProbes.length);
     const before = rest.requests;
-    if (isStarting) rest = without(rest, Math.floor(due + dueOf(true)), route, NOT_READY);
-    rest = without(rest, Math.max(0, Math.floor(due) - (before - rest.requests)), route, null);
-    // A probe that this scrape missed comes with the next one. More than that means that the app does not count it.
-    memory[key] = [reading.to, Math.min(2 * own.length, Math.max(0, due - (before - rest.requests)))];
+    if (isStarting)
+      rest = subtractRequestsFromReading(
+        rest,
+        Math.floor(toSubtract + estimateProbeCount(true)),
+        route,
+        NOT_READY_STATUS,
+      );
+    rest = subtractRequestsFromReading(
+      rest,
+      Math.max(0, Math.floor(toSubtract) - (before - rest.requests)),
+      route,
+      null,
+    );
+    // A probe that this scrape missed appears in the next one. A larger backlog means that the app does not count the
+    // probe, so it is capped.
+    memory[key] = [reading.to, Math.min(2 * routeProbes.length, Math.max(0, toSubtract - (before - rest.requests)))];
   }
   memory[`probed|${pod}`] = [reading.to, 0];
   if (rest.requests > 0) memory[`served|${pod}`] = [reading.to, 0];
   return rest;
 };
 
-const withoutChecks = (reading: Reading, memory: Memory, checks: OwnChecks, { routeLabels }: Signals): Reading => {
+const subtractSmokeTestRequests = (
+  reading: Reading,
+  memory: PollMemory,
+  checks: OwnChecks,
+  { routeLabels }: Signals,
+): Reading => {
   let rest = reading;
   for (const [index, { path, status }] of checks.requests.entries()) {
     const route = path.replace(/\?.*/, '');
-    const isOpen = reading.to >= checks.at && memory[`check|${index}`]?.[0] !== checks.at;
-    if (!isOpen || (routeLabels.length > 0 && isProbeRoute(route))) continue;
-    const isNamed = keyOf(REQUESTS, route) in reading.counts;
-    const next = without(rest, 1, isNamed ? route : null, status === null ? null : String(status));
+    const isPending = reading.to >= checks.at && memory[`check|${index}`]?.[0] !== checks.at;
+    if (!isPending || (routeLabels.length > 0 && isProbeRoute(route))) continue;
+    const hasRouteCounts = keyOf(REQUESTS, route) in reading.counts;
+    const next = subtractRequestsFromReading(
+      rest,
+      1,
+      hasRouteCounts ? route : null,
+      status === null ? null : String(status),
+    );
     if (next.requests < rest.requests) memory[`check|${index}`] = [checks.at, 0];
     rest = next;
   }
   return rest;
 };
 
-/** The readings of a preset with users' requests only. */
+/** Reduces a preset's readings to user requests, by subtracting probes, scrapes and smoke tests. */
 export const withoutProbes = (
   readings: readonly Reading[],
   cursors: Cursors,
-  { arm, signals, checks }: Options,
+  { arm, signals, checks }: ProbeOptions,
 ): { readonly readings: readonly Reading[]; readonly cursors: Cursors } => {
   if (!isOn(signals, 'exclude-probes') || signals.podLabel === null) return { readings, cursors };
-  const memory: Memory = { ...cursors };
-  const ofUsers = readings.map((reading) => {
-    const rest = withoutPeriodic(reading, memory, arm, signals);
-    return checks === undefined ? rest : withoutChecks(rest, memory, checks, signals);
+  const memory: PollMemory = { ...cursors };
+  const userReadings = readings.map((reading) => {
+    const rest = subtractProbesAndScrapes(reading, memory, arm, signals);
+    return checks === undefined ? rest : subtractSmokeTestRequests(rest, memory, checks, signals);
   });
-  return { readings: ofUsers, cursors: memory };
+  return { readings: userReadings, cursors: memory };
 };

@@ -1,5 +1,5 @@
-// A range such as `[5m]` reaches back to what is not analysed: a canary before this one, stable before its update, or an
-// incident that the canary was not there for.
+// Shortens fixed query ranges. A range such as `[5m]` can include data that must not be analysed: an earlier canary,
+// stable before its update, or an incident from before the canary existed.
 
 import { type Expression, parseQuery } from '../promql/expression.ts';
 import { comparesRanges, isAmount, isAverage, isCounted, type Ranged, rangedIn } from '../promql/ranges.ts';
@@ -9,67 +9,84 @@ import { isRelative, type MeasuredSpec } from '../rollout/model/spec.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
 import { subjectOf } from './metric-state.ts';
 
-const expressionOf = ({ query, store, endpoint }: MeasuredSpec): Expression | null =>
+const parseMetricPromql = ({ query, store, endpoint }: MeasuredSpec): Expression | null =>
   store === undefined && endpoint === undefined ? parseQuery(query) : null;
 
-/** From when on an arm's series count; null: as far back as the query says. */
-const countsSince = (
+/** Returns the time from which a version's series are relevant, or null if the query's full range applies. */
+const findEarliestRelevantTime = (
   rollout: Rollout,
   spec: MeasuredSpec,
-  arm: Arm,
+  version: Arm,
   expression: Expression | null,
-  ranged: readonly Ranged[],
+  rangeSelectors: readonly Ranged[],
 ): Ms | null => {
   if (comparesRanges(expression)) return null;
-  if (arm === 'canary') return rollout.startedAt;
-  if (subjectOf(rollout) === 'stable') return ranged.every(isCounted) ? rollout.stage.since : null;
-  return isRelative(spec) && isAverage(expression, ranged) ? rollout.startedAt : null;
-};
-
-/** An arm's query with ranges that end where what is judged began, placeholders and all; null: none reaches further. */
-export const cutOf = (rollout: Rollout, spec: MeasuredSpec, arm: Arm, now: Ms): Cut | null => {
-  const expression = expressionOf(spec);
-  const ranged = rangedIn(expression).filter(({ ms }) => ms > 0);
-  const at = countsSince(rollout, spec, arm, expression, ranged);
-  if (at === null) return null;
-  const seconds = Math.max(1, Math.floor((now - at) / 1_000));
-  const longer = ranged.filter(({ ms }) => ms >= (seconds + 1) * 1_000);
-  if (longer.length === 0) return null;
-  const query = longer.reduceRight(
-    (text, { at: [from, to] }) => `${text.slice(0, from)}${seconds}s${text.slice(to)}`,
-    spec.query,
-  );
-  const earlier = longer.map(({ selector, ms }) => `${selector}[${Math.floor(ms / 1_000) - seconds}s]`);
-  return { query, at, earlier: [...new Set(earlier)] };
+  if (version === 'canary') return rollout.startedAt;
+  if (subjectOf(rollout) === 'stable') return rangeSelectors.every(isCounted) ? rollout.stage.since : null;
+  return isRelative(spec) && isAverage(expression, rangeSelectors) ? rollout.startedAt : null;
 };
 
 /**
- * Whether a rate or an increase is below `min` only because the version has had traffic for a part of the range, or the updated
- * stable only a part of the traffic. `isCut`: the value is that of the cut query.
+ * Shortens a version's query ranges so that they start where the analysed period begins, keeping the placeholders.
+ * Returns null if no range reaches further back.
  */
-export const makesUpMin = (rollout: Rollout, spec: MeasuredSpec, value: number, isCut: boolean, now: Ms): boolean => {
+export const cutOf = (rollout: Rollout, spec: MeasuredSpec, version: Arm, now: Ms): Cut | null => {
+  const expression = parseMetricPromql(spec);
+  const rangeSelectors = rangedIn(expression).filter(({ ms }) => ms > 0);
+  const at = findEarliestRelevantTime(rollout, spec, version, expression, rangeSelectors);
+  if (at === null) return null;
+  const seconds = Math.max(1, Math.floor((now - at) / 1_000));
+  const tooLongRanges = rangeSelectors.filter(({ ms }) => ms >= (seconds + 1) * 1_000);
+  if (tooLongRanges.length === 0) return null;
+  const query = tooLongRanges.reduceRight(
+    (text, { at: [from, to] }) => `${text.slice(0, from)}${seconds}s${text.slice(to)}`,
+    spec.query,
+  );
+  const earlierSelectors = tooLongRanges.map(({ selector, ms }) => `${selector}[${Math.floor(ms / 1_000) - seconds}s]`);
+  return { query, at, earlier: [...new Set(earlierSelectors)] };
+};
+
+/**
+ * True if a rate or increase is below `min` only because the version had traffic for part of the range, or because the
+ * updated stable has only part of the traffic. `isShortened` is true if the value comes from the shortened query.
+ */
+export const makesUpMin = (
+  rollout: Rollout,
+  spec: MeasuredSpec,
+  value: number,
+  isShortened: boolean,
+  now: Ms,
+): boolean => {
   if (spec.min === null || value <= 0 || value >= spec.min) return false;
-  const expression = expressionOf(spec);
-  const ranged = rangedIn(expression);
-  if (ranged.length === 0 || !isAmount(expression)) return false;
-  const shortest = Math.min(...ranged.map(({ ms }) => ms));
+  const expression = parseMetricPromql(spec);
+  const rangeSelectors = rangedIn(expression);
+  if (rangeSelectors.length === 0 || !isAmount(expression)) return false;
+  const shortestRangeMs = Math.min(...rangeSelectors.map(({ ms }) => ms));
   if (subjectOf(rollout) === 'canary')
-    return ranged.every(({ of }) => of === 'rate') && value >= spec.min * filledByCanary(rollout, shortest, isCut, now);
-  const isRate = ranged.every(({ of }) => of === 'irate' || (of === 'rate' && isCut));
-  const ofRange = isRate ? 1 : filled(now - rollout.stage.since, shortest);
-  const ofTraffic = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  return value >= spec.min * ofRange * ofTraffic;
+    return (
+      rangeSelectors.every(({ of }) => of === 'rate') &&
+      value >= spec.min * computeCanaryRangeCoverage(rollout, shortestRangeMs, isShortened, now)
+    );
+  const isRate = rangeSelectors.every(({ of }) => of === 'irate' || (of === 'rate' && isShortened));
+  const rangeShare = isRate ? 1 : computeRangeCoverage(now - rollout.stage.since, shortestRangeMs);
+  const trafficShare = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
+  return value >= spec.min * rangeShare * trafficShare;
 };
 
-const filled = (elapsed: Ms, range: Ms): number => (range === 0 ? 1 : Math.min(1, elapsed / range));
+const computeRangeCoverage = (elapsed: Ms, range: Ms): number => (range === 0 ? 1 : Math.min(1, elapsed / range));
 
-/** `rate` divides by the whole range, and sees nothing before the first scrape of a new pod or after the last. */
-const filledByCanary = ({ traffic, plan, startedAt }: Rollout, range: Ms, isCut: boolean, now: Ms): number => {
+/** PromQL's `rate` divides by the whole range, but has no data before a new pod's first scrape or after its last. */
+const computeCanaryRangeCoverage = (
+  { traffic, plan, startedAt }: Rollout,
+  range: Ms,
+  isShortened: boolean,
+  now: Ms,
+): number => {
   const elapsed = now - (traffic.firstAt ?? startedAt);
-  const scraped = Math.max(elapsed / 2, elapsed - plan.timings.minWindowMs / 2);
-  return filled(scraped, isCut ? Math.min(range, now - startedAt) : range);
+  const scrapedMs = Math.max(elapsed / 2, elapsed - plan.timings.minWindowMs / 2);
+  return computeRangeCoverage(scrapedMs, isShortened ? Math.min(range, now - startedAt) : range);
 };
 
-/** The answer to the cut query, where there was something to leave out. */
+/** Returns the result of the query with shortened ranges if there is one, and otherwise the original sample. */
 export const withoutEarlier = (sample: Sample | undefined): Sample | undefined =>
   sample?.kind === 'value' ? (sample.cut ?? sample) : sample;

@@ -1,74 +1,84 @@
-// How long a weight is held before a query can measure it.
+// Computes how long a weight must be held before a query can measure it.
 import { reachOf } from '../promql/ranges.ts';
 import type { Plan } from '../rollout/model/plan.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import type { Ms } from '../util/units.ts';
 import { toldAfter } from './providers/planned-buckets.ts';
 
-/** A point has the time at which its scrape began, and can be asked for when that is over. */
-const STORED_MS: Ms = 1_000;
+/** A point is stamped with the start of its scrape, but can only be queried after the scrape has finished. */
+const INGESTION_DELAY_MS: Ms = 1_000;
 
-/** Index of a step, or the return of the traffic to the updated stable. */
+/** The index of a step, or `return` for the return of traffic to the updated stable. */
 export type Hold = number | 'return';
 
-const scrapes = ({ timings: { minWindowMs } }: Plan, count: number): Ms =>
-  Math.min(minWindowMs, (count * minWindowMs) / 4 + STORED_MS);
+const computeTimeForScrapes = ({ timings: { minWindowMs } }: Plan, count: number): Ms =>
+  Math.min(minWindowMs, (count * minWindowMs) / 4 + INGESTION_DELAY_MS);
 
 /**
- * How long a window has to be for a rate: two points of every pod, whenever in an interval it is scraped.
+ * Returns the shortest window for a `rate`. It must contain two points of every pod, wherever in the interval the pod
+ * is scraped.
  * https://prometheus.io/docs/prometheus/latest/querying/functions/#rate
  */
-export const shortestWindow = (plan: Plan): Ms => scrapes(plan, 2);
+export const shortestWindow = (plan: Plan): Ms => computeTimeForScrapes(plan, 2);
 
 /**
- * Whether a window may hold nothing older than the weight: before the first one the arm had no users, and what the last one
- * shows decides about all of them. In between it may begin up to one scrape earlier, as the increments do that a counted
- * metric counts for a step; not where the weight is new pods, of which there is no earlier point.
+ * True if the query window must not contain data from before the current weight. This applies to the first step, before
+ * which the canary had no users, and to the last, which decides for all users. Other steps may start one scrape
+ * earlier, as counter metrics do, unless the weight is set by adding pods, which have no earlier points.
  */
-const needsOwnWindow = ({ steps, abilities }: Plan, hold: Hold): boolean =>
+const needsWindowWithinStep = ({ steps, abilities }: Plan, hold: Hold): boolean =>
   hold === 'return' || hold <= 0 || hold === steps.length - 1 || abilities.unit === 'pods';
 
 /**
- * How long a weight has to stand before a query tells something of it: until each pod was scraped, or twice where a rate is
- * taken over the window. Within the interval there is no hurry: the more a window holds, the less of it is chance.
+ * Returns how long a weight must be held before a query is first run: one scrape of each pod, or two for a rate over
+ * the window. If the step's interval allows it, the query waits longer, because a fuller window is less noisy.
  */
 export const firstAsked = (plan: Plan, hold: Hold, query: string): Ms => {
   const { minWindowMs } = plan.timings;
-  const reach = reachOf(query);
-  if (reach === 'range') return minWindowMs;
-  if (reach === 'nothing') return scrapes(plan, 1);
+  const lookback = reachOf(query);
+  if (lookback === 'range') return minWindowMs;
+  if (lookback === 'nothing') return computeTimeForScrapes(plan, 1);
   const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
-  return Math.max(scrapes(plan, needsOwnWindow(plan, hold) ? 2 : 1), Math.min(interval, minWindowMs));
+  return Math.max(
+    computeTimeForScrapes(plan, needsWindowWithinStep(plan, hold) ? 2 : 1),
+    Math.min(interval, minWindowMs),
+  );
 };
 
-/** What has to be scraped of a new weight before a query tells something of it. */
+/** The scrapes that a new weight needs before a query can measure it. */
 export interface Needed {
-  /** Points of each pod since the weight is in force. */
+  /** The number of points that each pod needs since the weight was applied. */
   readonly points: 1 | 2;
-  /** How long it stands at least, whatever was scraped. */
+  /** The minimum time that the weight is held, regardless of scrapes. */
   readonly leastMs: Ms;
-  /** The window holds nothing older than the weight: what it is compared with needs as many points. */
+  /**
+   * True if the window contains no data from before the weight. The other version then needs the same number of points.
+   */
   readonly isAlone: boolean;
 }
 
-/** null: only time tells, as where the query has a range of its own. */
+/** Returns the scrapes that a query needs, or null if only elapsed time matters because the query has a fixed range. */
 export const neededOf = (plan: Plan, hold: Hold, query: string): Needed | null => {
-  const reach = reachOf(query);
-  if (reach === 'range') return null;
-  // A point that is as old as the weight shows nothing of it.
-  if (reach === 'nothing') return { points: 1, leastMs: STORED_MS, isAlone: false };
-  const isAlone = needsOwnWindow(plan, hold);
+  const lookback = reachOf(query);
+  if (lookback === 'range') return null;
+  // A point from the moment when the weight was applied does not reflect that weight yet.
+  if (lookback === 'nothing') return { points: 1, leastMs: INGESTION_DELAY_MS, isAlone: false };
+  const isAlone = needsWindowWithinStep(plan, hold);
   const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
-  const leastMs = Math.max(STORED_MS, Math.min(interval, plan.timings.minWindowMs));
+  const leastMs = Math.max(INGESTION_DELAY_MS, Math.min(interval, plan.timings.minWindowMs));
   return { points: isAlone ? 2 : 1, leastMs, isAlone };
 };
 
-const measurableAfter = (plan: Plan, hold: Hold, metric: MetricSpec): Ms =>
+const computeTimeUntilMeasurable = (plan: Plan, hold: Hold, metric: MetricSpec): Ms =>
   metric.kind === 'measured' ? firstAsked(plan, hold, metric.query) : plan.timings.counterMs;
 
-/** How long a weight is held at least when all is well: until every metric that decides can say something of it. */
+/** Returns the minimum time that a healthy step lasts, which is until every deciding metric can measure it. */
 export const heldAtLeast = (plan: Plan, hold: Hold): Ms => {
-  const least = hold === 'return' ? plan.timings.returnMs : (plan.steps[hold]?.intervalMs ?? 0);
-  const deciding = plan.metrics.filter(({ dryRun, store }) => !dryRun && store === undefined);
-  return Math.max(least, toldAfter(plan, hold), ...deciding.map((metric) => measurableAfter(plan, hold, metric)));
+  const configuredMs = hold === 'return' ? plan.timings.returnMs : (plan.steps[hold]?.intervalMs ?? 0);
+  const decidingMetrics = plan.metrics.filter(({ dryRun, store }) => !dryRun && store === undefined);
+  return Math.max(
+    configuredMs,
+    toldAfter(plan, hold),
+    ...decidingMetrics.map((metric) => computeTimeUntilMeasurable(plan, hold, metric)),
+  );
 };

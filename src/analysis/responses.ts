@@ -1,4 +1,4 @@
-// Both arms' responses by route and status, step by step, and evidence about any part of them.
+// Records both versions' responses by step, route and status, and computes the evidence for any subset of them.
 
 import type { Evidence, StepResponses } from '../rollout/model/metric.ts';
 import { addCounts, type Counts } from '../rollout/model/readings.ts';
@@ -7,16 +7,16 @@ import { ALL_TRAFFIC } from '../util/units.ts';
 import type { Pair } from './alignment.ts';
 import { addTick, type EvidenceSettings, NO_EVIDENCE, oddsOf } from './evidence.ts';
 
-/** The state must fit into a ConfigMap, whatever the number of steps. */
-const MOST_STEPS = 10;
+/** Only the latest steps are kept, because the state must fit into a ConfigMap however many steps the plan has. */
+const MAX_STORED_STEPS = 10;
 
-const MOST_PODS = 5;
+const MAX_STORED_PODS = 5;
 
-const longest = (msByPod: Counts): Counts =>
+const keepLongestCountedPods = (msByPod: Counts): Counts =>
   Object.fromEntries(
     Object.entries(msByPod)
       .sort(([, a], [, b]) => b - a)
-      .slice(0, MOST_PODS),
+      .slice(0, MAX_STORED_PODS),
   );
 
 export const withResponses = (
@@ -27,15 +27,17 @@ export const withResponses = (
   pairs.reduce((steps, { step, subject, reference, referenceRequests, msByPod }) => {
     const weight = (plan.steps[step]?.weight ?? 0) / ALL_TRAFFIC;
     if (reference === null || weight === 1) return steps;
-    const own = steps.find((one) => one.step === step);
+    const existing = steps.find((entry) => entry.step === step);
     const next = {
       step,
-      msByPod: longest(addCounts([own?.msByPod ?? {}, msByPod])),
-      canary: addCounts([own?.canary ?? {}, subject.counts]),
-      stable: addCounts([own?.stable ?? {}, reference.counts]),
-      due: (own?.due ?? 0) + (referenceRequests * weight) / (1 - weight),
+      msByPod: keepLongestCountedPods(addCounts([existing?.msByPod ?? {}, msByPod])),
+      canary: addCounts([existing?.canary ?? {}, subject.counts]),
+      stable: addCounts([existing?.stable ?? {}, reference.counts]),
+      due: (existing?.due ?? 0) + (referenceRequests * weight) / (1 - weight),
     };
-    return [...steps.filter((one) => one !== own), next].sort((a, b) => a.step - b.step).slice(-MOST_STEPS);
+    return [...steps.filter((entry) => entry !== existing), next]
+      .sort((a, b) => a.step - b.step)
+      .slice(-MAX_STORED_STEPS);
   }, before);
 
 export interface Comparison {
@@ -44,16 +46,23 @@ export interface Comparison {
   readonly stable: Tally;
 }
 
-/** The same test as for the error rate (evidence.ts), on what `tallyOf` takes of each arm. */
+/**
+ * Runs the same sequential test as for the error rate (evidence.ts) on the counts that `selectCounts` picks for each
+ * version.
+ */
 export const compareResponses = (
   steps: readonly StepResponses[],
-  tallyOf: (counts: Counts) => Tally,
+  selectCounts: (counts: Counts) => Tally,
   { phi, tolerance }: Pick<EvidenceSettings, 'phi' | 'tolerance'>,
 ): Comparison => {
   const settings: EvidenceSettings = { steps: 1, tolerance, phi, ceiling: null, floor: null };
   const evidence = steps.reduce<Evidence>(
-    (sofar, { canary, stable }) =>
-      addTick(sofar, { step: 0, subject: tallyOf(canary), reference: tallyOf(stable), frozen: null }, settings),
+    (accumulated, { canary, stable }) =>
+      addTick(
+        accumulated,
+        { step: 0, subject: selectCounts(canary), reference: selectCounts(stable), frozen: null },
+        settings,
+      ),
     NO_EVIDENCE,
   );
   return { odds: oddsOf(evidence, settings), canary: evidence.subject, stable: evidence.reference };

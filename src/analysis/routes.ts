@@ -1,9 +1,9 @@
-// The routes of an application, as its metrics label them.
+// Reads an application's routes from the labels of its metrics.
 
-/** More routes than these are counted together. */
+/** Only this many routes are counted by name. Any further routes are counted together. */
 export const MOST_ROUTES = 30;
 export const OTHER_ROUTES = '(other)';
-const LONGEST_ROUTE = 100;
+const MAX_ROUTE_LENGTH = 100;
 
 /**
  * Labels that hold a path template: `uri` of Spring Boot, `handler` of prometheus-fastapi-instrumentator, `path` of
@@ -11,7 +11,10 @@ const LONGEST_ROUTE = 100;
  * OpenTelemetry. Prometheus renames a label to `exported_…` where the target has one of that name.
  */
 const PATH_LABELS = ['http_route', 'route', 'uri', 'handler', 'path', 'url', 'endpoint', 'exported_endpoint'];
-/** Labels that hold names: gRPC by its Prometheus middleware and by OpenTelemetry, Rails, Django. */
+/**
+ * The labels that name an endpoint without a path: those of gRPC's Prometheus middleware, OpenTelemetry's RPC
+ * conventions, Rails and Django.
+ */
 const NAME_LABELS = [
   ['grpc_service', 'grpc_method'],
   ['rpc_service', 'rpc_method'],
@@ -21,7 +24,7 @@ const NAME_LABELS = [
 
 type Labels = ReadonlyMap<string, string>;
 
-/** The labels that name a route in these series; []: none do. */
+/** Returns the labels that identify a route in these series, or an empty list if there are none. */
 export const routeLabelsOf = (series: readonly Labels[]): readonly string[] => {
   const path = PATH_LABELS.find((label) => series.some((labels) => labels.get(label)?.startsWith('/')));
   if (path !== undefined) return [path];
@@ -34,11 +37,15 @@ export const routeOf = (labels: Labels, routeLabels: readonly string[]): string 
   routeLabels
     .map((name) => labels.get(name) ?? '')
     .join('/')
-    .slice(0, LONGEST_ROUTE);
+    .slice(0, MAX_ROUTE_LENGTH);
 
-const HEALTH =
+const HEALTH_ROUTE_PATTERN =
   /^(?:\/(?:api|v\d+|q|-))*\/_{0,2}(?:health(?:z|y|[-_]?check)?|livez|liveness|readyz|readiness)(?:\/(?:live(?:ness)?|ready|readiness|started|startup))?\/?$/i;
-const MANAGEMENT = /^(?:\/q)?\/metrics\/?$|^\/actuator(?:\/|$)|^\/-\/ready$|^grpc\.health\.v1\.Health\//;
+const MANAGEMENT_ROUTE_PATTERN = /^(?:\/q)?\/metrics\/?$|^\/actuator(?:\/|$)|^\/-\/ready$|^grpc\.health\.v1\.Health\//;
 
-/** Routes that exist for probes and scrapes only. `/`, `/ping` and the like may have users: see probes.ts. */
-export const isProbeRoute = (route: string): boolean => HEALTH.test(route) || MANAGEMENT.test(route);
+/**
+ * True for routes that exist only for health probes and metrics scrapes. Routes such as `/` and `/ping` may also have
+ * users, and are handled in probes.ts.
+ */
+export const isProbeRoute = (route: string): boolean =>
+  HEALTH_ROUTE_PATTERN.test(route) || MANAGEMENT_ROUTE_PATTERN.test(route);

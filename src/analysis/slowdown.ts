@@ -1,5 +1,5 @@
-// Whether a slowdown is large enough to matter, and lasts. The evidence alone cannot say: 21 ms against 24 ms can move every
-// request over a bucket's edge.
+// Decides whether a slowdown is large enough to matter, and whether it lasts. The evidence score alone cannot, because
+// a change from 21 ms to 24 ms can move every request across a bucket boundary.
 import type { LatencyProfiles } from '../rollout/model/metric.ts';
 import {
   boundsIn,
@@ -15,144 +15,185 @@ import type { LatencySpec } from '../rollout/model/spec.ts';
 import { INEXACT, ofReference, VARIANCE } from './latency-profiles.ts';
 import { excess } from './poisson.ts';
 
-/** A slowdown matters from this factor and this difference on. From `gross` on the short warm-up is enough. */
+/**
+ * A slowdown matters if latency rises by both `factor` and `ms`. From the factor `gross` on, it counts as lasting after
+ * the short warm-up.
+ */
 export const MATTERS = { factor: 1.3, ms: 25, gross: 4 } as const;
-/** A tail matters from this share of the requests on. */
-const LEAST_TAIL = 0.005;
-const FEWEST = 5;
-/** Standard errors, and the logarithm of the odds, that make a slowdown certain. */
-const CERTAIN = { errors: 3, tail: Math.log(1000), bound: Math.log(5) } as const;
-/** Of the mean. Buckets hide the spread of requests that all fall into one. */
-const LEAST_SPREAD = 0.25;
+/** A slow tail matters if it contains at least this share of the requests. */
+const MIN_TAIL_SHARE = 0.005;
+const MIN_SLOWDOWN_REQUESTS = 5;
+/**
+ * The limits at which a slowdown is significant: standard errors for the mean, and log-likelihood ratios for the tail
+ * and for the user's bound.
+ */
+const SIGNIFICANCE_LIMITS = { errors: 3, tail: Math.log(1000), bound: Math.log(5) } as const;
+/**
+ * The minimum standard deviation of latency, as a share of the mean. A histogram hides the spread of requests that all
+ * fall into one bucket.
+ */
+const MIN_RELATIVE_SPREAD = 0.25;
 
 export type Slowdown =
-  /** Mean latencies in the histogram's unit. `route` '': all routes. */
+  /** The mean latency of both versions, in the histogram's unit. An empty `route` means all routes. */
   | { readonly kind: 'mean'; readonly route: string; readonly subject: number; readonly reference: number }
-  /** So many requests exceed a bound that the reference keeps. */
+  /** Too many requests exceed a latency bound that the reference version stays below. */
   | { readonly kind: 'tail' };
 
-/** `warming`: it holds the weight, and cannot roll back yet. */
+/** The state of a slowdown. A `warming` slowdown holds the weight but cannot cause a rollback yet. */
 export type SlowdownState =
   | { readonly kind: 'none' }
   | { readonly kind: 'warming' | 'lasting'; readonly slowdown: Slowdown };
 
-/** Milliseconds in the histogram's unit; null: neither `unit` nor its name says. https://prometheus.io/docs/practices/naming/ */
+/**
+ * Returns the milliseconds per histogram unit, or null if neither `unit` nor the metric name reveals the unit.
+ * https://prometheus.io/docs/practices/naming/
+ */
 export const msPerUnit = ({ unit, histogram }: LatencySpec): number | null => {
   if (unit === 's' || unit === 'ms') return unit === 's' ? 1000 : 1;
   if (/_(?:milliseconds|millis|ms)_bucket\b/.test(histogram)) return 1;
   return /_(?:seconds|secs?|s)_bucket\b/.test(histogram) ? 1000 : null;
 };
 
-interface Threshold {
+interface SlowdownThreshold {
   readonly factor: number;
-  /** In the histogram's unit. */
+  /** The minimum latency increase, in the histogram's unit. */
   readonly least: number;
-  /** false: the estimate alone decides. */
+  /** True if the slowdown must be statistically significant. Otherwise the point estimate decides. */
   readonly isCertain: boolean;
 }
 
-interface Dependencies {
+interface MeanLatencyComparison {
   readonly route: string;
   readonly requests: number;
   readonly subject: number;
   readonly reference: number;
-  /** Of their difference. */
+  /** The variance of the difference between the two mean latencies. */
   readonly variance: number;
 }
 
-const dependenciesOf = (profile: Counts, route: string): Dependencies => {
+const compareRouteMeanLatency = (profile: Counts, route: string): MeanLatencyComparison => {
   const requests = countIn(profile, REQUESTS, route);
-  const [mine, theirs] = [(what: string): string => what, ofReference].map((named) => {
-    const mean = (what: string): number => countIn(profile, named(what), route) / requests;
+  const [subjectStats, referenceStats] = [(countName: string): string => countName, ofReference].map((toKey) => {
+    const getMean = (countName: string): number => countIn(profile, toKey(countName), route) / requests;
     return {
-      mean: mean(SUM),
-      variance: Math.max(mean(VARIANCE.squares) - mean(VARIANCE.sum) ** 2, (LEAST_SPREAD * mean(SUM)) ** 2),
+      mean: getMean(SUM),
+      variance: Math.max(
+        getMean(VARIANCE.squares) - getMean(VARIANCE.sum) ** 2,
+        (MIN_RELATIVE_SPREAD * getMean(SUM)) ** 2,
+      ),
     };
   });
-  const [own, other] = [mine?.variance ?? 0, theirs?.variance ?? 0];
-  const variance = Math.max(own, other) / requests + (other * countIn(profile, INEXACT, route)) / requests ** 2;
-  return { route, requests, subject: mine?.mean ?? 0, reference: theirs?.mean ?? 0, variance };
+  const [subjectVariance, referenceVariance] = [subjectStats?.variance ?? 0, referenceStats?.variance ?? 0];
+  const variance =
+    Math.max(subjectVariance, referenceVariance) / requests +
+    (referenceVariance * countIn(profile, INEXACT, route)) / requests ** 2;
+  return { route, requests, subject: subjectStats?.mean ?? 0, reference: referenceStats?.mean ?? 0, variance };
 };
 
-const overall = (routes: readonly Dependencies[]): Dependencies => {
-  const requests = routes.reduce((sum, one) => sum + one.requests, 0);
-  const mean = (of: (one: Dependencies) => number): number =>
-    routes.reduce((sum, one) => sum + (one.requests / requests) * of(one), 0);
-  const variance = mean((one) => (one.requests / requests) * one.variance);
+const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLatencyComparison => {
+  const requests = routes.reduce((sum, route) => sum + route.requests, 0);
+  const computeWeightedMean = (getValue: (route: MeanLatencyComparison) => number): number =>
+    routes.reduce((sum, route) => sum + (route.requests / requests) * getValue(route), 0);
+  const variance = computeWeightedMean((route) => (route.requests / requests) * route.variance);
   return {
     route: '',
     requests,
-    subject: mean((one) => one.subject),
-    reference: mean((one) => one.reference),
+    subject: computeWeightedMean((route) => route.subject),
+    reference: computeWeightedMean((route) => route.reference),
     variance,
   };
 };
 
-const slowerMean = (profile: Counts, { factor, least, isCertain }: Threshold, byRoute: boolean): Slowdown | null => {
+const findMeanLatencySlowdown = (
+  profile: Counts,
+  { factor, least, isCertain }: SlowdownThreshold,
+  byRoute: boolean,
+): Slowdown | null => {
   const routes = routesIn(profile)
-    .map((route) => dependenciesOf(profile, route))
+    .map((route) => compareRouteMeanLatency(profile, route))
     .filter(({ requests }) => requests > 0);
-  const isSlower = ({ requests, subject, reference, variance }: Dependencies): boolean => {
-    const needed = Math.max(least, (factor - 1) * reference);
-    const surely = subject - reference - CERTAIN.errors * Math.sqrt(variance);
-    return subject - reference >= needed && (!isCertain || (requests >= FEWEST && surely >= needed / 2));
+  const isSlower = ({ requests, subject, reference, variance }: MeanLatencyComparison): boolean => {
+    const minDifference = Math.max(least, (factor - 1) * reference);
+    const lowerConfidenceBound = subject - reference - SIGNIFICANCE_LIMITS.errors * Math.sqrt(variance);
+    return (
+      subject - reference >= minDifference &&
+      (!isCertain || (requests >= MIN_SLOWDOWN_REQUESTS && lowerConfidenceBound >= minDifference / 2))
+    );
   };
-  const slow = (byRoute ? routes : []).filter(isSlower);
-  const all = overall(routes);
-  // One slow route is named, although it raises the mean of all.
-  const isOneRoute = slow.length === 1 && 2 * (slow[0]?.requests ?? 0) < all.requests;
-  const found = !isOneRoute && routes.length > 0 && isSlower(all) ? all : slow[0];
-  return found === undefined
+  const slowRoutes = (byRoute ? routes : []).filter(isSlower);
+  const allRoutes = combineRouteLatencies(routes);
+  // If a single minor route is slow, that route is reported, even though it also raises the overall mean.
+  const isOneRoute = slowRoutes.length === 1 && 2 * (slowRoutes[0]?.requests ?? 0) < allRoutes.requests;
+  const comparison = !isOneRoute && routes.length > 0 && isSlower(allRoutes) ? allRoutes : slowRoutes[0];
+  return comparison === undefined
     ? null
-    : { kind: 'mean', route: found.route, subject: found.subject, reference: found.reference };
+    : { kind: 'mean', route: comparison.route, subject: comparison.subject, reference: comparison.reference };
 };
 
-const referenceBounds = (profile: Counts): readonly number[] =>
+const listReferenceLatencyBounds = (profile: Counts): readonly number[] =>
   Object.keys(profile).flatMap((key) =>
     key.startsWith(ofReference('>')) ? [Number.parseFloat(key.slice(ofReference('>').length))] : [],
   );
 
-/** More requests exceed a bound than the reference has above a much lower one: no bucket's edge explains that. */
-const slowerTail = (profile: Counts, { factor, least }: Threshold): Slowdown | null => {
-  const fewest = Math.max(FEWEST, LEAST_TAIL * totalOf(profile, REQUESTS));
+/**
+ * Detects more requests above a bound than the reference version has above a much lower one. A small shift across a
+ * bucket boundary cannot explain that.
+ */
+const findTailLatencySlowdown = (profile: Counts, { factor, least }: SlowdownThreshold): Slowdown | null => {
+  const minSlowRequests = Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * totalOf(profile, REQUESTS));
   const isSlower = (bound: number): boolean => {
-    const slow = countIn(profile, slowerThan(bound), '');
-    return referenceBounds(profile).some((lower) => {
+    const slowRequests = countIn(profile, slowerThan(bound), '');
+    return listReferenceLatencyBounds(profile).some((lower) => {
       const expected = countIn(profile, ofReference(slowerThan(lower)), '');
       const isApart = bound >= factor * lower && bound - lower >= least;
-      return isApart && slow >= fewest && excess(slow, 1.5 * expected + 1) >= CERTAIN.tail;
+      return (
+        isApart &&
+        slowRequests >= minSlowRequests &&
+        excess(slowRequests, 1.5 * expected + 1) >= SIGNIFICANCE_LIMITS.tail
+      );
     });
   };
   return boundsIn(profile).some(isSlower) ? { kind: 'tail' } : null;
 };
 
-const aboveBound = (profile: Counts, bound: number, isCertain: boolean): Slowdown | null => {
-  const slow = countIn(profile, slowerThan(bound), '');
+const findSlowdownAboveBound = (profile: Counts, bound: number, needsSignificance: boolean): Slowdown | null => {
+  const slowRequests = countIn(profile, slowerThan(bound), '');
   const expected = countIn(profile, ofReference(slowerThan(bound)), '');
-  return excess(slow, 1.1 * expected + 0.5) > (isCertain ? CERTAIN.bound : 0) ? { kind: 'tail' } : null;
+  return excess(slowRequests, 1.1 * expected + 0.5) > (needsSignificance ? SIGNIFICANCE_LIMITS.bound : 0)
+    ? { kind: 'tail' }
+    : null;
 };
 
-const thresholdOf = (spec: LatencySpec, factor: number, isCertain: boolean): Threshold => {
+const buildSlowdownThreshold = (spec: LatencySpec, factor: number, needsSignificance: boolean): SlowdownThreshold => {
   const ms = msPerUnit(spec);
-  return { factor, isCertain, least: ms === null ? 0 : MATTERS.ms / ms };
+  return { factor, isCertain: needsSignificance, least: ms === null ? 0 : MATTERS.ms / ms };
 };
 
-const slower = (spec: LatencySpec, profile: Counts, factor: number, isCertain = true): Slowdown | null => {
-  const threshold = thresholdOf(spec, factor, isCertain);
+const findMeanOrTailSlowdown = (
+  spec: LatencySpec,
+  profile: Counts,
+  factor: number,
+  needsSignificance = true,
+): Slowdown | null => {
+  const threshold = buildSlowdownThreshold(spec, factor, needsSignificance);
   const byRoute = spec.signals?.off.includes('per-route') === false;
-  return slowerMean(profile, threshold, byRoute) ?? slowerTail(profile, threshold);
+  return findMeanLatencySlowdown(profile, threshold, byRoute) ?? findTailLatencySlowdown(profile, threshold);
 };
 
-/** A slowdown that matters, whatever the evidence says: for the report. */
+/** Finds a relevant increase of the mean latency for the report, regardless of the evidence score. */
 export const meanSlowdown = (spec: LatencySpec, { started }: LatencyProfiles): Slowdown | null =>
-  slowerMean(started, thresholdOf(spec, MATTERS.factor, true), false);
+  findMeanLatencySlowdown(started, buildSlowdownThreshold(spec, MATTERS.factor, true), false);
 
 export interface Circumstances {
-  /** The bounds that are analysed. */
+  /** The latency bounds that are analysed. */
   readonly bounds: readonly (number | null)[];
-  /** The updated stable runs the canary's image: only the long warm-up tells a slow one from a cold one. */
+  /**
+   * True when testing the updated stable, which runs the canary's image. Only the long warm-up can then distinguish
+   * slow pods from cold ones.
+   */
   readonly isSameImage: boolean;
-  /** The weight cannot be held any longer. */
+  /** True if the weight has been held for the maximum time. */
   readonly isHeldLongEnough: boolean;
 }
 
@@ -162,14 +203,19 @@ export const slowdownOf = (
   { bounds, isSameImage, isHeldLongEnough }: Circumstances,
 ): SlowdownState => {
   const { bound } = spec;
-  const matters = (profile: Counts, isCertain = true): Slowdown | null =>
-    (bound === null ? null : aboveBound(profile, bound, isCertain)) ??
-    (bounds.some((one) => one !== bound) ? slower(spec, profile, MATTERS.factor, isCertain) : null);
-  const gross = isSameImage || matters(started) === null ? null : slower(spec, started, MATTERS.gross);
-  const lasting = matters(warm) ?? gross;
-  if (lasting !== null) return { kind: 'lasting', slowdown: lasting };
-  const slowdown = matters(recent) ?? (matters(recent, false) === null ? null : matters(started));
+  const findRelevantSlowdown = (profile: Counts, needsSignificance = true): Slowdown | null =>
+    (bound === null ? null : findSlowdownAboveBound(profile, bound, needsSignificance)) ??
+    (bounds.some((streamBound) => streamBound !== bound)
+      ? findMeanOrTailSlowdown(spec, profile, MATTERS.factor, needsSignificance)
+      : null);
+  const severeSlowdown =
+    isSameImage || findRelevantSlowdown(started) === null ? null : findMeanOrTailSlowdown(spec, started, MATTERS.gross);
+  const lastingSlowdown = findRelevantSlowdown(warm) ?? severeSlowdown;
+  if (lastingSlowdown !== null) return { kind: 'lasting', slowdown: lastingSlowdown };
+  const slowdown =
+    findRelevantSlowdown(recent) ??
+    (findRelevantSlowdown(recent, false) === null ? null : findRelevantSlowdown(started));
   if (slowdown === null) return { kind: 'none' };
-  const wasFastWhenWarm = totalOf(warm, REQUESTS) >= 100 && matters(warm, false) === null;
+  const wasFastWhenWarm = totalOf(warm, REQUESTS) >= 100 && findRelevantSlowdown(warm, false) === null;
   return { kind: isHeldLongEnough && !isSameImage && !wasFastWhenWarm ? 'lasting' : 'warming', slowdown };
 };

@@ -1,4 +1,4 @@
-// How many requests each arm answered in each step, over exactly the same time.
+// Counts the requests that each version served in each step, over exactly the same time range.
 import { countsCohort } from '../rollout/model/cohort.ts';
 import type { StepTraffic, TrafficCounts } from '../rollout/model/metric.ts';
 import type { Reading } from '../rollout/model/readings.ts';
@@ -6,28 +6,41 @@ import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
 import type { EvidenceSpec } from './verdict.ts';
 
-const MOST_STEPS = 20;
+const MAX_STORED_STEPS = 20;
 const NO_SILENCE: TrafficCounts['silence'] = { ms: 0, due: 0, answered: 0 };
-/** Of the requests that were due: probes that were not subtracted do not end a silence. */
-const STRAY = 0.03;
+/**
+ * The canary still counts as idle while it serves at most this share of its expected requests, which may be probes that
+ * were not subtracted.
+ */
+const MAX_STRAY_REQUEST_SHARE = 0.03;
 
-/** The part of an arm's ready pods that a metric has counts of. 1 where its series do not name these pods: nobody can say. */
-export const knownPart = ({ plan: { target }, observation }: Rollout, { cursors }: MetricState, arm: Arm): number => {
-  const own = `pod|${arm}|${arm === 'canary' ? target.canaryDeployment : target.deployment}-`;
-  const known = Object.keys(cursors).filter((key) => key.startsWith(own)).length;
-  return known === 0 ? 1 : Math.min(1, known / (observation?.[arm]?.ready ?? 0));
+/**
+ * Returns the share of a version's ready pods for which the metric has counts. Returns 1 if its series do not name
+ * those pods, because the share is then unknown.
+ */
+export const knownPart = (
+  { plan: { target }, observation }: Rollout,
+  { cursors }: MetricState,
+  version: Arm,
+): number => {
+  const keyPrefix = `pod|${version}|${version === 'canary' ? target.canaryDeployment : target.deployment}-`;
+  const scrapedPods = Object.keys(cursors).filter((key) => key.startsWith(keyPrefix)).length;
+  return scrapedPods === 0 ? 1 : Math.min(1, scrapedPods / (observation?.[version]?.ready ?? 0));
 };
 
-interface Span {
+interface WeightPeriod {
   readonly step: number;
   readonly from: Ms;
   readonly to: Ms;
-  /** The canary's, 0 to 1. */
+  /** The canary's weight, from 0 to 1. */
   readonly weight: number;
 }
 
-/** When each weight was in force. The first span is the time before the first step, the last one the time after the last. */
-const spansOf = ({ steps, phase, traffic }: Rollout): readonly Span[] => {
+/**
+ * Lists the period during which each weight applied. The first entry covers the time before the first step, and the
+ * last entry the time after the last step.
+ */
+const listWeightPeriods = ({ steps, phase, traffic }: Rollout): readonly WeightPeriod[] => {
   const starts = steps.map(({ verifiedAt, startedAt }) => verifiedAt ?? startedAt);
   const end = (phase === 'progressing' ? null : steps.at(-1)?.endedAt) ?? Number.POSITIVE_INFINITY;
   return [
@@ -42,36 +55,51 @@ const spansOf = ({ steps, phase, traffic }: Rollout): readonly Span[] => {
   ];
 };
 
-const overlap = (a: Pick<Span, 'from' | 'to'>, b: Pick<Span, 'from' | 'to'>): Ms =>
+const computeOverlapMs = (a: Pick<WeightPeriod, 'from' | 'to'>, b: Pick<WeightPeriod, 'from' | 'to'>): Ms =>
   Math.max(0, Math.min(a.to, b.to) - Math.max(a.from, b.from));
 
-/** The requests of a slice of one span. A reading that covers two weights is split as these would have split it. */
-const requestsIn = (readings: readonly Reading[], arm: Arm, slice: Span, spans: readonly Span[]): number => {
-  const exposure = (reading: Reading, span: Span): number =>
-    overlap(reading, span) * (arm === 'canary' ? span.weight : 1 - span.weight);
+/**
+ * Estimates a version's requests in part of a weight period. A reading that spans two weights is split in proportion to
+ * the traffic that each weight would send.
+ */
+const estimateRequestsInSlice = (
+  readings: readonly Reading[],
+  version: Arm,
+  slice: WeightPeriod,
+  periods: readonly WeightPeriod[],
+): number => {
+  const computeExposure = (reading: Reading, period: WeightPeriod): number =>
+    computeOverlapMs(reading, period) * (version === 'canary' ? period.weight : 1 - period.weight);
   return readings.reduce((sum, reading) => {
-    const own = exposure(reading, slice);
-    return own === 0
+    const sliceExposure = computeExposure(reading, slice);
+    return sliceExposure === 0
       ? sum
-      : sum + (reading.requests * own) / spans.reduce((all, span) => all + exposure(reading, span), 0);
+      : sum +
+          (reading.requests * sliceExposure) /
+            periods.reduce((total, period) => total + computeExposure(reading, period), 0);
   }, 0);
 };
 
-/** Up to when all scrape targets that still exist are counted. */
-const scrapedUntil = (readings: readonly Reading[], scrapeMs: Ms): Ms => {
-  const newest = [...new Map(readings.map(({ pod, to }) => [pod, to])).values()];
-  return Math.min(...newest.filter((at) => Math.max(...newest) - at <= 2 * scrapeMs));
+/** Returns the time up to which all live scrape targets have been counted. */
+const getFullyScrapedUntil = (readings: readonly Reading[], scrapeMs: Ms): Ms => {
+  const lastScrapeTimes = [...new Map(readings.map(({ pod, to }) => [pod, to])).values()];
+  return Math.min(...lastScrapeTimes.filter((at) => Math.max(...lastScrapeTimes) - at <= 2 * scrapeMs));
 };
 
-const withSlice = (
+const addTrafficSlice = (
   before: TrafficCounts,
-  slice: Span,
+  slice: WeightPeriod,
   { canary, stable }: Readonly<Record<Arm, number>>,
 ): TrafficCounts => {
   const { step, weight } = slice;
   const ms = slice.to - slice.from;
-  const own: StepTraffic = before.steps.find((one) => one.step === step) ?? { step, ms: 0, canary: 0, stable: 0 };
-  const next = { step, ms: own.ms + ms, canary: own.canary + canary, stable: own.stable + stable };
+  const existing: StepTraffic = before.steps.find((entry) => entry.step === step) ?? {
+    step,
+    ms: 0,
+    canary: 0,
+    stable: 0,
+  };
+  const next = { step, ms: existing.ms + ms, canary: existing.canary + canary, stable: existing.stable + stable };
   const silence = {
     ms: before.silence.ms + ms,
     due: before.silence.due + (stable * weight) / (1 - weight),
@@ -79,34 +107,44 @@ const withSlice = (
   };
   return {
     ...before,
-    steps: [...before.steps.filter((one) => one !== own), next].slice(-MOST_STEPS),
-    silence: silence.answered > Math.max(0.5, STRAY * silence.due) ? NO_SILENCE : silence,
+    steps: [...before.steps.filter((entry) => entry !== existing), next].slice(-MAX_STORED_STEPS),
+    silence: silence.answered > Math.max(0.5, MAX_STRAY_REQUEST_SHARE * silence.due) ? NO_SILENCE : silence,
   };
 };
 
-/** Counts a preset's readings up to the moment that all scrape targets have reached. */
+/** Adds a preset's readings to the traffic of each step, up to the time that all scrape targets have reached. */
 export const withTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { canary = [], stable = [] } = metric.recent?.readings ?? {};
   const { engine, timings } = rollout.plan;
-  // A controller's weights are known only from its status, some seconds late.
-  const applies = spec.kind === 'counted' && spec.signals !== undefined && engine === undefined;
-  if (!applies || metric.subject !== 'canary' || countsCohort(rollout) || canary.length === 0 || stable.length === 0)
+  // An external controller's weights are only known from its status, which is some seconds late, so its rollouts are
+  // skipped.
+  const isApplicable = spec.kind === 'counted' && spec.signals !== undefined && engine === undefined;
+  if (
+    !isApplicable ||
+    metric.subject !== 'canary' ||
+    countsCohort(rollout) ||
+    canary.length === 0 ||
+    stable.length === 0
+  )
     return metric;
-  // New pods have users at once, and are scraped some seconds later.
+  // New pods get user requests immediately, but are first scraped some seconds later.
   if (knownPart(rollout, metric, 'canary') < 1) return metric;
-  const until = Math.min(scrapedUntil(canary, timings.counterMs), scrapedUntil(stable, timings.counterMs));
+  const until = Math.min(
+    getFullyScrapedUntil(canary, timings.counterMs),
+    getFullyScrapedUntil(stable, timings.counterMs),
+  );
   const before = metric.traffic ?? { until: 0, steps: [], silence: NO_SILENCE };
   const from = Math.max(before.until, canary[0]?.from ?? 0, stable[0]?.from ?? 0);
   if (until <= from) return metric;
-  const spans = spansOf(rollout);
-  const traffic = spans
-    .map((span) => ({ ...span, from: Math.max(from, span.from), to: Math.min(until, span.to) }))
+  const periods = listWeightPeriods(rollout);
+  const traffic = periods
+    .map((period) => ({ ...period, from: Math.max(from, period.from), to: Math.min(until, period.to) }))
     .filter((slice) => slice.to > slice.from && slice.weight > 0 && slice.weight < 1)
     .reduce(
-      (sofar, slice) =>
-        withSlice(sofar, slice, {
-          canary: requestsIn(canary, 'canary', slice, spans),
-          stable: requestsIn(stable, 'stable', slice, spans),
+      (accumulated, slice) =>
+        addTrafficSlice(accumulated, slice, {
+          canary: estimateRequestsInSlice(canary, 'canary', slice, periods),
+          stable: estimateRequestsInSlice(stable, 'stable', slice, periods),
         }),
       before,
     );

@@ -7,13 +7,16 @@ import { formatNumber } from '../util/format.ts';
 import type { Arm, Ms } from '../util/units.ts';
 import { shortestWindow } from './query-windows.ts';
 
-/** One measurement against the limits: why it failed in words, null when it is fine, or that stable is needed to tell. */
+/**
+ * The result of checking one measurement against its thresholds. `unknown` means that a relative threshold lacks a
+ * usable value from the other version.
+ */
 export type Measured =
   | { readonly kind: 'fine' }
   | { readonly kind: 'failed'; readonly why: string }
   | { readonly kind: 'unknown' };
 
-/** Thresholds are inclusive. `max-increase` and `max-decrease` need stable above zero. */
+/** A value equal to a threshold passes. `max-increase` and `max-decrease` need a stable value above zero. */
 export const measure = (
   spec: MeasuredSpec,
   canary: number,
@@ -34,62 +37,76 @@ export const measure = (
     };
   }
   const reference = subject === 'canary' ? 'stable' : 'the canary';
-  const relative = [increase(spec, canary, stable, reference), decrease(spec, canary, stable, reference)];
-  return relative.find(({ kind }) => kind === 'failed') ?? relative.find(({ kind }) => kind === 'unknown') ?? FINE;
+  const relativeResults = [
+    checkMaxIncrease(spec, canary, stable, reference),
+    checkMaxDecrease(spec, canary, stable, reference),
+  ];
+  return (
+    relativeResults.find(({ kind }) => kind === 'failed') ??
+    relativeResults.find(({ kind }) => kind === 'unknown') ??
+    WITHIN_THRESHOLDS
+  );
 };
 
-const FINE: Measured = { kind: 'fine' };
+const WITHIN_THRESHOLDS: Measured = { kind: 'fine' };
 
-type Relative = (spec: MeasuredSpec, value: number, baseline: number | null, reference: string) => Measured;
+type RelativeCheck = (spec: MeasuredSpec, value: number, baseline: number | null, reference: string) => Measured;
 
-const increase: Relative = ({ maxIncrease, unit }, value, baseline, reference) => {
-  if (maxIncrease === null) return FINE;
-  // Not above stable is no increase, also where neither has any.
-  if (baseline !== null && baseline >= 0 && value <= baseline) return FINE;
+const checkMaxIncrease: RelativeCheck = ({ maxIncrease, unit }, value, baseline, reference) => {
+  if (maxIncrease === null) return WITHIN_THRESHOLDS;
+  // A value at or below stable's is not an increase, even if both are zero.
+  if (baseline !== null && baseline >= 0 && value <= baseline) return WITHIN_THRESHOLDS;
   if (baseline === null || baseline <= 0) return { kind: 'unknown' };
   const limit = baseline * (1 + maxIncrease);
-  if (value <= limit) return FINE;
-  const text = (number: number): string => formatNumber(number, unit ?? '');
-  const allowed = `${reference}'s ${text(baseline)} plus ${formatNumber(maxIncrease * 100, '%')}`;
-  return { kind: 'failed', why: `${text(value)} exceeds ${text(limit)} (${allowed})` };
+  if (value <= limit) return WITHIN_THRESHOLDS;
+  const formatValue = (number: number): string => formatNumber(number, unit ?? '');
+  const allowanceText = `${reference}'s ${formatValue(baseline)} plus ${formatNumber(maxIncrease * 100, '%')}`;
+  return { kind: 'failed', why: `${formatValue(value)} exceeds ${formatValue(limit)} (${allowanceText})` };
 };
 
-/** Zero in both versions is no data: nothing was sold, so nothing shows that the canary can sell. */
-const decrease: Relative = ({ maxDecrease, unit }, value, baseline, reference) => {
-  if (maxDecrease === undefined) return FINE;
-  if (baseline !== null && value > 0 && value >= baseline) return FINE;
+/**
+ * Zero on both versions counts as no data. For example, if nothing was sold, there is no proof that the canary can
+ * sell.
+ */
+const checkMaxDecrease: RelativeCheck = ({ maxDecrease, unit }, value, baseline, reference) => {
+  if (maxDecrease === undefined) return WITHIN_THRESHOLDS;
+  if (baseline !== null && value > 0 && value >= baseline) return WITHIN_THRESHOLDS;
   if (baseline === null || baseline <= 0) return { kind: 'unknown' };
   const limit = baseline * (1 - maxDecrease);
-  if (value >= limit) return FINE;
-  const text = (number: number): string => formatNumber(number, unit ?? '');
-  const allowed = `${reference}'s ${text(baseline)} minus ${formatNumber(maxDecrease * 100, '%')}`;
-  return { kind: 'failed', why: `${text(value)} is below ${text(limit)} (${allowed})` };
+  if (value >= limit) return WITHIN_THRESHOLDS;
+  const formatValue = (number: number): string => formatNumber(number, unit ?? '');
+  const allowanceText = `${reference}'s ${formatValue(baseline)} minus ${formatNumber(maxDecrease * 100, '%')}`;
+  return { kind: 'failed', why: `${formatValue(value)} is below ${formatValue(limit)} (${allowanceText})` };
 };
 
 export interface Measurements {
-  /** Of this step. */
+  /** The number of measurements in the current step. */
   readonly measurements: number;
   readonly failed: number;
-  /** Failed ones of the whole rollout. */
+  /** The number of failed measurements in the whole rollout. */
   readonly failedInAll: number;
-  /** Of the last measurement; null: it was fine. */
+  /** The reason why the last measurement failed. Null if it passed. */
   readonly why: string | null;
   readonly subject: Arm;
 }
 
-const whose = (subject: Arm): string => `${subject} value`;
+const formatVersionValueLabel = (subject: Arm): string => `${subject} value`;
 
 /**
- * Flagger's rule: failed checks are counted over the whole rollout, and the weight is held while one fails. Unlike there,
- * the last one rolls back at once and not an interval later, and missing data is no failed check.
+ * Applies `failed-checks` as Flagger does: failures are counted over the whole rollout, and the weight is held while a
+ * check fails. Unlike in Flagger, the last failure rolls back immediately instead of an interval later, and missing
+ * data is not a failed check.
  */
-const checked = (limit: number, { measurements, failedInAll, why, subject }: Measurements): MetricVerdict => {
+const evaluateFailedChecks = (
+  limit: number,
+  { measurements, failedInAll, why, subject }: Measurements,
+): MetricVerdict => {
   const count = `failed check ${failedInAll} of ${limit}`;
   if (why !== null)
     return {
       kind: failedInAll >= limit ? 'failed' : 'held',
       odds: null,
-      explanation: `${whose(subject)} ${why} (${count})`,
+      explanation: `${formatVersionValueLabel(subject)} ${why} (${count})`,
     };
   if (measurements === 0) return { kind: 'pending', odds: null, explanation: 'not measured yet' };
   const note =
@@ -99,53 +116,67 @@ const checked = (limit: number, { measurements, failedInAll, why, subject }: Mea
   return { kind: 'pass', odds: null, explanation: note };
 };
 
-/** Verdict of a step from its measurements so far. */
-export const analyseMeasured = (spec: MeasuredSpec, seen: Measurements): MetricVerdict => {
-  if (spec.failedChecks !== null) return checked(spec.failedChecks, seen);
-  if (seen.failed > spec.failureLimit) {
-    const tolerated =
-      spec.failureLimit === 0 ? '' : ` (${seen.failed} failed measurements, ${spec.failureLimit} tolerated)`;
-    const why = seen.why ?? 'was outside its thresholds earlier';
-    return { kind: 'failed', odds: null, explanation: `${whose(seen.subject)} ${why}${tolerated}` };
+/** Returns a threshold metric's verdict for the current step, from its measurements so far. */
+export const analyseMeasured = (spec: MeasuredSpec, counts: Measurements): MetricVerdict => {
+  if (spec.failedChecks !== null) return evaluateFailedChecks(spec.failedChecks, counts);
+  if (counts.failed > spec.failureLimit) {
+    const toleranceNote =
+      spec.failureLimit === 0 ? '' : ` (${counts.failed} failed measurements, ${spec.failureLimit} tolerated)`;
+    const why = counts.why ?? 'was outside its thresholds earlier';
+    return {
+      kind: 'failed',
+      odds: null,
+      explanation: `${formatVersionValueLabel(counts.subject)} ${why}${toleranceNote}`,
+    };
   }
-  if (seen.measurements === 0) return { kind: 'pending', odds: null, explanation: 'not measured yet' };
+  if (counts.measurements === 0) return { kind: 'pending', odds: null, explanation: 'not measured yet' };
   const note =
-    seen.failed === 0 ? 'within its thresholds' : `${seen.failed} of ${spec.failureLimit} tolerated failures`;
+    counts.failed === 0 ? 'within its thresholds' : `${counts.failed} of ${spec.failureLimit} tolerated failures`;
   return { kind: 'pass', odds: null, explanation: note };
 };
 
-/** `level:metric:rate5m`, https://prometheus.io/docs/practices/rules/#naming */
-const RECORDED_RANGE = /\w:\w*\d[smhd]\b/;
+/**
+ * Matches the name of a recording rule over a range, such as `level:metric:rate5m`:
+ * https://prometheus.io/docs/practices/rules/#naming
+ */
+const RECORDING_RULE_RANGE_PATTERN = /\w:\w*\d[smhd]\b/;
 
-/** The default of `terminationGracePeriodSeconds`: so long a pod that ends may still be scraped. */
-const ENDING_MS: Ms = 30_000;
+/** The default `terminationGracePeriodSeconds`. A terminating pod may still be scraped for this long. */
+const TERMINATION_GRACE_MS: Ms = 30_000;
 
-/** By its name stable is the same before and after its update. Where the query has the old version then, in words. */
-const holdsOldVersion = (
+/**
+ * Stable keeps its name across the update, so a query may still include the old version. Returns the reason if it does,
+ * or null.
+ */
+const explainOldVersionInQuery = (
   { plan, stage }: Rollout,
   { query, store, endpoint }: MeasuredSpec,
   now: Ms,
 ): string | null => {
   if (store !== undefined || endpoint !== undefined || placeholdersIn(query).some(({ name }) => name === 'pods'))
     return null;
-  const reach = reachOf(query);
-  const isRecorded = selectorsOf(parseQuery(query)).some(({ metric }) => RECORDED_RANGE.test(metric ?? ''));
-  if (reach === 'range' || isRecorded)
+  const lookback = reachOf(query);
+  const isRecorded = selectorsOf(parseQuery(query)).some(({ metric }) =>
+    RECORDING_RULE_RANGE_PATTERN.test(metric ?? ''),
+  );
+  if (lookback === 'range' || isRecorded)
     return 'the query range still includes the old version, which was outside the thresholds. Use `[{{window}}]` as the range to avoid this wait';
-  const areEnding = stage.name === 'return-some' && now - stage.since < ENDING_MS + shortestWindow(plan);
-  return reach === 'nothing' && areEnding
+  const areOldPodsTerminating =
+    stage.name === 'return-some' && now - stage.since < TERMINATION_GRACE_MS + shortestWindow(plan);
+  return lookback === 'nothing' && areOldPodsTerminating
     ? 'the metrics provider may still report pods of the old version, which was outside the thresholds'
     : null;
 };
 
 /**
- * Why a number of the updated stable that is beyond its limits does not speak against it; null: it does. The old version was
- * beyond them too, as where the release is the fix, and the query still counts it.
+ * Explains why a threshold breach by the updated stable is not its fault, or returns null. The breach is excused if the
+ * old version was also outside the thresholds and the query still includes it, as when the release is a fix.
  */
 export const inherited = (rollout: Rollout, spec: MeasuredSpec, now: Ms): string | null => {
-  const last = rollout.steps
+  const lastResult = rollout.steps
     .flatMap(({ metrics }) => metrics)
     .findLast(({ name, stable }) => name === spec.name && stable !== null);
-  const wasBeyond = last?.stable != null && measure(spec, last.stable, last.canary).kind === 'failed';
-  return wasBeyond ? holdsOldVersion(rollout, spec, now) : null;
+  const wasOutsideThresholds =
+    lastResult?.stable != null && measure(spec, lastResult.stable, lastResult.canary).kind === 'failed';
+  return wasOutsideThresholds ? explainOldVersionInQuery(rollout, spec, now) : null;
 };

@@ -1,4 +1,4 @@
-// Warns of a plan that cannot get enough requests.
+// Warns about a plan whose canary cannot get enough requests for the analysis.
 import { type Finding, finding } from '../findings/finding.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { Spec } from '../rollout/model/spec.ts';
@@ -6,105 +6,126 @@ import { formatCount, formatDuration, formatNumber, formatWeight } from '../util
 import type { Ms } from '../util/units.ts';
 import { podTicks } from './history.ts';
 
-/** A shorter past says little about traffic. */
-const SHORTEST_MS: Ms = 2 * 60_000;
+/** A shorter history does not give a reliable request rate. */
+const MIN_HISTORY_MS: Ms = 2 * 60_000;
 const MINUTE: Ms = 60_000;
-/** Nobody holds a weight for longer because a table says so. */
-const LONGEST_MS: Ms = 2 * 60 * MINUTE;
-/** What the canary may have in its first step without being most of the service. */
-const MOST_FIRST = 5_000;
+/** A longer `interval` is only suggested up to this duration, because users would not wait longer. */
+const MAX_SUGGESTED_DURATION_MS: Ms = 2 * 60 * MINUTE;
+/**
+ * The highest first weight that is suggested, in basis points. Above it, the canary would serve most of the traffic.
+ */
+const MAX_SUGGESTED_FIRST_WEIGHT = 5_000;
 
 type PlanSpec = Pick<Spec, 'steps' | 'judgement' | 'noDataTimeoutMs' | 'load'>;
 
 /**
- * A plan that cannot get its requests at the traffic that stable has: the rollout would wait for them, and be rolled back for
- * lack of data. `past`: of stable's last minutes; null where nothing can be said of them.
+ * Reports a plan that cannot get its minimum requests at stable's traffic. The rollout would wait for them, and then be
+ * rolled back for lack of data. `history` covers stable's last minutes, and is null if unavailable.
  */
-export const thinTraffic = (where: string, past: Sample | null, spec: PlanSpec): Finding | null => {
-  const rate = requestsPerMs(past);
+export const thinTraffic = (where: string, history: Sample | null, spec: PlanSpec): Finding | null => {
+  const rate = requestsPerMs(history);
   if (rate === null) return null;
-  const found = spec.judgement.isPerStep === true ? thinStep(rate, spec) : thinRollout(rate, spec);
-  return found === null
+  const shortage =
+    spec.judgement.isPerStep === true
+      ? describeStepTrafficShortage(rate, spec)
+      : describeRolloutTrafficShortage(rate, spec);
+  return shortage === null
     ? null
-    : finding('metrics-low-traffic', where, found.message, withLoadAdvice(found.advice, spec), { cannotSucceed: true });
+    : finding('metrics-low-traffic', where, shortage.message, withLoadAdvice(shortage.advice, spec), {
+        cannotSucceed: true,
+      });
 };
 
-/** Generated requests do not count as users, so the metric has to stop waiting for them too. */
+/** Generated requests do not count as user requests, so the advice to use `load` also includes `on-no-data: ignore`. */
 const withLoadAdvice = (advice: string | null, { load }: PlanSpec): string => {
-  const first = advice === null ? '' : `${advice}. `;
+  const prefix = advice === null ? '' : `${advice}. `;
   return load === undefined
-    ? `${first}To analyse generated requests instead, set \`on-no-data: ignore\` and add these inputs, with a path that users request:\n${LOAD_SNIPPET}`
-    : `${first}With \`on-no-data: ignore\`, \`load\` still analyses the canary. Its requests do not count for this metric`;
+    ? `${prefix}To analyse generated requests instead, set \`on-no-data: ignore\` and add these inputs, with a path that users request:\n${LOAD_SNIPPET}`
+    : `${prefix}With \`on-no-data: ignore\`, \`load\` still analyses the canary. Its requests do not count for this metric`;
 };
 
 const LOAD_SNIPPET = 'load: |\n  - path: /\n    rate: 5';
 
-type Words = Pick<Finding, 'message' | 'advice'>;
+type FindingText = Pick<Finding, 'message' | 'advice'>;
 
-const WITHOUT_USERS =
+const NO_USERS_ADVICE =
   'To skip this metric while there are no users, as on a staging cluster, add `on-no-data: ignore` to it';
 
-const thinRollout = (rate: number, { steps, judgement: { minRequests }, noDataTimeoutMs }: PlanSpec): Words | null => {
-  const planned = steps.reduce((sum, { weight, intervalMs }) => sum + dueIn(rate, weight, intervalMs), 0);
-  const due = Math.floor(planned + dueIn(rate, steps.at(-1)?.weight ?? 0, noDataTimeoutMs));
+const describeRolloutTrafficShortage = (
+  rate: number,
+  { steps, judgement: { minRequests }, noDataTimeoutMs }: PlanSpec,
+): FindingText | null => {
+  const plannedRequests = steps.reduce(
+    (sum, { weight, intervalMs }) => sum + estimateRequestsAtWeight(rate, weight, intervalMs),
+    0,
+  );
+  const due = Math.floor(plannedRequests + estimateRequestsAtWeight(rate, steps.at(-1)?.weight ?? 0, noDataTimeoutMs));
   if (due >= minRequests) return null;
   const outcome = 'The rollout would end as `metric-no-data`.';
   if (rate === 0)
     return {
       message: `Stable gets no user requests, so the canary cannot be analysed. ${outcome}`,
-      advice: WITHOUT_USERS,
+      advice: NO_USERS_ADVICE,
     };
-  const longest = Math.max(...steps.map(({ intervalMs }) => intervalMs));
-  const interval = Math.ceil((longest * minRequests) / planned / MINUTE) * MINUTE;
-  const longer = interval * steps.length <= LONGEST_MS ? `, or set \`interval: ${interval / MINUTE}m\`` : '';
+  const longestIntervalMs = Math.max(...steps.map(({ intervalMs }) => intervalMs));
+  const interval = Math.ceil((longestIntervalMs * minRequests) / plannedRequests / MINUTE) * MINUTE;
+  const intervalAdvice =
+    interval * steps.length <= MAX_SUGGESTED_DURATION_MS ? `, or set \`interval: ${interval / MINUTE}m\`` : '';
   return {
     message: `Stable gets ${formatNumber(rate * MINUTE, '')} user requests a minute. The canary can expect ${due} in the whole rollout, and the analysis needs ${minRequests}. ${outcome}`,
-    advice: `Release when there is more traffic${longer}. ${WITHOUT_USERS}`,
+    advice: `Release when there is more traffic${intervalAdvice}. ${NO_USERS_ADVICE}`,
   };
 };
 
-const thinStep = (rate: number, { steps, judgement: { minRequests }, noDataTimeoutMs }: PlanSpec): Words | null => {
-  const thin = steps.find(({ weight, intervalMs }) => dueIn(rate, weight, intervalMs + noDataTimeoutMs) < minRequests);
-  if (thin === undefined) return null;
-  const due = Math.floor(dueIn(rate, thin.weight, thin.intervalMs + noDataTimeoutMs));
-  const whole = formatDuration(thin.intervalMs + noDataTimeoutMs);
+const describeStepTrafficShortage = (
+  rate: number,
+  { steps, judgement: { minRequests }, noDataTimeoutMs }: PlanSpec,
+): FindingText | null => {
+  const lowTrafficStep = steps.find(
+    ({ weight, intervalMs }) => estimateRequestsAtWeight(rate, weight, intervalMs + noDataTimeoutMs) < minRequests,
+  );
+  if (lowTrafficStep === undefined) return null;
+  const due = Math.floor(
+    estimateRequestsAtWeight(rate, lowTrafficStep.weight, lowTrafficStep.intervalMs + noDataTimeoutMs),
+  );
+  const totalTime = formatDuration(lowTrafficStep.intervalMs + noDataTimeoutMs);
   const traffic = `Stable gets ${rate === 0 ? 'no requests' : `${formatCount(rate * MINUTE)} requests a minute`}`;
   return {
-    message: `${traffic}. At ${formatWeight(thin.weight)} the canary can expect ${due} in ${whole} (\`interval\` plus \`no-data-timeout\`), and a step needs ${minRequests}. The rollout would end as \`metric-no-data\`.`,
-    advice: adviceFor(rate, thin, { minRequests, noDataTimeoutMs, due }),
+    message: `${traffic}. At ${formatWeight(lowTrafficStep.weight)} the canary can expect ${due} in ${totalTime} (\`interval\` plus \`no-data-timeout\`), and a step needs ${minRequests}. The rollout would end as \`metric-no-data\`.`,
+    advice: buildLowTrafficAdvice(rate, lowTrafficStep, { minRequests, noDataTimeoutMs, due }),
   };
 };
 
-const dueIn = (rate: number, weight: number, ms: Ms): number => (rate * weight * ms) / 10_000;
+const estimateRequestsAtWeight = (rate: number, weight: number, ms: Ms): number => (rate * weight * ms) / 10_000;
 
-/** null: there is no time to speak of between its points. */
-export const requestsPerMs = (past: Sample | null): number | null => {
-  const ticks = past === null ? [] : podTicks(past, null);
-  const from = ticks.reduce((least, tick) => Math.min(least, tick.from), Number.POSITIVE_INFINITY);
-  const to = ticks.reduce((most, tick) => Math.max(most, tick.to), 0);
-  return to - from < SHORTEST_MS ? null : ticks.reduce((sum, { requests }) => sum + requests, 0) / (to - from);
+/** Returns stable's requests per millisecond, or null if its history is too short. */
+export const requestsPerMs = (history: Sample | null): number | null => {
+  const intervals = history === null ? [] : podTicks(history, null);
+  const from = intervals.reduce((earliest, interval) => Math.min(earliest, interval.from), Number.POSITIVE_INFINITY);
+  const to = intervals.reduce((latest, interval) => Math.max(latest, interval.to), 0);
+  return to - from < MIN_HISTORY_MS ? null : intervals.reduce((sum, { requests }) => sum + requests, 0) / (to - from);
 };
 
-interface Needed {
+interface StepRequirement {
   readonly minRequests: number;
   readonly noDataTimeoutMs: Ms;
   readonly due: number;
 }
 
-/** Each by itself would do. */
-const adviceFor = (
+/** Lists alternative fixes for a step with too little traffic. Any one of them is sufficient. */
+const buildLowTrafficAdvice = (
   rate: number,
   { weight, intervalMs }: Spec['steps'][number],
-  { minRequests, noDataTimeoutMs, due }: Needed,
+  { minRequests, noDataTimeoutMs, due }: StepRequirement,
 ): string => {
-  const enough = Math.ceil((minRequests * 100) / (rate * (intervalMs + noDataTimeoutMs))) * 100;
+  const sufficientWeight = Math.ceil((minRequests * 100) / (rate * (intervalMs + noDataTimeoutMs))) * 100;
   const interval = Math.ceil((minRequests * 10_000) / (rate * weight) / MINUTE) * MINUTE;
-  const ways = [
-    ...(rate > 0 && enough <= MOST_FIRST ? [`start at ${enough / 100}%`] : []),
-    ...(rate > 0 && interval <= LONGEST_MS ? [`set \`interval: ${interval / MINUTE}m\``] : []),
+  const options = [
+    ...(rate > 0 && sufficientWeight <= MAX_SUGGESTED_FIRST_WEIGHT ? [`start at ${sufficientWeight / 100}%`] : []),
+    ...(rate > 0 && interval <= MAX_SUGGESTED_DURATION_MS ? [`set \`interval: ${interval / MINUTE}m\``] : []),
     due > 0
       ? `set \`min-requests: ${due}\`, which detects only large regressions`
       : 'set `on-no-data: ignore` for this metric, so that pod readiness alone decides while there is no traffic',
   ];
-  return `Release when there is more traffic, or ${ways.join(', or ')}`;
+  return `Release when there is more traffic, or ${options.join(', or ')}`;
 };

@@ -1,138 +1,189 @@
-// Requests that the canary never answers. An app counts a request when it ends, so a version that hangs shows no failures: it
-// shows fewer requests than its weight sends it. Traffic that bypasses the route does that too, but differently over the steps.
+// Detects requests that the canary never responds to. An app counts a request when it ends, so a hanging version shows
+// no failures, only fewer requests than its weight sends it. Traffic that bypasses the route has the same effect, but
+// develops differently over the steps.
 import type { StepTraffic, TrafficCounts } from '../rollout/model/metric.ts';
 import type { Plan } from '../rollout/model/plan.ts';
 import type { Signals } from '../rollout/model/signals.ts';
 import { ALL_TRAFFIC, type Ms } from '../util/units.ts';
 
-/** As many requests that were due make their absence mean something. */
-const ENOUGH_REQUESTS = 20;
+/** At least this many requests must have been expected before their absence is meaningful. */
+const MIN_EXPECTED_REQUESTS = 20;
 /**
- * Of a step's interval. A router may need time to apply a weight that it has confirmed, and users to open new connections: who
- * chose a long interval has allowed for that.
+ * The canary must be idle for this share of the step's interval. A router may need time to apply a confirmed weight,
+ * and clients to open new connections. A user who chose a long interval has allowed for that.
  */
-const SILENT_PART = 0.75;
+const MIN_IDLE_SHARE_OF_INTERVAL = 0.75;
 
-interface Step extends StepTraffic {
+interface WeightedStepTraffic extends StepTraffic {
   readonly weight: number;
 }
 
-const withWeights = (steps: readonly StepTraffic[], plan: Pick<Plan, 'steps'>): readonly Step[] =>
-  steps.map((one) => ({ ...one, weight: (plan.steps[one.step]?.weight ?? 0) / ALL_TRAFFIC }));
+const attachStepWeights = (steps: readonly StepTraffic[], plan: Pick<Plan, 'steps'>): readonly WeightedStepTraffic[] =>
+  steps.map((traffic) => ({ ...traffic, weight: (plan.steps[traffic.step]?.weight ?? 0) / ALL_TRAFFIC }));
 
-const total = (steps: readonly Step[], of: (step: Step, index: number) => number): number =>
-  steps.reduce((sum, one, index) => sum + of(one, index), 0);
+const sumOverSteps = (
+  steps: readonly WeightedStepTraffic[],
+  getValue: (step: WeightedStepTraffic, index: number) => number,
+): number => steps.reduce((sum, step, index) => sum + getValue(step, index), 0);
 
-const dueIn = ({ stable, weight }: Step): number => (stable * weight) / (1 - weight);
+const estimateExpectedCanaryRequests = ({ stable, weight }: WeightedStepTraffic): number =>
+  (stable * weight) / (1 - weight);
 
-/** The requests that the canary answered, and those that the weights should have sent it. */
+/** Returns the requests that the canary served, and the number that its weights should have sent it. */
 export const answeredAndDue = (
   traffic: TrafficCounts,
   plan: Pick<Plan, 'steps'>,
 ): { readonly answered: number; readonly due: number } => {
-  const steps = withWeights(traffic.steps, plan);
-  return { answered: total(steps, ({ canary }) => canary), due: total(steps, dueIn) };
+  const steps = attachStepWeights(traffic.steps, plan);
+  return {
+    answered: sumOverSteps(steps, ({ canary }) => canary),
+    due: sumOverSteps(steps, estimateExpectedCanaryRequests),
+  };
 };
 
 export interface Silence {
   readonly ms: Ms;
   readonly due: number;
-  /** The canary answered users before. */
+  /** True if the canary served user requests before this idle period. */
   readonly hasAnswered: boolean;
 }
 
-/** The canary answers nobody while stable does; null: it does, or too few requests were due to say. */
+/**
+ * Finds a period in which stable serves users and the canary does not. Returns null if the canary serves users, or if
+ * too few requests were expected to be sure.
+ */
 export const silenceOf = (
   traffic: TrafficCounts,
   plan: Pick<Plan, 'steps' | 'timings'>,
   { probes }: Signals,
 ): Silence | null => {
   const { silence, steps } = traffic;
-  const { answered, due: all } = answeredAndDue(traffic, plan);
-  const hasAnswered = answered - silence.answered >= ENOUGH_REQUESTS;
-  const due = silence.due * (hasAnswered ? Math.min(1, answered / Math.max(1, all - silence.due)) : 1);
-  // An app that does not count its probes after all has lost so many users by their subtraction.
-  const subtracted = probes.reduce((sum, { everyMs, isStartup }) => sum + (isStartup ? 0 : silence.ms / everyMs), 0);
+  const { answered, due: totalExpected } = answeredAndDue(traffic, plan);
+  const hasAnswered = answered - silence.answered >= MIN_EXPECTED_REQUESTS;
+  const due = silence.due * (hasAnswered ? Math.min(1, answered / Math.max(1, totalExpected - silence.due)) : 1);
+  // If the app does not actually count its probes, subtracting them has removed this many user requests.
+  const subtractedProbes = probes.reduce(
+    (sum, { everyMs, isStartup }) => sum + (isStartup ? 0 : silence.ms / everyMs),
+    0,
+  );
   const interval = plan.steps[steps.at(-1)?.step ?? 0]?.intervalMs ?? 0;
-  const isLong = silence.ms >= Math.min(SILENT_PART * interval, plan.timings.noDataMs);
-  return isLong && due >= ENOUGH_REQUESTS + 2 * subtracted ? { ms: silence.ms, due, hasAnswered } : null;
+  const isLong = silence.ms >= Math.min(MIN_IDLE_SHARE_OF_INTERVAL * interval, plan.timings.noDataMs);
+  return isLong && due >= MIN_EXPECTED_REQUESTS + 2 * subtractedProbes ? { ms: silence.ms, due, hasAnswered } : null;
 };
 
-/** Parts of its requests that a bad canary answers, and that a good one seems to: scrapes and weights are not exact. */
-const ANSWERS = { bad: [0.02, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8], good: [0.95, 1, 1.1] } as const;
-/** Parts of all traffic that take the route, with how likely each is held. */
-const ROUTED = [
+/**
+ * The shares of its requests that a bad canary responds to, and that a good one appears to. The good values vary
+ * because scrapes and weights are not exact.
+ */
+const RESPONSE_RATE_HYPOTHESES = { bad: [0.02, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8], good: [0.95, 1, 1.1] } as const;
+/** The possible shares of all traffic that goes through the router, each with its prior probability. */
+const ROUTED_SHARE_PRIORS = [
   [1, 0.6],
   [0.9, 0.1],
   [0.8, 0.1],
   [0.7, 0.1],
   [0.5, 0.1],
 ] as const;
-/** How likely it is held that requests begin to hang after the first step. */
-const LATE = 0.1;
-const ANY_ROUTED = Array.from({ length: 200 }, (_, index) => (index + 1) / 200);
-/** However many requests a step has, its odds of canary to stable are not known better than to this part. */
-const LEAST_ERROR = 0.03;
+/** The prior probability that requests only start to hang after the first step. */
+const LATE_ONSET_PRIOR = 0.1;
+const ROUTED_SHARE_GRID = Array.from({ length: 200 }, (_, index) => (index + 1) / 200);
+/**
+ * A step's ratio of canary to stable requests always has at least this relative error, however many requests it has.
+ */
+const MIN_RELATIVE_ERROR = 0.03;
 
-/** From the step with the index `from` on, the canary answers a part `answers` of its requests. A leak takes time to show. */
-interface Hypothesis {
+/**
+ * The hypothesis that the canary responds to only `responseRate` of its requests from step `from` on. The onset may be
+ * late, because a leak takes time to show.
+ */
+interface HangingHypothesis {
   readonly answers: number;
   readonly from: number;
 }
 
-const answersAt = ({ answers, from }: Hypothesis, index: number): number => (index < from ? 1 : answers);
+const getResponseRateInStep = ({ answers, from }: HangingHypothesis, index: number): number =>
+  index < from ? 1 : answers;
 
-/** If a part `routed` of all requests takes the route. */
-const logLikelihood = (steps: readonly Step[], routed: number, hypothesis: Hypothesis): number =>
-  total(steps, ({ canary, stable, weight }, index) => {
-    const answers = answersAt(hypothesis, index);
-    const share = (routed * weight * answers) / (routed * weight * answers + 1 - routed * weight);
+/**
+ * Computes the log-likelihood of the observed traffic split, assuming that `routedShare` of all requests go through the
+ * router.
+ */
+const computeTrafficSplitLogLikelihood = (
+  steps: readonly WeightedStepTraffic[],
+  routedShare: number,
+  hypothesis: HangingHypothesis,
+): number =>
+  sumOverSteps(steps, ({ canary, stable, weight }, index) => {
+    const answers = getResponseRateInStep(hypothesis, index);
+    const share = (routedShare * weight * answers) / (routedShare * weight * answers + 1 - routedShare * weight);
     const information = (canary * stable) / Math.max(1, canary + stable);
-    return (canary * Math.log(share) + stable * Math.log1p(-share)) / (1 + information * LEAST_ERROR ** 2);
+    return (canary * Math.log(share) + stable * Math.log1p(-share)) / (1 + information * MIN_RELATIVE_ERROR ** 2);
   });
 
 /**
- * Requests that hang are missing from the total. Users whom a session or a connection keeps on stable are not, although their
- * share of the canary grows over the steps in the same way.
+ * Hanging requests are missing from the total of both versions. Users that a session or a connection keeps on stable
+ * are not, although they lower the canary's share in the same way.
  */
-const hasTotalFallen = (steps: readonly Step[], hypothesis: Hypothesis): boolean => {
+const hasTotalRequestRateDropped = (steps: readonly WeightedStepTraffic[], hypothesis: HangingHypothesis): boolean => {
   const [first] = steps;
   if (first === undefined) return false;
-  const rate = (step: Step): number => (step.canary + step.stable) / step.ms;
-  const missing = (step: Step, index: number): number =>
-    (step.canary * (1 / answersAt(hypothesis, index) - 1)) / step.ms;
+  const getRequestRate = (step: WeightedStepTraffic): number => (step.canary + step.stable) / step.ms;
+  const getMissingRate = (step: WeightedStepTraffic, index: number): number =>
+    (step.canary * (1 / getResponseRateInStep(hypothesis, index) - 1)) / step.ms;
   return steps.some((step, index) => {
-    const fall = rate(first) - rate(step);
-    const error = Math.sqrt(rate(first) / first.ms + rate(first) / step.ms);
-    return index >= hypothesis.from && fall >= (missing(step, index) - missing(first, 0)) / 2 && fall >= 3 * error;
+    const drop = getRequestRate(first) - getRequestRate(step);
+    const standardError = Math.sqrt(getRequestRate(first) / first.ms + getRequestRate(first) / step.ms);
+    return (
+      index >= hypothesis.from &&
+      drop >= (getMissingRate(step, index) - getMissingRate(first, 0)) / 2 &&
+      drop >= 3 * standardError
+    );
   });
 };
 
 export interface Unanswered {
   readonly odds: number;
-  /** The part of its requests that the canary seems to answer. */
+  /** The estimated share of its requests that the canary responds to. */
   readonly answers: number;
 }
 
-/** Evidence that a part of the canary's requests gets no answer; null: nothing speaks for it. */
+/**
+ * Computes the evidence that some of the canary's requests get no response. Returns null if there is no sign of that.
+ */
 export const unansweredOf = (traffic: TrafficCounts, plan: Pick<Plan, 'steps'>): Unanswered | null => {
-  const steps = withWeights(traffic.steps, plan);
-  if (steps.length < 2 || total(steps, ({ canary }) => canary) >= 0.9 * total(steps, dueIn)) return null;
-  // The best of all explanations is at least as likely as the true one, so the odds keep their meaning.
-  const good = Math.max(
-    ...ANSWERS.good.flatMap((answers) =>
-      ANY_ROUTED.map((routed) => logLikelihood(steps, routed, { answers, from: 0 })),
+  const steps = attachStepWeights(traffic.steps, plan);
+  if (
+    steps.length < 2 ||
+    sumOverSteps(steps, ({ canary }) => canary) >= 0.9 * sumOverSteps(steps, estimateExpectedCanaryRequests)
+  )
+    return null;
+  // The best-fitting null hypothesis is at least as likely as the true one, so the likelihood ratio stays valid.
+  const nullLogLikelihood = Math.max(
+    ...RESPONSE_RATE_HYPOTHESES.good.flatMap((answers) =>
+      ROUTED_SHARE_GRID.map((routedShare) =>
+        computeTrafficSplitLogLikelihood(steps, routedShare, { answers, from: 0 }),
+      ),
     ),
   );
-  const bad = ANSWERS.bad
-    .flatMap((answers) => steps.map((_, from): Hypothesis => ({ answers, from })))
+  const alternatives = RESPONSE_RATE_HYPOTHESES.bad
+    .flatMap((answers) => steps.map((_, from): HangingHypothesis => ({ answers, from })))
     .map((hypothesis) => {
-      const fits = ROUTED.map(([routed, prior]) => ({ prior, fit: logLikelihood(steps, routed, hypothesis) }));
-      const prior = (hypothesis.from === 0 ? 1 - LATE : LATE / (steps.length - 1)) / ANSWERS.bad.length;
-      const odds = prior * fits.reduce((sum, one) => sum + one.prior * Math.exp(Math.min(30, one.fit - good)), 0);
+      const fits = ROUTED_SHARE_PRIORS.map(([routedShare, prior]) => ({
+        prior,
+        fit: computeTrafficSplitLogLikelihood(steps, routedShare, hypothesis),
+      }));
+      const prior =
+        (hypothesis.from === 0 ? 1 - LATE_ONSET_PRIOR : LATE_ONSET_PRIOR / (steps.length - 1)) /
+        RESPONSE_RATE_HYPOTHESES.bad.length;
+      const odds =
+        prior *
+        fits.reduce(
+          (sum, candidate) => sum + candidate.prior * Math.exp(Math.min(30, candidate.fit - nullLogLikelihood)),
+          0,
+        );
       return { hypothesis, odds, fit: Math.max(...fits.map(({ fit }) => fit)) };
     });
-  const [best] = bad.toSorted((a, b) => b.fit - a.fit);
-  if (best === undefined || !hasTotalFallen(steps, best.hypothesis)) return null;
-  return { odds: bad.reduce((sum, { odds }) => sum + odds, 0), answers: best.hypothesis.answers };
+  const [best] = alternatives.toSorted((a, b) => b.fit - a.fit);
+  if (best === undefined || !hasTotalRequestRateDropped(steps, best.hypothesis)) return null;
+  return { odds: alternatives.reduce((sum, { odds }) => sum + odds, 0), answers: best.hypothesis.answers };
 };

@@ -9,341 +9,401 @@ import { inForce } from './learning.ts';
 import { shownBy } from './overdispersion.ts';
 import { MATTERS, msPerUnit, type SlowdownState } from './slowdown.ts';
 
-const other = (arm: Arm): Arm => (arm === 'stable' ? 'canary' : 'stable');
+const getOtherVersion = (version: Arm): Arm => (version === 'stable' ? 'canary' : 'stable');
 
-const NAMES: Readonly<Record<Arm, string>> = { canary: 'The canary', stable: 'Stable' };
+const CAPITALISED_VERSION_NAMES: Readonly<Record<Arm, string>> = { canary: 'The canary', stable: 'Stable' };
 
 export type EvidenceSpec = CountedSpec | LatencySpec;
 
-/** One metric as the analysis sees it. */
+/** The spec and state of one metric, as input to the analysis. */
 export interface Case {
   readonly spec: EvidenceSpec;
   readonly state: Pick<MetricState, 'streams' | 'step' | 'failuresByPod' | 'latency'>;
-  /** The step has too little traffic for `min-requests`, which holds for the whole rollout then. */
+  /** True if the step has too little traffic for `min-requests`, which then applies to the whole rollout instead. */
   readonly isQuiet?: boolean;
 }
 
-/** What is the same for all metrics of one poll. */
+/** The settings and rollout position that all metrics of one poll share. */
 export interface Bench {
   readonly judgement: PlannedAnalysis;
   readonly subject: Arm;
-  /** Steps of the plan, or of the return to stable. */
+  /** The number of steps in the plan, or in the return of traffic to stable. */
   readonly steps: number;
-  /** Index of the current one; none: the one that was counted last. */
+  /** The index of the current step. If unset, the step that was counted last is used. */
   readonly step?: number;
-  /** Steps were held for evidence for the longest time allowed. */
+  /** True if the weight has already been held for the maximum time while waiting for evidence. */
   readonly isHeldLongEnough: boolean;
-  /** The last step: what `require-evidence` asks for is needed now. */
+  /** True during the last step, in which `require-evidence` must be satisfied. */
   readonly isLast: boolean;
-  /** Canary pods, to tell one bad pod from a bad version. */
+  /** The number of canary pods, used to distinguish one bad pod from a bad version. */
   readonly canaryPods: number;
 }
 
-/** A metric's evidence in one number each: for the rollback, and for the hold, which needs no three failures. */
+/**
+ * A metric with its evidence scores. `odds` decides a hold. `rollbackScore` decides a rollback, and also requires the
+ * minimum number of failures.
+ */
 export interface Weighed extends Case {
   readonly calibration: Calibration;
-  /** Of the loudest stream. */
+  /** The test settings of the stream with the strongest evidence. */
   readonly settings: EvidenceSettings;
   readonly streams: readonly Stream[];
-  /** The stream with the most evidence of a regression, and the one with the most data. */
+  /** The stream with the strongest evidence of a regression. `mostInformativeStream` is the one with the most data. */
   readonly loudest: Stream;
   readonly telling: Stream;
   readonly odds: number;
   readonly sure: number;
-  /** The odds without the assumed overdispersion, where that assumption would excuse a large share of the requests. */
+  /**
+   * The evidence score without the assumed burst size, if that assumption would excuse a large share of the requests.
+   */
   readonly gross: number;
-  /** Where both arms are above the ceiling, or may be: no reason to roll one of them back. */
+  /**
+   * A stream in which both versions exceed the ceiling, or may do so. That is no reason to roll back either version.
+   */
   readonly shared: Stream | null;
-  /** null: it is no latency, or only its buckets are known, as in a backtest. */
+  /**
+   * The state of a latency slowdown. Null if the metric is not a latency, or if only its buckets are known, as in a
+   * backtest.
+   */
   readonly slowdown: SlowdownState | null;
 }
 
-// --- words ------------------------------------------------------------------------
+// --- Text fragments ---------------------------------------------------------------
 
-/** `5.5`, `31`, `1,200`, `over a million` */
+/** Formats an evidence score, such as `5.5`, `31`, `1,200` or `over a million`. */
 export const formatOdds = (odds: number): string => {
   if (odds >= 1e6) return 'over a million';
   return odds >= 10 ? formatCount(odds) : String(Number(odds.toPrecision(2)));
 };
 
-/** What a metric counts against a version. */
-const faults = ({ spec }: Weighed): string => (spec.kind === 'latency' ? 'slow requests' : 'failures');
+/** Returns the noun for the bad events that a metric counts, for use in messages. */
+const getFailureNoun = ({ spec }: Weighed): string => (spec.kind === 'latency' ? 'slow requests' : 'failures');
 
-const rateOf = ({ requests, failures }: Tally): string =>
+const formatFailureRate = ({ requests, failures }: Tally): string =>
   requests === 0 ? 'without requests' : formatRate(failures, requests);
 
-/** `canary 2.7% (4/150), stable 0% (0/3,238)` */
+/** Formats both versions' failure rates, such as `canary 2.7% (4/150), stable 0% (0/3,238)`. */
 export const rates = ({ canary, stable }: Readonly<Record<Arm, Tally>>): string =>
-  `canary ${rateOf(canary)}, stable ${rateOf(stable)}`;
+  `canary ${formatFailureRate(canary)}, stable ${formatFailureRate(stable)}`;
 
-/** `canary 2.4% (3/125), stable 0.08% (2/2,375)`; for a latency with `slower than 250 ms`. */
-const comparison = ({ spec }: Weighed, { bound }: Stream, counts: Start | Evidence, { subject }: Bench): string => {
+/**
+ * Formats a stream's rates, such as `canary 2.4% (3/125), stable 0.08% (2/2,375)`. A latency stream adds its bound,
+ * such as `slower than 250 ms`.
+ */
+const formatStreamComparison = (
+  { spec }: Weighed,
+  { bound }: Stream,
+  counts: Start | Evidence,
+  { subject }: Bench,
+): string => {
   const [canary, stable] =
     subject === 'canary' ? [counts.subject, counts.reference] : [counts.reference, counts.subject];
   const unit = spec.kind === 'latency' ? (spec.unit ?? '') : '';
   return `${rates({ canary, stable })}${bound === null ? '' : ` slower than ${formatNumber(bound, unit)}`}`;
 };
 
-/** The rates behind the evidence. If the regression began in a later step, they are counted from that step. */
-const accusation = (one: Weighed, bench: Bench): string => {
-  const { loudest } = one;
-  const start = loudestStart(loudest.evidence, bench.steps, isCeilingAlone(one) ? 'ceiling' : 'reference');
-  return ratesSince(one, start, bench);
+/**
+ * Describes the failure rates behind the evidence. If the regression began in a later step, they are counted from that
+ * step.
+ */
+const describeRegressionRates = (metric: Weighed, context: Bench): string => {
+  const { loudest } = metric;
+  const start = loudestStart(
+    loudest.evidence,
+    context.steps,
+    isEvidenceMainlyFromCeiling(metric) ? 'ceiling' : 'reference',
+  );
+  return formatRatesSinceStep(metric, start, context);
 };
 
-const ratesSince = (one: Weighed, start: Start | null, bench: Bench): string => {
-  const { loudest } = one;
-  if (start === null || start === loudest.evidence.starts[0]) return comparison(one, loudest, loudest.evidence, bench);
-  const since = bench.subject === 'canary' ? `since step ${start.step + 1}` : 'since stable took all traffic';
-  const known = start.reference.requests > 0 ? start : { ...start, reference: loudest.evidence.reference };
-  const before = known === start ? '' : ` (${other(bench.subject)} measured earlier)`;
-  return `${comparison(one, loudest, known, bench)} ${since}${before}`;
+const formatRatesSinceStep = (metric: Weighed, start: Start | null, context: Bench): string => {
+  const { loudest } = metric;
+  if (start === null || start === loudest.evidence.starts[0])
+    return formatStreamComparison(metric, loudest, loudest.evidence, context);
+  const since = context.subject === 'canary' ? `since step ${start.step + 1}` : 'since stable took all traffic';
+  const counts = start.reference.requests > 0 ? start : { ...start, reference: loudest.evidence.reference };
+  const earlierNote = counts === start ? '' : ` (${getOtherVersion(context.subject)} measured earlier)`;
+  return `${formatStreamComparison(metric, loudest, counts, context)} ${since}${earlierNote}`;
 };
 
-const accused = ({ subject }: Bench): string => (subject === 'canary' ? 'the new version' : 'the updated stable');
+const describeVersionUnderTest = ({ subject }: Bench): string =>
+  subject === 'canary' ? 'the new version' : 'the updated stable';
 
-/** `Evidence score 385; rollback threshold 30`. The score is a likelihood ratio: docs/concepts/canary-analysis.md. */
-const score = (one: Weighed, odds: number, others: number, bench: Bench): string => {
-  const { tolerance } = one.calibration;
-  const tolerated =
+/**
+ * Returns a text such as `Evidence score 385; rollback threshold 30`. The score is a likelihood ratio, as
+ * docs/concepts/canary-analysis.md explains.
+ */
+const describeEvidenceScore = (metric: Weighed, odds: number, otherMetricCount: number, context: Bench): string => {
+  const { tolerance } = metric.calibration;
+  const toleranceNote =
     tolerance < 1.15
       ? ''
-      : ` for more than ${Number(tolerance.toPrecision(2))}x ${called(other(bench.subject))}'s rate`;
-  const of = isCeilingAlone(one) ? ` for exceeding the ceiling of ${ceilingText(one)}` : tolerated;
-  return `Evidence score ${formatOdds(odds)}${of}${others === 0 ? '' : ' (all metrics combined)'}; rollback threshold ${bench.judgement.rollbackOdds}`;
+      : ` for more than ${Number(tolerance.toPrecision(2))}x ${formatVersionName(getOtherVersion(context.subject))}'s rate`;
+  const qualifier = isEvidenceMainlyFromCeiling(metric)
+    ? ` for exceeding the ceiling of ${formatCeiling(metric)}`
+    : toleranceNote;
+  return `Evidence score ${formatOdds(odds)}${qualifier}${otherMetricCount === 0 ? '' : ' (all metrics combined)'}; rollback threshold ${context.judgement.rollbackOdds}`;
 };
 
-/** Without the ceiling it would not have been enough. */
-const isCeilingAlone = ({ settings, loudest }: Weighed): boolean =>
+/** True if the evidence score would be less than half as high without the ceiling test. */
+const isEvidenceMainlyFromCeiling = ({ settings, loudest }: Weighed): boolean =>
   settings.ceiling !== null &&
   oddsOf(loudest.evidence, { ...settings, ceiling: null }) < oddsOf(loudest.evidence, settings) / 2;
 
-const ceilingText = ({ spec }: Weighed): string => {
+const formatCeiling = ({ spec }: Weighed): string => {
   const ceiling = formatRatio(spec.ceiling ?? 1);
   if (spec.slo === null) return ceiling;
   const objective = `${Number((spec.slo.objective * 100).toPrecision(6))}%`;
   return `${ceiling} (${spec.slo.burnRate}x burn rate of the ${objective} SLO)`;
 };
 
-const clumps = (one: Weighed): string => {
-  const { calibration, loudest } = one;
+const describeBurstAllowance = (metric: Weighed): string => {
+  const { calibration, loudest } = metric;
   const { phi } = inForce(calibration, loudest);
   const size = Number(phi.toPrecision(2));
   if (phi < 1.05) return '';
   return loudest.clumps !== undefined && shownBy(loudest.clumps, calibration).phi < phi
-    ? `. The score allows for possible bursts of ${size} ${faults(one)}`
-    : `. The score allows for bursts of about ${size} ${faults(one)}`;
+    ? `. The score allows for possible bursts of ${size} ${getFailureNoun(metric)}`
+    : `. The score allows for bursts of about ${size} ${getFailureNoun(metric)}`;
 };
 
-const onlyReports = ({ spec }: Weighed, { judgement }: Bench): boolean => spec.dryRun || judgement.mode === 'dry-run';
+const isDryRunMetric = ({ spec }: Weighed, { judgement }: Bench): boolean =>
+  spec.dryRun || judgement.mode === 'dry-run';
 
-const stands = (one: Weighed, bench: Bench): string =>
-  onlyReports(one, bench) ? 'The weight would be held' : 'The weight is held';
+const describeWeightHold = (metric: Weighed, context: Bench): string =>
+  isDryRunMetric(metric, context) ? 'The weight would be held' : 'The weight is held';
 
-/** A route is untrusted text from a label. */
+/** Quotes a route and replaces unsafe characters, because it comes from an untrusted metric label. */
 export const quotedRoute = (route: string): string => `\`${route.replace(/[^\w/{}:*.()<>-]/g, '_')}\``;
 
-/** `. Mean latency on `/cart`: canary 80 ms, stable 40 ms` */
-const meanLatency = ({ spec, slowdown }: Weighed, { subject }: Bench): string => {
-  const found = slowdown === null || slowdown.kind === 'none' ? null : slowdown.slowdown;
-  if (spec.kind !== 'latency' || found?.kind !== 'mean') return '';
+/** Returns a sentence to append, such as "Mean latency on `/cart`: canary 80 ms, stable 40 ms". */
+const describeMeanLatency = ({ spec, slowdown }: Weighed, { subject }: Bench): string => {
+  const meanSlowdown = slowdown === null || slowdown.kind === 'none' ? null : slowdown.slowdown;
+  if (spec.kind !== 'latency' || meanSlowdown?.kind !== 'mean') return '';
   const ms = msPerUnit(spec);
-  const time = (value: number): string =>
+  const formatLatency = (value: number): string =>
     ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
-  const where = found.route === '' ? '' : ` on ${quotedRoute(found.route)}`;
-  const [canary, stable] = subject === 'canary' ? [found.subject, found.reference] : [found.reference, found.subject];
-  return `. Mean latency${where}: canary ${time(canary)}, stable ${time(stable)}`;
+  const where = meanSlowdown.route === '' ? '' : ` on ${quotedRoute(meanSlowdown.route)}`;
+  const [canary, stable] =
+    subject === 'canary'
+      ? [meanSlowdown.subject, meanSlowdown.reference]
+      : [meanSlowdown.reference, meanSlowdown.subject];
+  return `. Mean latency${where}: canary ${formatLatency(canary)}, stable ${formatLatency(stable)}`;
 };
 
-// --- verdicts ---------------------------------------------------------------------
+// --- Verdicts ---------------------------------------------------------------------
 
-export const failed = (one: Weighed, odds: number, others: number, bench: Bench): MetricVerdict => ({
+export const failed = (metric: Weighed, odds: number, otherMetricCount: number, context: Bench): MetricVerdict => ({
   kind: 'failed',
   odds,
-  explanation: `${accusation(one, bench)}. ${score(one, odds, others, bench)}${onePod(one, bench)}${clumps(one)}${meanLatency(one, bench)}`,
+  explanation: `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}${describeSinglePodFailures(metric, context)}${describeBurstAllowance(metric)}${describeMeanLatency(metric, context)}`,
 });
 
-export const failedObviously = (one: Weighed, start: Start, bench: Bench): MetricVerdict => ({
+export const failedObviously = (metric: Weighed, start: Start, context: Bench): MetricVerdict => ({
   kind: 'failed',
-  odds: one.odds,
-  explanation: `${ratesSince(one, start, bench)}. A difference this large fails the analysis at any evidence score${onePod(one, bench)}`,
+  odds: metric.odds,
+  explanation: `${formatRatesSinceStep(metric, start, context)}. A difference this large fails the analysis at any evidence score${describeSinglePodFailures(metric, context)}`,
 });
 
-/** The pod comes from a metric label, which is untrusted: only a valid pod name is reported. */
+/** A pod name comes from an untrusted metric label, so it is only reported if it matches this pattern. */
 export const POD_NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
 
 /** Failures on only one of several pods may be a problem of that pod or its node. */
-const onePod = (one: Weighed, { subject, canaryPods }: Bench): string => {
-  const pods = Object.keys(one.state.failuresByPod);
-  const [only] = pods;
-  return subject === 'canary' && pods.length === 1 && only !== undefined && POD_NAME.test(only) && canaryPods > 1
-    ? `. All ${faults(one)} were on ${only}, one of ${canaryPods} pods`
+const describeSinglePodFailures = (metric: Weighed, { subject, canaryPods }: Bench): string => {
+  const pods = Object.keys(metric.state.failuresByPod);
+  const [onlyPod] = pods;
+  return subject === 'canary' && pods.length === 1 && onlyPod !== undefined && POD_NAME.test(onlyPod) && canaryPods > 1
+    ? `. All ${getFailureNoun(metric)} were on ${onlyPod}, one of ${canaryPods} pods`
     : '';
 };
 
-export const held = (one: Weighed, odds: number, others: number, bench: Bench): MetricVerdict => {
-  if (one.slowdown?.kind === 'warming') {
-    const wait = `The pods may still be warming up. ${stands(one, bench)} until they get faster or the warm-up ends`;
-    return { kind: 'held', odds, explanation: `${accusation(one, bench)}${meanLatency(one, bench)}. ${wait}` };
+export const held = (metric: Weighed, odds: number, otherMetricCount: number, context: Bench): MetricVerdict => {
+  if (metric.slowdown?.kind === 'warming') {
+    const waitText = `The pods may still be warming up. ${describeWeightHold(metric, context)} until they get faster or the warm-up ends`;
+    return {
+      kind: 'held',
+      odds,
+      explanation: `${describeRegressionRates(metric, context)}${describeMeanLatency(metric, context)}. ${waitText}`,
+    };
   }
-  const { rollbackOdds, minFailures } = bench.judgement;
-  const until =
+  const { rollbackOdds, minFailures } = context.judgement;
+  const holdReason =
     odds < rollbackOdds
-      ? `${stands(one, bench)} while the evidence is inconclusive`
-      : `${stands(one, bench)}, because a rollback needs at least ${minFailures} ${faults(one)}`;
-  const explanation = `${accusation(one, bench)}. ${score(one, odds, others, bench)}${clumps(one)}. ${until}`;
+      ? `${describeWeightHold(metric, context)} while the evidence is inconclusive`
+      : `${describeWeightHold(metric, context)}, because a rollback needs at least ${minFailures} ${getFailureNoun(metric)}`;
+  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}${describeBurstAllowance(metric)}. ${holdReason}`;
   return { kind: 'held', odds, explanation };
 };
 
-export const bothUnhealthy = (one: Weighed, shared: Stream, bench: Bench): MetricVerdict => {
-  const explanation = `${ceilingComparison(one, shared, bench)}. ${stands(one, bench)}`;
-  return { kind: 'held', odds: one.odds, explanation };
+export const bothUnhealthy = (metric: Weighed, sharedStream: Stream, context: Bench): MetricVerdict => {
+  const explanation = `${describeCeilingBreach(metric, sharedStream, context)}. ${describeWeightHold(metric, context)}`;
+  return { kind: 'held', odds: metric.odds, explanation };
 };
 
-const ceilingComparison = (one: Weighed, shared: Stream, bench: Bench): string => {
-  const start = loudestStart(shared.evidence, bench.steps, 'ceiling') ?? shared.evidence;
+const describeCeilingBreach = (metric: Weighed, sharedStream: Stream, context: Bench): string => {
+  const start = loudestStart(sharedStream.evidence, context.steps, 'ceiling') ?? sharedStream.evidence;
   const { requests, failures } = start.reference;
-  const said =
-    failures > (one.spec.ceiling ?? 1) * requests
-      ? `Both exceed the ceiling of ${ceilingText(one)}, so ${accused(bench)} is not the likely cause`
-      : `The rate exceeds the ceiling of ${ceilingText(one)}, but is not significantly worse than ${called(other(bench.subject))}`;
-  return `${comparison(one, shared, start, bench)}. ${said}`;
+  const conclusion =
+    failures > (metric.spec.ceiling ?? 1) * requests
+      ? `Both exceed the ceiling of ${formatCeiling(metric)}, so ${describeVersionUnderTest(context)} is not the likely cause`
+      : `The rate exceeds the ceiling of ${formatCeiling(metric)}, but is not significantly worse than ${formatVersionName(getOtherVersion(context.subject))}`;
+  return `${formatStreamComparison(metric, sharedStream, start, context)}. ${conclusion}`;
 };
 
-/** No reason to roll back or hold: the metric passes, or is pending for lack of data. */
-export const going = (one: Weighed, others: number, bench: Bench): MetricVerdict => {
-  const lack = lackOfRequests({ ...one, evidence: one.telling.evidence }, bench);
-  if (lack !== null) return lack;
-  const isSuspect = one.odds >= bench.judgement.holdOdds;
-  const told = isSuspect ? accusation(one, bench) : comparison(one, one.telling, one.telling.evidence, bench);
-  const lacks = bench.isLast ? lacking(one, bench) : null;
-  if (lacks !== null) return { kind: 'pending', odds: null, explanation: `${told}. ${lacks}` };
-  if (one.shared !== null && !isSuspect)
-    return { kind: 'pass', odds: one.odds, explanation: ceilingComparison(one, one.shared, bench) };
-  const rest = isSuspect
-    ? `. ${score(one, one.odds, 0, bench)}. ${isolated(others, bench)}`
-    : `. ${assurance(one, bench)}`;
-  return { kind: 'pass', odds: one.odds, explanation: `${told}${rest}` };
+/**
+ * Builds the verdict of a metric that neither fails nor holds the weight. It passes, or is pending for lack of data.
+ */
+export const going = (metric: Weighed, otherMetricCount: number, context: Bench): MetricVerdict => {
+  const shortageVerdict = checkMinRequests({ ...metric, evidence: metric.telling.evidence }, context);
+  if (shortageVerdict !== null) return shortageVerdict;
+  const isSuspect = metric.odds >= context.judgement.holdOdds;
+  const ratesText = isSuspect
+    ? describeRegressionRates(metric, context)
+    : formatStreamComparison(metric, metric.telling, metric.telling.evidence, context);
+  const missingEvidence = context.isLast ? describeMissingRequiredEvidence(metric, context) : null;
+  if (missingEvidence !== null) return { kind: 'pending', odds: null, explanation: `${ratesText}. ${missingEvidence}` };
+  if (metric.shared !== null && !isSuspect)
+    return { kind: 'pass', odds: metric.odds, explanation: describeCeilingBreach(metric, metric.shared, context) };
+  const conclusion = isSuspect
+    ? `. ${describeEvidenceScore(metric, metric.odds, 0, context)}. ${explainWhyWeightIsNotHeld(otherMetricCount, context)}`
+    : `. ${describePassConfidence(metric, context)}`;
+  return { kind: 'pass', odds: metric.odds, explanation: `${ratesText}${conclusion}` };
 };
 
-/** Why a metric that is suspicious does not hold the weight by itself. */
-const isolated = (others: number, { isHeldLongEnough }: Bench): string => {
+/** Explains why a suspicious metric does not hold the weight by itself. */
+const explainWhyWeightIsNotHeld = (otherMetricCount: number, { isHeldLongEnough }: Bench): string => {
   if (isHeldLongEnough) return 'The maximum hold time has elapsed';
-  return `Combined with the other ${others === 1 ? 'metric' : 'metrics'}, it does not hold the weight`;
+  return `Combined with the other ${otherMetricCount === 1 ? 'metric' : 'metrics'}, it does not hold the weight`;
 };
 
-/** What `require-evidence` still asks for; null when it is there. */
-const lacking = (one: Weighed, { judgement, subject }: Bench): string | null => {
+/** Describes the evidence that `require-evidence` still needs, or returns null if it is satisfied. */
+const describeMissingRequiredEvidence = (metric: Weighed, { judgement, subject }: Bench): string | null => {
   const { requireEvidence } = judgement;
-  if (requireEvidence === null || one.spec.dryRun || subject === 'stable') return null;
-  const { evidence } = one.telling;
-  const { floor } = one.spec;
+  if (requireEvidence === null || metric.spec.dryRun || subject === 'stable') return null;
+  const { evidence } = metric.telling;
+  const { floor } = metric.spec;
   const bound = upperBound(evidence);
   if (bound !== null && bound <= requireEvidence) return null;
-  const hasNone = evidence.subject.failures === 0;
-  // How many times worse "none" is cannot be known, but that it stays below what matters can.
-  if (hasNone && floor !== null && failuresBelow(evidence, inForce(one.calibration, one.telling).phi) <= floor)
+  const hasNoFailures = evidence.subject.failures === 0;
+  // Without any failures, the ratio to stable's rate cannot be bounded, but the rate can be shown to be below the
+  // `floor`.
+  if (
+    hasNoFailures &&
+    floor !== null &&
+    failuresBelow(evidence, inForce(metric.calibration, metric.telling).phi) <= floor
+  )
     return null;
-  const known = bound === null ? tooFew(one) : lessThan(bound, subject);
-  const hint = bound === null && hasNone && floor === null ? '. Set `floor` to the rate that you can ignore' : '';
-  return `${known}, but \`require-evidence\` needs less than ${requireEvidence}x${hint}`;
+  const boundText = bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, subject);
+  const hint = bound === null && hasNoFailures && floor === null ? '. Set `floor` to the rate that you can ignore' : '';
+  return `${boundText}, but \`require-evidence\` needs less than ${requireEvidence}x${hint}`;
 };
 
-const tooFew = (one: Weighed): string => `Too few ${faults(one)} for a confidence bound`;
+const describeTooFewFailures = (metric: Weighed): string => `Too few ${getFailureNoun(metric)} for a confidence bound`;
 
-const lessThan = (bound: number, subject: Arm): string =>
-  `Less than ${bound}x ${called(other(subject))}'s rate (95% confidence)`;
+const formatConfidenceBound = (bound: number, subject: Arm): string =>
+  `Less than ${bound}x ${formatVersionName(getOtherVersion(subject))}'s rate (95% confidence)`;
 
-/** How sure it is that nothing is wrong, or that too little was seen to tell. */
-const assurance = (one: Weighed, bench: Bench): string => {
-  const { telling, calibration, spec, settings, loudest } = one;
-  const { subject, judgement } = bench;
+/** Describes how confident a passing verdict is, or that there was too little data for a confidence bound. */
+const describePassConfidence = (metric: Weighed, context: Bench): string => {
+  const { telling, calibration, spec, settings, loudest } = metric;
+  const { subject, judgement } = context;
   const { evidence } = telling;
-  if (one.slowdown?.kind === 'none' && oddsOf(loudest.evidence, settings) >= judgement.holdOdds)
+  if (metric.slowdown?.kind === 'none' && oddsOf(loudest.evidence, settings) >= judgement.holdOdds)
     return spec.kind === 'latency' && spec.bound !== null
       ? 'Requests no longer exceed `bound` more often'
       : `No lasting slowdown of at least ${formatRatio(MATTERS.factor - 1)} and ${MATTERS.ms} ms`;
-  const isGated =
+  const isBelowFloor =
     settings.floor !== null && oddsOf(loudest.evidence, { ...settings, floor: null }) >= judgement.holdOdds;
-  if (isGated)
-    return `Worse than ${called(other(subject))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
+  if (isBelowFloor)
+    return `Worse than ${formatVersionName(getOtherVersion(subject))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
   if (evidence.subject.failures === 0)
-    return `${NAMES[subject]} is below ${formatRatio(failuresBelow(evidence, inForce(calibration, telling).phi))} (95% confidence)`;
-  if (isBetter(evidence)) return `${NAMES[subject]} does better than ${called(other(subject))}`;
+    return `${CAPITALISED_VERSION_NAMES[subject]} is below ${formatRatio(failuresBelow(evidence, inForce(calibration, telling).phi))} (95% confidence)`;
+  if (isClearlyBetterThanReference(evidence))
+    return `${CAPITALISED_VERSION_NAMES[subject]} does better than ${formatVersionName(getOtherVersion(subject))}`;
   const bound = upperBound(evidence);
-  return bound === null ? tooFew(one) : lessThan(bound, subject);
+  return bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, subject);
 };
 
-/** The reference fails twice as often, and not by two or three failures. */
-const isBetter = ({ subject, reference }: Evidence): boolean =>
+/** True if the reference version fails at least twice as often, with enough failures to rule out chance. */
+const isClearlyBetterThanReference = ({ subject, reference }: Evidence): boolean =>
   reference.failures >= 20 &&
   subject.requests > 0 &&
   (2 * subject.failures) / subject.requests <= reference.failures / reference.requests &&
   (subject.requests * reference.failures) / reference.requests >= 10;
 
-// Whether a step has had enough requests to pass.
+// The following functions check whether a step has had enough requests to pass.
 
-const called = (arm: 'stable' | 'canary'): string => (arm === 'canary' ? 'the canary' : 'stable');
+const formatVersionName = (version: 'stable' | 'canary'): string => (version === 'canary' ? 'the canary' : 'stable');
 
-interface Counted {
+interface RequestCountInput {
   readonly spec: Pick<MetricSpec, 'kind'>;
   readonly state: Pick<MetricState, 'step'>;
   readonly evidence: Evidence;
   readonly isQuiet?: boolean;
 }
 
-interface Step {
+interface StepContext {
   readonly judgement: PlannedAnalysis;
   readonly subject: Arm;
   readonly step?: number;
   readonly isLast: boolean;
 }
 
-const pending = (explanation: string): MetricVerdict => ({ kind: 'pending', odds: null, explanation });
+const buildPendingVerdict = (explanation: string): MetricVerdict => ({ kind: 'pending', odds: null, explanation });
 
-/** A step needs requests of both arms that were compared. */
-const lackInStep = ({ state, evidence }: Counted, { subject, judgement, step }: Step): string | null => {
+/** A step needs `min-requests` requests that could be compared with the other version. Returns null if it has them. */
+const describeMissingStepRequests = (
+  { state, evidence }: RequestCountInput,
+  { subject, judgement, step }: StepContext,
+): string | null => {
   const { minRequests, ignoreFirstMs } = judgement;
-  const reference = called(subject === 'canary' ? 'stable' : 'canary');
-  const had = state.step[subject].requests;
-  const needed = (some: number): string =>
-    `${called(subject)} had ${formatCount(some)} of the ${formatCount(minRequests)} requests that a step needs`;
-  if (had < minRequests) return needed(had);
+  const reference = formatVersionName(subject === 'canary' ? 'stable' : 'canary');
+  const stepRequests = state.step[subject].requests;
+  const describeShortage = (count: number): string =>
+    `${formatVersionName(subject)} had ${formatCount(count)} of the ${formatCount(minRequests)} requests that a step needs`;
+  if (stepRequests < minRequests) return describeShortage(stepRequests);
   if (evidence.reference.requests === 0) return `${reference} had no requests to compare with`;
   const current = step === undefined ? evidence.starts.at(-1) : evidence.starts.find((start) => start.step === step);
-  const analysed = current?.subject.requests ?? 0;
-  if (analysed >= minRequests) return null;
+  const analysedRequests = current?.subject.requests ?? 0;
+  if (analysedRequests >= minRequests) return null;
   if (ignoreFirstMs > 0)
-    return `${needed(analysed)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
-  const some = analysed === 0 ? 'none' : `only ${formatCount(analysed)}`;
-  return `${some} of the ${formatCount(had)} requests that ${called(subject)} had in this step could be compared with ${reference} yet`;
+    return `${describeShortage(analysedRequests)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
+  const countText = analysedRequests === 0 ? 'none' : `only ${formatCount(analysedRequests)}`;
+  return `${countText} of the ${formatCount(stepRequests)} requests that ${formatVersionName(subject)} had in this step could be compared with ${reference} yet`;
 };
 
-/** From this share of failures on, a few requests are no pass, although they are too few for a rollback. */
-const FAILS_ALL = 0.9;
+/**
+ * At this failure ratio or above, a canary with few requests does not pass, even though they are too few for a
+ * rollback.
+ */
+const TOTAL_FAILURE_RATIO = 0.9;
 
-const lackInRollout = ({ spec, state, evidence }: Counted, { judgement: { minRequests } }: Step): string | null => {
+const describeMissingRolloutRequests = (
+  { spec, state, evidence }: RequestCountInput,
+  { judgement: { minRequests } }: StepContext,
+): string | null => {
   const { subject, reference } = evidence;
   if (subject.requests === 0 && reference.requests === 0 && state.step.canary.requests === 0)
     return 'neither version had a user request';
   if (subject.requests < minRequests || reference.requests === 0)
     return `only ${formatCount(subject.requests)} canary requests could be compared with stable in the whole rollout, and the analysis needs ${formatCount(minRequests)}`;
-  const failsAll = subject.failures >= FAILS_ALL * subject.requests && 2 * reference.failures < reference.requests;
+  const failsAll =
+    subject.failures >= TOTAL_FAILURE_RATIO * subject.requests && 2 * reference.failures < reference.requests;
   return spec.kind === 'counted' && failsAll
-    ? `canary ${rateOf(subject)}, but stable had too few requests for a comparison`
+    ? `canary ${formatFailureRate(subject)}, but stable had too few requests for a comparison`
     : null;
 };
 
-/** The verdict of a step without enough requests; null: it has them. */
-const lackOfRequests = (counted: Counted, step: Step): MetricVerdict | null => {
-  const lack = lackInStep(counted, step);
-  if (lack === null) return null;
-  if (counted.isQuiet !== true) return pending(lack);
+/** Returns the verdict for a step without enough requests, or null if it has enough. */
+const checkMinRequests = (input: RequestCountInput, step: StepContext): MetricVerdict | null => {
+  const stepShortage = describeMissingStepRequests(input, step);
+  if (stepShortage === null) return null;
+  if (input.isQuiet !== true) return buildPendingVerdict(stepShortage);
   if (step.isLast) {
-    const total = lackInRollout(counted, step);
-    return total === null ? null : pending(total);
+    const rolloutShortage = describeMissingRolloutRequests(input, step);
+    return rolloutShortage === null ? null : buildPendingVerdict(rolloutShortage);
   }
-  const had = formatCount(counted.state.step.canary.requests);
-  const explanation = `too little traffic to analyse this step (${had} canary requests). The whole rollout needs ${formatCount(step.judgement.minRequests)}`;
+  const stepRequests = formatCount(input.state.step.canary.requests);
+  const explanation = `too little traffic to analyse this step (${stepRequests} canary requests). The whole rollout needs ${formatCount(step.judgement.minRequests)}`;
   return { kind: 'ignored', odds: null, explanation };
 };

@@ -20,120 +20,140 @@ import {
 export type { Bench, Case, EvidenceSpec } from './verdict-text.ts';
 export { formatOdds } from './verdict-text.ts';
 
-/** A tolerance is not judged by its second failure. */
+/** The canary needs at least this many failed requests before it can be rolled back. */
 export const MIN_FAILURES = 3;
 
-/** How the user's word for it becomes limits. `strict` guarantees 1 false rollback in 100 at most, `fast` 1 in 20. */
+/**
+ * The rollback and hold thresholds for each value of the `odds` input. `strict` guarantees at most 1 false rollback in
+ * 100, and `fast` 1 in 20.
+ */
 export const ODDS = {
   strict: { rollbackOdds: 100, holdOdds: 10 },
   balanced: { rollbackOdds: 30, holdOdds: 5 },
   fast: { rollbackOdds: 20, holdOdds: 5 },
 } as const;
 
-/** Of what is counted against `bound`, null for failures. Limits of a latency are about the bound that the user named. */
+/**
+ * Builds the test settings for one stream, where a null `bound` means failed requests. For a latency, `ceiling` and
+ * `floor` apply only to the user's own bound.
+ */
 export const settingsOf = (
   spec: EvidenceSpec,
   { phi, tolerance }: Calibration,
   steps: number,
   bound: number | null,
 ): EvidenceSettings => {
-  const isLimited = spec.kind === 'counted' || isNamed(bound, spec);
+  const hasUserLimits = spec.kind === 'counted' || isUserLatencyBound(bound, spec);
   return {
     steps,
     tolerance,
     phi,
-    ceiling: isLimited ? spec.ceiling : null,
-    floor: isLimited ? spec.floor : null,
+    ceiling: hasUserLimits ? spec.ceiling : null,
+    floor: hasUserLimits ? spec.floor : null,
   };
 };
 
-const UNCALIBRATED: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
+const DEFAULT_CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
 
 export const calibrationOf = ({ metrics }: PlannedAnalysis, name: string): Calibration =>
-  (Object.hasOwn(metrics, name) ? metrics[name] : undefined) ?? UNCALIBRATED;
+  (Object.hasOwn(metrics, name) ? metrics[name] : undefined) ?? DEFAULT_CALIBRATION;
 
 /**
- * Verdicts of all metrics judged on evidence, in their order. Those that decide are merged by their parts: the weighted
- * mean of evidence is evidence (https://arxiv.org/abs/1912.06116); the one that says most is named.
+ * Returns the verdict of each metric that uses the sequential test, in input order. The deciding metrics are combined
+ * by a weighted mean, which is again valid evidence (https://arxiv.org/abs/1912.06116). A failure or hold is attributed
+ * to the metric that contributes the most.
  */
-export const judge = (cases: readonly Case[], bench: Bench): readonly MetricVerdict[] => {
-  const weighed = cases.map((one) => weigh(one, bench));
-  const deciding = weighed.filter(({ spec }) => !spec.dryRun);
-  const merged = (of: (one: Weighed) => number): number =>
-    deciding.reduce((sum, one) => sum + one.calibration.part * of(one), 0);
-  const together = { sure: merged(({ sure }) => sure), odds: merged(({ odds }) => odds) };
-  const loudest = (of: (one: Weighed) => number): Weighed | undefined =>
-    deciding.toSorted((a, b) => b.calibration.part * of(b) - a.calibration.part * of(a))[0];
-  const { rollbackOdds, holdOdds } = bench.judgement;
-  const failing = together.sure >= rollbackOdds ? loudest(({ sure }) => sure) : undefined;
-  const restsOnGuess = ({ calibration, gross }: Weighed): boolean => calibration.part * gross >= holdOdds;
-  const suspect = together.odds >= holdOdds ? loudest(({ odds }) => odds) : deciding.find(restsOnGuess);
-  return weighed.map((one): MetricVerdict => {
-    if (one.streams.length === 0 && one.spec.kind === 'latency') return NOT_ANALYSED;
-    const others = one.spec.dryRun ? 0 : deciding.length - 1;
-    const { sure, odds } = one.spec.dryRun ? one : together;
-    if (one.spec.dryRun ? sure >= rollbackOdds : one === failing) return failed(one, sure, others, bench);
-    const obvious = one.spec.kind === 'counted' ? findObviousFailure(one.loudest.evidence, one.spec.floor) : null;
-    if (obvious !== null) return failedObviously(one, obvious, bench);
-    if (bench.isHeldLongEnough) return going(one, others, bench);
-    if (one.shared !== null) return bothUnhealthy(one, one.shared, bench);
-    const isSuspect = one.spec.dryRun ? odds >= holdOdds : one === suspect && failing === undefined;
-    return isSuspect ? held(one, odds, others, bench) : going(one, others, bench);
+export const judge = (inputs: readonly Case[], context: Bench): readonly MetricVerdict[] => {
+  const scoredMetrics = inputs.map((input) => scoreMetricEvidence(input, context));
+  const decidingMetrics = scoredMetrics.filter(({ spec }) => !spec.dryRun);
+  const combineScores = (getScore: (metric: Weighed) => number): number =>
+    decidingMetrics.reduce((sum, metric) => sum + metric.calibration.part * getScore(metric), 0);
+  const combinedScores = { sure: combineScores(({ sure }) => sure), odds: combineScores(({ odds }) => odds) };
+  const findStrongestMetric = (getScore: (metric: Weighed) => number): Weighed | undefined =>
+    decidingMetrics.toSorted((a, b) => b.calibration.part * getScore(b) - a.calibration.part * getScore(a))[0];
+  const { rollbackOdds, holdOdds } = context.judgement;
+  const failingMetric = combinedScores.sure >= rollbackOdds ? findStrongestMetric(({ sure }) => sure) : undefined;
+  const reliesOnAssumedBurstSize = ({ calibration, gross }: Weighed): boolean => calibration.part * gross >= holdOdds;
+  const suspectMetric =
+    combinedScores.odds >= holdOdds
+      ? findStrongestMetric(({ odds }) => odds)
+      : decidingMetrics.find(reliesOnAssumedBurstSize);
+  return scoredMetrics.map((metric): MetricVerdict => {
+    if (metric.streams.length === 0 && metric.spec.kind === 'latency') return NOT_ANALYSED_VERDICT;
+    const otherMetricCount = metric.spec.dryRun ? 0 : decidingMetrics.length - 1;
+    const { sure, odds } = metric.spec.dryRun ? metric : combinedScores;
+    if (metric.spec.dryRun ? sure >= rollbackOdds : metric === failingMetric)
+      return failed(metric, sure, otherMetricCount, context);
+    const obviousFailure =
+      metric.spec.kind === 'counted' ? findObviousFailure(metric.loudest.evidence, metric.spec.floor) : null;
+    if (obviousFailure !== null) return failedObviously(metric, obviousFailure, context);
+    if (context.isHeldLongEnough) return going(metric, otherMetricCount, context);
+    if (metric.shared !== null) return bothUnhealthy(metric, metric.shared, context);
+    const isSuspect = metric.spec.dryRun ? odds >= holdOdds : metric === suspectMetric && failingMetric === undefined;
+    return isSuspect ? held(metric, odds, otherMetricCount, context) : going(metric, otherMetricCount, context);
   });
 };
 
-const NOT_ANALYSED: MetricVerdict = {
+const NOT_ANALYSED_VERDICT: MetricVerdict = {
   kind: 'ignored',
   odds: null,
   explanation:
     "not analysed, because no histogram bucket separates fast from slow requests in stable's history. Set `bound`",
 };
 
-const weigh = (one: Case, bench: Bench): Weighed => {
-  const { judgement, steps } = bench;
-  const calibration = calibrationOf(judgement, one.spec.name);
-  const { streams } = one.state;
-  const fullOf = ({ bound }: Stream): EvidenceSettings => settingsOf(one.spec, calibration, steps, bound);
-  const isShared = (stream: Stream): boolean =>
-    !isNoCure(stream, bench) && areBothAbove(stream.evidence, fullOf(stream), bench);
-  const shared = streams.find(isShared) ?? null;
-  // While stable is above it too, the ceiling tells nothing about the new version.
-  const settingsFor = (stream: Stream): EvidenceSettings =>
-    shared === null ? fullOf(stream) : { ...fullOf(stream), ceiling: null };
-  const oddsIn = (stream: Stream): number => oddsOf(stream.evidence, settingsFor(stream));
-  const sureIn = (stream: Stream): number =>
-    stream.evidence.subject.failures >= judgement.minFailures ? oddsIn(stream) : Math.min(1, oddsIn(stream));
-  const grossIn = (stream: Stream): number => {
+const scoreMetricEvidence = (input: Case, context: Bench): Weighed => {
+  const { judgement, steps } = context;
+  const calibration = calibrationOf(judgement, input.spec.name);
+  const { streams } = input.state;
+  const getFullSettings = ({ bound }: Stream): EvidenceSettings => settingsOf(input.spec, calibration, steps, bound);
+  const isSharedCeilingBreach = (stream: Stream): boolean =>
+    !isCanaryStillFailingEverything(stream, context) &&
+    areBothVersionsAboveCeiling(stream.evidence, getFullSettings(stream), context);
+  const shared = streams.find(isSharedCeilingBreach) ?? null;
+  // While stable also exceeds the ceiling, exceeding it is no evidence against the new version.
+  const getStreamSettings = (stream: Stream): EvidenceSettings =>
+    shared === null ? getFullSettings(stream) : { ...getFullSettings(stream), ceiling: null };
+  const computeStreamScore = (stream: Stream): number => oddsOf(stream.evidence, getStreamSettings(stream));
+  const computeRollbackScore = (stream: Stream): number =>
+    stream.evidence.subject.failures >= judgement.minFailures
+      ? computeStreamScore(stream)
+      : Math.min(1, computeStreamScore(stream));
+  const computeUnadjustedScore = (stream: Stream): number => {
     const evidence = unexcused(stream, calibration);
-    return evidence === null ? 0 : oddsOf(evidence, settingsFor(stream));
+    return evidence === null ? 0 : oddsOf(evidence, getStreamSettings(stream));
   };
-  const parts = streamParts(one);
-  // What is not counted says nothing, which is 1.
-  const mean = (of: (stream: Stream) => number): number =>
-    streams.length === 0 ? 1 : streams.reduce((sum, stream, index) => sum + (parts[index] ?? 0) * of(stream), 0);
-  const loudest = streams.toSorted((a, b) => oddsIn(b) - oddsIn(a))[0] ?? EMPTY;
-  const telling = streams.toSorted((a, b) => told(b, one.spec) - told(a, one.spec))[0] ?? EMPTY;
-  const slowdown = slowdownIn(one, bench);
-  // A slowdown that does not matter is no evidence, and one of cold pods only holds the weight.
-  const mayHold = (odds: number): number => (slowdown?.kind === 'none' ? Math.min(1, odds) : odds);
-  const mayFail = (odds: number): number =>
+  const weights = computeStreamWeights(input);
+  // A metric without streams has the neutral evidence score of 1.
+  const computeWeightedMean = (getScore: (stream: Stream) => number): number =>
+    streams.length === 0
+      ? 1
+      : streams.reduce((sum, stream, index) => sum + (weights[index] ?? 0) * getScore(stream), 0);
+  const loudest = streams.toSorted((a, b) => computeStreamScore(b) - computeStreamScore(a))[0] ?? EMPTY_STREAM;
+  const telling =
+    streams.toSorted(
+      (a, b) => rateStreamInformativeness(b, input.spec) - rateStreamInformativeness(a, input.spec),
+    )[0] ?? EMPTY_STREAM;
+  const slowdown = classifyMetricSlowdown(input, context);
+  // A slowdown that is too small to matter is not evidence, and a slowdown of cold pods can only hold the weight.
+  const capHoldScore = (odds: number): number => (slowdown?.kind === 'none' ? Math.min(1, odds) : odds);
+  const capRollbackScore = (odds: number): number =>
     slowdown === null || slowdown.kind === 'lasting' ? odds : Math.min(1, odds);
   return {
-    ...one,
+    ...input,
     calibration,
-    settings: settingsFor(loudest),
+    settings: getStreamSettings(loudest),
     streams,
     loudest,
     telling,
-    odds: mayHold(mean(oddsIn)),
-    sure: mayFail(mean(sureIn)),
-    gross: mayHold(mean(grossIn)),
+    odds: capHoldScore(computeWeightedMean(computeStreamScore)),
+    sure: capRollbackScore(computeWeightedMean(computeRollbackScore)),
+    gross: capHoldScore(computeWeightedMean(computeUnadjustedScore)),
     shared,
     slowdown,
   };
 };
 
-const slowdownIn = ({ spec, state }: Case, { subject, isHeldLongEnough }: Bench): SlowdownState | null =>
+const classifyMetricSlowdown = ({ spec, state }: Case, { subject, isHeldLongEnough }: Bench): SlowdownState | null =>
   spec.kind !== 'latency' || state.latency === undefined
     ? null
     : slowdownOf(spec, state.latency, {
@@ -143,47 +163,57 @@ const slowdownIn = ({ spec, state }: Case, { subject, isHeldLongEnough }: Bench)
       });
 
 /**
- * Above the ceiling together: the subject surely, the reference by what it had over the same time. One with little traffic
- * may look fine by chance, so the subject has to look worse than it too, until that took as long as it may: without it,
- * an incident of both rolled one good release of nine back (8 times as many failures for 60 s, 10 requests/s).
+ * True if the version under test is significantly above the ceiling, and the reference version was above it over the
+ * same time. A reference with little traffic may be below it by chance. So until the maximum hold time has elapsed,
+ * this is also true while the version under test is not clearly worse than the reference. Without that, a shared
+ * incident (8 times the failures for 60s at 10 requests/s) rolled back one of nine good releases.
  */
-const areBothAbove = (evidence: Evidence, settings: EvidenceSettings, bench: Bench): boolean => {
+const areBothVersionsAboveCeiling = (evidence: Evidence, settings: EvidenceSettings, context: Bench): boolean => {
   const { ceiling } = settings;
-  const { judgement, steps, isHeldLongEnough } = bench;
+  const { judgement, steps, isHeldLongEnough } = context;
   if (ceiling === null || ceilingOdds(evidence, 'subject', steps) < judgement.rollbackOdds) return false;
   const start = loudestStart(evidence, steps, 'ceiling');
   if (start === null || start.reference.requests === 0) return false;
   if (start.reference.failures > ceiling * start.reference.requests) return true;
-  const relative = oddsOf({ ...evidence, starts: [start] }, { ...settings, steps: 1, ceiling: null, floor: null });
-  return !isHeldLongEnough && relative < judgement.holdOdds;
+  const relativeScore = oddsOf({ ...evidence, starts: [start] }, { ...settings, steps: 1, ceiling: null, floor: null });
+  return !isHeldLongEnough && relativeScore < judgement.holdOdds;
 };
 
-/** From this share of failures on, no version can be shown to be worse. */
-const FAILS_ALL = 0.9;
+/** If stable's failure ratio is this high, no version can be shown to be worse. */
+const TOTAL_FAILURE_RATIO = 0.9;
 
-/** Beside a stable that fails everything only the ceiling can tell a cure from none; an incident of both has had its time. */
-const isNoCure = ({ bound, evidence: { subject } }: Stream, bench: Bench): boolean =>
-  bench.isHeldLongEnough &&
-  bench.subject === 'canary' &&
+/**
+ * If stable fails every request, only the ceiling can show whether the canary fixes it. After the maximum hold time, a
+ * shared incident is no excuse any more.
+ */
+const isCanaryStillFailingEverything = ({ bound, evidence: { subject } }: Stream, context: Bench): boolean =>
+  context.isHeldLongEnough &&
+  context.subject === 'canary' &&
   bound === null &&
-  subject.failures >= FAILS_ALL * subject.requests;
+  subject.failures >= TOTAL_FAILURE_RATIO * subject.requests;
 
-const EMPTY: Stream = {
+const EMPTY_STREAM: Stream = {
   bound: null,
   pending: { stable: null, canary: null },
   total: { stable: NONE, canary: NONE },
   evidence: NO_EVIDENCE,
 };
 
-/** The bound that the user named has half of a latency's evidence, the others the rest. */
-const streamParts = ({ spec, state }: Case): readonly number[] => {
+/** The user's `bound` gets half of a latency metric's weight, and the other bounds share the rest. */
+const computeStreamWeights = ({ spec, state }: Case): readonly number[] => {
   const count = state.streams.length;
-  const named = state.streams.some(({ bound }) => isNamed(bound, spec)) && count > 1;
-  return state.streams.map(({ bound }) => (named ? (isNamed(bound, spec) ? 0.5 : 0.5 / (count - 1)) : 1 / count));
+  const hasUserBound = state.streams.some(({ bound }) => isUserLatencyBound(bound, spec)) && count > 1;
+  return state.streams.map(({ bound }) =>
+    hasUserBound ? (isUserLatencyBound(bound, spec) ? 0.5 : 0.5 / (count - 1)) : 1 / count,
+  );
 };
 
-const isNamed = (bound: number | null, spec: EvidenceSpec): boolean => spec.kind === 'latency' && bound === spec.bound;
+const isUserLatencyBound = (bound: number | null, spec: EvidenceSpec): boolean =>
+  spec.kind === 'latency' && bound === spec.bound;
 
-/** How much is known from a stream about both arms: rare failures say little. */
-const told = ({ bound, evidence }: Stream, spec: EvidenceSpec): number =>
-  isNamed(bound, spec) ? Number.POSITIVE_INFINITY : evidence.subject.failures + evidence.reference.failures;
+/**
+ * Rates how informative a stream is by the failures of both versions, because rare failures reveal little. The user's
+ * `bound` always ranks first.
+ */
+const rateStreamInformativeness = ({ bound, evidence }: Stream, spec: EvidenceSpec): number =>
+  isUserLatencyBound(bound, spec) ? Number.POSITIVE_INFINITY : evidence.subject.failures + evidence.reference.failures;

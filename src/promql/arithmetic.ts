@@ -1,4 +1,4 @@
-// Constant folding, and the linear factor around an expression.
+// Evaluates constant PromQL expressions, and extracts the constant factor and offset around an expression.
 import { COMPARISONS, type Expression, isCall, isOperator, parseQuery } from './expression.ts';
 
 const OPERATIONS: Readonly<Record<string, (left: number, right: number) => number>> = {
@@ -9,7 +9,7 @@ const OPERATIONS: Readonly<Record<string, (left: number, right: number) => numbe
   '^': (left, right) => left ** right,
 };
 
-/** The value of an expression that has nothing but numbers; null: it reads series. */
+/** Evaluates a PromQL expression that consists only of numbers. Returns null if the expression reads any series. */
 export const constantOf = (expression: Expression | undefined): number | null => {
   if (expression?.kind === 'number') return expression.value;
   if (isCall(expression, 'vector', 'scalar')) return constantOf(expression?.args[0]);
@@ -19,38 +19,46 @@ export const constantOf = (expression: Expression | undefined): number | null =>
   return left === null || right === null ? null : (OPERATIONS[expression.operator]?.(left, right) ?? null);
 };
 
-/** `offset + factor × of` */
+/** A PromQL expression in the form `offset + factor × operand`. */
 export interface Linear {
   readonly offset: number;
   readonly factor: number;
   readonly of: Expression;
 }
 
-/** Takes the arithmetic with numbers off an expression: `100 - x * 1e2` and `(1 - x) / 0.01` give the same. */
+/**
+ * Separates constant arithmetic from a PromQL expression, so that `100 - x * 1e2` and `(1 - x) / 0.01` have the same
+ * form.
+ */
 export const linearOf = (expression: Expression): Linear => {
-  const itself = { offset: 0, factor: 1, of: expression };
+  const identity = { offset: 0, factor: 1, of: expression };
   const [left, right] = expression.args;
   if (left !== undefined && isCall(expression, 'scalar', 'vector')) return linearOf(left);
-  if (expression.kind !== 'binary' || left === undefined || right === undefined) return itself;
-  const [before, after] = [constantOf(left), constantOf(right)];
-  const number = after ?? before;
-  if (number === null || !isOperator(expression, '+', '-', '*', '/')) return itself;
-  if (expression.operator === '/' && after === null) return itself;
-  const inner = linearOf(after === null ? right : left);
-  if (expression.operator === '*') return times(inner, number);
-  if (expression.operator === '/') return times(inner, 1 / number);
-  if (expression.operator === '+') return plus(inner, number);
-  return after === null ? plus(times(inner, -1), number) : plus(inner, -number);
+  if (expression.kind !== 'binary' || left === undefined || right === undefined) return identity;
+  const [leftConstant, rightConstant] = [constantOf(left), constantOf(right)];
+  const constant = rightConstant ?? leftConstant;
+  if (constant === null || !isOperator(expression, '+', '-', '*', '/')) return identity;
+  if (expression.operator === '/' && rightConstant === null) return identity;
+  const inner = linearOf(rightConstant === null ? right : left);
+  if (expression.operator === '*') return scaleLinearForm(inner, constant);
+  if (expression.operator === '/') return scaleLinearForm(inner, 1 / constant);
+  if (expression.operator === '+') return addToLinearForm(inner, constant);
+  return rightConstant === null
+    ? addToLinearForm(scaleLinearForm(inner, -1), constant)
+    : addToLinearForm(inner, -constant);
 };
 
-const times = ({ offset, factor, of }: Linear, by: number): Linear => ({
-  offset: offset * by,
-  factor: factor * by,
+const scaleLinearForm = ({ offset, factor, of }: Linear, multiplier: number): Linear => ({
+  offset: offset * multiplier,
+  factor: factor * multiplier,
   of,
 });
-const plus = (linear: Linear, number: number): Linear => ({ ...linear, offset: linear.offset + number });
+const addToLinearForm = (linear: Linear, constant: number): Linear => ({ ...linear, offset: linear.offset + constant });
 
-/** The operand whose values a filter passes on: the `x` of `x > 0`, `0 < x`, `x and y` and `x unless y`. null: no filter. */
+/**
+ * Returns the operand whose values pass through a PromQL filter: the `x` in `x > 0`, `0 < x`, `x and y` and `x unless
+ * y`. Returns null if the expression is not a filter.
+ */
 export const filtered = (expression: Expression): Expression | null => {
   if (expression.kind !== 'binary' || expression.isBool) return null;
   const [left = null, right = null] = expression.args;
@@ -59,10 +67,10 @@ export const filtered = (expression: Expression): Expression | null => {
   return constantOf(left ?? undefined) === null ? left : right;
 };
 
-/** Removes the noise of binary fractions: 99.9 / 100 is 0.999. */
+/** Rounds away floating-point error, so that 99.9 / 100 is exactly 0.999. */
 export const rounded = (value: number): number => Number(value.toPrecision(12));
 
-/** The constant factor applied to a `histogram_quantile`; null if the query is not a scaled quantile. */
+/** Returns the constant factor applied to a `histogram_quantile`, or null if the query is not a scaled quantile. */
 export const quantileFactor = (query: string): number | null => {
   const expression = parseQuery(query);
   if (expression === null) return null;

@@ -1,4 +1,5 @@
-// A PromQL query without its spelling: parentheses, comments, quotes, the case of keywords and the notation of numbers are gone.
+// Parses a PromQL query into a normalised expression tree. Parentheses, comments, quote style, keyword case and number
+// notation are dropped.
 
 import { placeholdersIn } from '../rollout/model/placeholders.ts';
 import { promqlDurationMs } from '../util/promql-duration.ts';
@@ -12,49 +13,57 @@ export interface Selector extends SelectorText {
   readonly matchers: readonly Matcher[];
 }
 
-/** `[5m]`, or the `[5m:]` of a subquery. */
+/** A PromQL range such as `[5m]`, or the `[5m:]` of a subquery. */
 export interface Range {
   readonly kind: 'range' | 'subquery';
-  /** null: a duration expression. */
+  /**
+   * The length of the range, or `window` for the `{{window}}` placeholder. Null if the length is a computed expression.
+   */
   readonly duration: Ms | 'window' | null;
-  /** Offsets of the duration in the query. */
+  /** The start and end offsets of the duration in the query text. */
   readonly at: readonly [from: number, to: number];
 }
 
 export interface Grouping {
-  /** `without` or `ignoring`, not `by` or `on`. */
+  /** True for a `without` or `ignoring` clause, and false for `by` or `on`. */
   readonly isExcluding: boolean;
   readonly labels: readonly string[];
 }
 
-/** Operators and function names are in lower case, as the documentation spells them. A sign is a multiplication. */
+/**
+ * A node of a parsed PromQL query. Operators and function names are in lower case, and a unary minus becomes a
+ * multiplication by -1.
+ */
 export type Expression = { readonly args: readonly Expression[] } & (
   | Selector
   | Range
   | { readonly kind: 'number'; readonly value: number }
   | { readonly kind: 'string' }
-  /** `offset` or `@`. `ms`: of an offset that is a plain duration. */
+  /** An `offset` or `@` modifier. `ms` is set only for an offset that is a plain duration. */
   | { readonly kind: 'shift'; readonly ms: Ms | null; readonly text: string }
-  /** A function or an aggregation. */
+  /** A call of a PromQL function or aggregation. */
   | { readonly kind: 'call'; readonly name: string; readonly grouping: Grouping | null }
   | { readonly kind: 'binary'; readonly operator: string; readonly isBool: boolean; readonly grouping: Grouping | null }
 );
 
-/** Bounds the recursion of everything that reads an expression. */
+/** Limits the nesting depth of a query, and so the recursion of every function that walks an expression. */
 const MAX_DEPTH = 300;
 
-/** null: not PromQL, such as MetricsQL or a query with a mistake. Nothing may be concluded about it. */
+/**
+ * Returns null if the query is not valid PromQL, for example MetricsQL or a typo. Callers must then draw no conclusions
+ * about the query.
+ */
 export const parseQuery = (query: string): Expression | null => {
   const { top } = readable(query);
   if (hasError(top)) return null;
   try {
-    return convert(childrenOf(top)[0], query, 0);
+    return syntaxNodeToExpression(childrenOf(top)[0], query, 0);
   } catch {
     return null;
   }
 };
 
-/** The expression itself and all inside it, in the order of the text. */
+/** Lists an expression and all of its subexpressions, in source order. */
 export const partsOf = (expression: Expression | null): readonly Expression[] =>
   expression === null ? [] : [expression, ...expression.args.flatMap(partsOf)];
 
@@ -69,45 +78,48 @@ export const isOperator = (expression: Expression | undefined, ...operators: rea
 
 export const COMPARISONS: readonly string[] = ['>', '>=', '<', '<=', '==', '!='];
 
-/** Placeholders whose value differs between canary and stable. */
+/** The query placeholders whose value differs between canary and stable. */
 export const VERSION_PLACEHOLDERS: readonly string[] = ['pods', 'deployment', 'service', 'arm'];
 
 export const selectsVersion = ({ value }: Matcher): boolean =>
   placeholdersIn(value).some(({ name }) => VERSION_PLACEHOLDERS.includes(name));
 
-/** Throws where the parser accepts more than can be read here. */
-const convert = (node: SyntaxNode | undefined, query: string, depth: number): Expression => {
+/**
+ * Converts a node of the parser's syntax tree. Throws on syntax that the parser accepts but this module does not
+ * support.
+ */
+const syntaxNodeToExpression = (node: SyntaxNode | undefined, query: string, depth: number): Expression => {
   if (node === undefined || depth > MAX_DEPTH) throw new Error('not readable');
   const children = childrenOf(node);
-  const inner = (child: SyntaxNode | undefined): Expression => convert(child, query, depth + 1);
+  const convertChild = (child: SyntaxNode | undefined): Expression => syntaxNodeToExpression(child, query, depth + 1);
   const [first, second] = children;
   switch (node.name) {
     case 'ParenExpr':
     case 'AnchoredExpr':
     case 'SmoothedExpr':
-      return inner(first);
+      return convertChild(first);
     case 'NumberDurationLiteral':
-      return { kind: 'number', value: numberOf(textOf(node, query)), args: [] };
+      return { kind: 'number', value: parseNumberLiteral(textOf(node, query)), args: [] };
     case 'StringLiteral':
       return { kind: 'string', args: [] };
     case 'VectorSelector':
-      return { ...selectorOf(node, query), args: [] };
+      return { ...buildSelectorExpression(node, query), args: [] };
     case 'UnaryExpr':
-      return textOf(first, query) === '-' ? negated(inner(second)) : inner(second);
+      return textOf(first, query) === '-' ? negateExpression(convertChild(second)) : convertChild(second);
     case 'BinaryExpr':
-      return binaryOf(node, query, [inner(first), inner(children.at(-1))]);
+      return buildBinaryExpression(node, query, [convertChild(first), convertChild(children.at(-1))]);
     case 'FunctionCall':
     case 'AggregateExpr': {
-      const grouping = groupingOf(node.getChild('AggregateModifier'), query);
-      const args = childrenOf(node.getChild('FunctionCallBody')).map(inner);
+      const grouping = parseGroupingClause(node.getChild('AggregateModifier'), query);
+      const args = childrenOf(node.getChild('FunctionCallBody')).map(convertChild);
       return { kind: 'call', name: textOf(first, query).toLowerCase(), grouping, args };
     }
     default:
-      return withSuffix(inner(first), node, query);
+      return wrapInRangeOrOffset(convertChild(first), node, query);
   }
 };
 
-const negated = (operand: Expression): Expression => ({
+const negateExpression = (operand: Expression): Expression => ({
   kind: 'binary',
   operator: '*',
   isBool: false,
@@ -115,19 +127,19 @@ const negated = (operand: Expression): Expression => ({
   args: [{ kind: 'number', value: -1, args: [] }, operand],
 });
 
-const binaryOf = (node: SyntaxNode, query: string, args: readonly Expression[]): Expression => ({
+const buildBinaryExpression = (node: SyntaxNode, query: string, args: readonly Expression[]): Expression => ({
   kind: 'binary',
   operator: textOf(childrenOf(node)[1], query).toLowerCase(),
   isBool: node.getChild('BoolModifier') !== null,
-  grouping: groupingOf(node.getChild('MatchingModifierClause'), query),
+  grouping: parseGroupingClause(node.getChild('MatchingModifierClause'), query),
   args,
 });
 
-/** A range, subquery, `offset` or `@`. */
-const withSuffix = (operand: Expression, node: SyntaxNode, query: string): Expression => {
+/** Wraps an operand in the range, subquery, `offset` or `@` modifier that follows it. */
+const wrapInRangeOrOffset = (operand: Expression, node: SyntaxNode, query: string): Expression => {
   const [first, ...rest] = childrenOf(node);
   if (node.name === 'OffsetExpr' || node.name === 'StepInvariantExpr') {
-    const ms = node.name === 'OffsetExpr' ? durationOf(textOf(rest.at(-1), query)) : null;
+    const ms = node.name === 'OffsetExpr' ? parseDurationLiteral(textOf(rest.at(-1), query)) : null;
     return { kind: 'shift', ms, text: query.slice(first?.to, node.to).trim(), args: [operand] };
   }
   const duration = node.getChild('DurationExpr');
@@ -135,19 +147,22 @@ const withSuffix = (operand: Expression, node: SyntaxNode, query: string): Expre
   const isWindow = placeholdersIn(query).some(({ from }) => from >= duration.from && from < duration.to);
   return {
     kind: node.name === 'MatrixSelector' ? 'range' : 'subquery',
-    duration: isWindow ? 'window' : durationOf(textOf(duration, query)),
+    duration: isWindow ? 'window' : parseDurationLiteral(textOf(duration, query)),
     at: [duration.from, duration.to],
     args: [operand],
   };
 };
 
-/** A number is a duration in seconds, and the reverse: https://prometheus.io/docs/prometheus/latest/querying/basics/#float-literals-and-time-durations */
-const durationOf = (text: string): Ms | null => {
-  const ms = promqlDurationMs(text) ?? 1000 * numberOf(text);
+/**
+ * Parses a duration in a query. PromQL treats a plain number as a duration in seconds, and vice versa:
+ * https://prometheus.io/docs/prometheus/latest/querying/basics/#float-literals-and-time-durations
+ */
+const parseDurationLiteral = (text: string): Ms | null => {
+  const ms = promqlDurationMs(text) ?? 1000 * parseNumberLiteral(text);
   return Number.isFinite(ms) ? ms : null;
 };
 
-const numberOf = (literal: string): number => {
+const parseNumberLiteral = (literal: string): number => {
   const sign = literal.startsWith('-') ? -1 : 1;
   const digits = ('+-'.includes(literal.charAt(0)) ? literal.slice(1) : literal).trim().replaceAll('_', '');
   if (digits.toLowerCase() === 'inf') return sign * Number.POSITIVE_INFINITY;
@@ -155,7 +170,7 @@ const numberOf = (literal: string): number => {
   return sign * (ms === null ? Number(digits) : ms / 1000);
 };
 
-const groupingOf = (clause: SyntaxNode | null, query: string): Grouping | null =>
+const parseGroupingClause = (clause: SyntaxNode | null, query: string): Grouping | null =>
   clause === null
     ? null
     : {
@@ -163,7 +178,7 @@ const groupingOf = (clause: SyntaxNode | null, query: string): Grouping | null =
         labels: childrenOf(clause.getChild('GroupingLabels')).map((label) => nameOf(label, query)),
       };
 
-const selectorOf = (node: SyntaxNode, query: string): Selector => {
+const buildSelectorExpression = (node: SyntaxNode, query: string): Selector => {
   const { selector, terms, naming } = selectorAt(node, query);
   return { kind: 'selector', ...selector, matchers: terms.filter((term) => term !== naming).map(matcherOf) };
 };

@@ -1,8 +1,8 @@
-// Label matchers, evaluated as Prometheus does.
+// Evaluates PromQL label matchers the way Prometheus does.
 import { RE2JS } from 're2js';
 
 export interface Matcher {
-  /** As written: `code=~"5.."`. */
+  /** The matcher as it is written in the query, such as `code=~"5.."`. */
   readonly text: string;
   readonly label: string;
   readonly operator: string;
@@ -10,28 +10,30 @@ export interface Matcher {
   readonly matches: (value: string) => boolean;
 }
 
-/** Throws where its regular expression is invalid. */
+/** Throws if the label matcher's regular expression is invalid. */
 export const matcherOf = ({ text, label, operator, value }: Omit<Matcher, 'matches'>): Matcher => {
-  const isSame = operator === '=' || operator === '!=' ? (one: string) => one === value : expression(value);
+  const matchesValue =
+    operator === '=' || operator === '!=' ? (labelValue: string) => labelValue === value : compileLabelRegex(value);
   const isNegative = operator.startsWith('!');
-  return { text, label, operator, value, matches: (one) => isSame(one) !== isNegative };
+  return { text, label, operator, value, matches: (labelValue) => matchesValue(labelValue) !== isNegative };
 };
 
 /**
- * RE2 itself, in linear time whatever the expression: JavaScript's own engine reads some of them in another way and can be
- * kept busy for ever. Anchored on both sides, and a dot is any character, as in Prometheus. Throws where it is wrong.
+ * Compiles a label regex with RE2, which always matches in linear time. JavaScript's engine interprets some patterns
+ * differently, and can backtrack almost forever. As in Prometheus, the pattern is anchored at both ends and a dot
+ * matches any character. Throws if the pattern is invalid.
  */
-const expression = (source: string): ((value: string) => boolean) => {
+const compileLabelRegex = (source: string): ((value: string) => boolean) => {
   const compiled = RE2JS.compile(source, RE2JS.DOTALL);
-  // Series follow each other with the same pod, path or code.
-  let last: { readonly value: string; readonly matches: boolean } | null = null;
+  // The last result is cached, because consecutive series often have the same pod, path or status code.
+  let lastResult: { readonly value: string; readonly matches: boolean } | null = null;
   return (value) => {
-    if (last?.value !== value) last = { value, matches: compiled.matches(value) };
-    return last.matches;
+    if (lastResult?.value !== value) lastResult = { value, matches: compiled.matches(value) };
+    return lastResult.matches;
   };
 };
 
-const ESCAPES: Readonly<Record<string, string>> = {
+const ESCAPE_CHARACTERS: Readonly<Record<string, string>> = {
   a: '\x07',
   b: '\b',
   f: '\f',
@@ -41,17 +43,17 @@ const ESCAPES: Readonly<Record<string, string>> = {
   v: '\v',
 };
 
-/** A string of PromQL, which follows Go: in backticks it is what it says. */
+/** Unquotes a PromQL string literal. Escapes follow Go's rules, and a string in backticks has none. */
 export const unquote = (literal: string): string => {
-  const inside = literal.slice(1, -1);
-  if (literal.startsWith('`')) return inside;
-  return inside.replace(
+  const content = literal.slice(1, -1);
+  if (literal.startsWith('`')) return content;
+  return content.replace(
     /\\(?:x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|([0-7]{3})|(.))/gs,
-    (all: string, byte?: string, short?: string, long?: string, octal?: string, char?: string) => {
+    (sequence: string, byte?: string, short?: string, long?: string, octal?: string, char?: string) => {
       const hex = byte ?? short ?? long;
-      if (char !== undefined) return ESCAPES[char] ?? char;
+      if (char !== undefined) return ESCAPE_CHARACTERS[char] ?? char;
       const code = hex === undefined ? Number.parseInt(octal ?? '', 8) : Number.parseInt(hex, 16);
-      return code <= 0x10ffff ? String.fromCodePoint(code) : all;
+      return code <= 0x10ffff ? String.fromCodePoint(code) : sequence;
     },
   );
 };

@@ -1,27 +1,27 @@
-// The syntax tree of a query. No other file calls the parser.
+// Parses a PromQL query into a syntax tree. No other file calls the parser.
 import type { SyntaxNode } from '@lezer/common';
 import { parser } from '@prometheus-io/lezer-promql';
 import { placeholdersIn } from '../rollout/model/placeholders.ts';
 
 export type { SyntaxNode };
 
-/** The tree of any text: what is not PromQL becomes error nodes. */
+/** Parses any text into a syntax tree. Parts that are not valid PromQL become error nodes. */
 export const treeOf = (query: string): SyntaxNode => parser.parse(query).topNode;
 
-/** Each placeholder becomes a token of the same length and kind, so that offsets stay those of the user's text. */
-const parseable = (query: string): string =>
+/** Replaces each placeholder with a valid token of the same length, so that offsets still match the user's query. */
+const replacePlaceholdersWithTokens = (query: string): string =>
   placeholdersIn(query).reduce((text, { name, from, to }) => {
     const token = name === 'window' ? '5m'.padEnd(to - from) : 'x'.repeat(to - from);
     return text.slice(0, from) + token + text.slice(to);
   }, query);
 
-/** The parser's syntax tree of a query that may have placeholders, and the text that was parsed. */
+/** Parses a query that may have placeholders. Returns the syntax tree and the text that was actually parsed. */
 export const readable = (query: string): { readonly top: SyntaxNode; readonly text: string } => {
-  const text = parseable(query);
+  const text = replacePlaceholdersWithTokens(query);
   return { top: treeOf(text), text };
 };
 
-/** The node itself and all below it. */
+/** Lists a syntax node and all of its descendants. */
 export const nodesOf = (top: SyntaxNode): readonly SyntaxNode[] => {
   const nodes: SyntaxNode[] = [];
   top.cursor().iterate((node) => {
@@ -30,7 +30,7 @@ export const nodesOf = (top: SyntaxNode): readonly SyntaxNode[] => {
   return nodes;
 };
 
-/** Without comments, which may appear between any two tokens. */
+/** Lists the children of a syntax node, skipping comments, which may appear between any two tokens. */
 export const childrenOf = (parent: SyntaxNode | null): readonly SyntaxNode[] => {
   const children: SyntaxNode[] = [];
   for (let node = parent?.firstChild ?? null; node !== null; node = node.nextSibling)
@@ -40,13 +40,13 @@ export const childrenOf = (parent: SyntaxNode | null): readonly SyntaxNode[] => 
 
 export const hasError = (top: SyntaxNode): boolean => nodesOf(top).some(({ type }) => type.isError);
 
-/** In the order of the text. */
+/** Finds all syntax nodes with the given name, in source order. */
 export const nodesNamed = (top: SyntaxNode, name: string): readonly SyntaxNode[] =>
   nodesOf(top).filter((node) => node.name === name);
 
 export const textOf = (node: SyntaxNode | null | undefined, query: string): string =>
   node == null ? '' : query.slice(node.from, node.to);
 
-/** The function that a node calls, as the grammar names it: `AbsentOverTime`. */
+/** Returns the grammar's name for the function that a node calls, such as `AbsentOverTime`. */
 export const functionOf = (node: SyntaxNode | null): string | undefined =>
   node?.getChild('FunctionIdentifier')?.firstChild?.name;

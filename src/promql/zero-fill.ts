@@ -1,97 +1,120 @@
-// Queries whose series of failures do not exist before the first failure.
+// Rewrites queries whose error series do not exist until the first failure, so that they return 0 instead of no data.
 import { readSelector } from './selectors.ts';
 import { selectsErrors } from './statuses.ts';
 import { functionOf, hasError, nodesNamed, type SyntaxNode, textOf, treeOf } from './tree.ts';
 
 export interface Filled {
   readonly query: string;
-  /** The selectors that nothing has to match any more. */
+  /** The error selectors that may match no series in the rewritten query. */
   readonly selectors: readonly string[];
-  /** The same for reports: `r{code=~"5.."}`, without what selects the version. */
+  /** The error selectors as reports show them, with only their error matchers, such as `r{code=~"5.."}`. */
   readonly shown: readonly string[];
 }
 
-/** Functions that return 0 when all inputs are 0. */
-const KEEP_ZERO = ['Sum', 'Avg', 'Max', 'Min', 'Rate', 'Irate', 'Increase', 'Round', 'Ceil', 'Floor'];
-const TRANSPARENT = ['ParenExpr', 'MatrixSelector', 'OffsetExpr', 'StepInvariantExpr', 'FunctionCallBody'];
-const ARITHMETIC = ['Add', 'Sub', 'Mul', 'Div'];
+/** The PromQL functions that return 0 when all of their inputs are 0. */
+const ZERO_PRESERVING_FUNCTIONS = ['Sum', 'Avg', 'Max', 'Min', 'Rate', 'Irate', 'Increase', 'Round', 'Ceil', 'Floor'];
+const WRAPPER_NODES = ['ParenExpr', 'MatrixSelector', 'OffsetExpr', 'StepInvariantExpr', 'FunctionCallBody'];
+const ARITHMETIC_NODES = ['Add', 'Sub', 'Mul', 'Div'];
 
 /**
- * A series of failures begins with the first one, so `sum(rate(r{code=~"5.."}[1m])) / sum(rate(r[1m]))` is empty both
- * for a version that never failed and for one that is not scraped. The same expression without the failing codes
- * distinguishes them. If it has data, with that label, there were requests and none of them failed. So each part that
- * counts failures becomes `(PART or 0 * PART of all codes)`, which is empty as before where there is no data at all.
- * Labels are matched as PromQL does. null: no part counts failures only, or something fills it in already.
+ * Rewrites a query so that a version with requests but no failures returns 0.
+ *
+ * An error series only appears with the first failure, so `sum(rate(r{code=~"5.."}[1m])) / sum(rate(r[1m]))` is empty
+ * both for a version that never failed and for one that is not scraped. The same expression over all status codes
+ * distinguishes the two cases. Each part that counts failures therefore becomes `(PART or 0 * PART over all codes)`,
+ * which is still empty if there is no data at all. Labels are matched by PromQL's rules.
+ *
+ * Returns null if no part counts only failures, or if the query already has a fallback.
  */
 export const withoutFailures = (query: string): Filled | null => {
   const top = treeOf(query);
-  // MetricsQL, perhaps: what the parts are is not known.
+  // The query may be MetricsQL, whose structure is unknown, so it is not rewritten.
   if (hasError(top)) return null;
   const edits = nodesNamed(top, 'VectorSelector').flatMap((node) => {
     const selector = textOf(node, query);
-    const all = ofAllCodes(selector);
-    const part = all === null ? null : countingPart(node);
-    if (all === null || part === null) return [];
+    const anyStatus = toAnyStatusSelector(selector);
+    const part = anyStatus === null ? null : findErrorCountExpression(node);
+    if (anyStatus === null || part === null) return [];
     const [before, after] = [query.slice(part.from, node.from), query.slice(node.to, part.to)];
-    const text = `((${textOf(part, query)}) or 0 * (${before}${all.text}${after}))`;
-    return [{ from: part.from, to: part.to, text, selector, shown: all.shown }];
+    const text = `((${textOf(part, query)}) or 0 * (${before}${anyStatus.text}${after}))`;
+    return [{ from: part.from, to: part.to, text, selector, shown: anyStatus.shown }];
   });
   if (edits.length === 0) return null;
   const filled = edits.reduceRight((text, edit) => text.slice(0, edit.from) + edit.text + text.slice(edit.to), query);
-  const each = (of: (edit: (typeof edits)[number]) => string): readonly string[] => [...new Set(edits.map(of))];
-  return { query: filled, selectors: each(({ selector }) => selector), shown: each(({ shown }) => shown) };
-};
-
-/** `r{code=~"5.."}` as `r{code!=""}`; null: it does not ask for failures only. */
-const ofAllCodes = (text: string): { readonly text: string; readonly shown: string } | null => {
-  const selector = readSelector(text);
-  if (!selector.ok) return null;
-  const failing = selector.value.matchers.filter(selectsErrors);
-  const labelOf = (matcher: string): string => /^(?:"(?:[^"\\]|\\.)*"|\w+)/.exec(matcher)?.[0] ?? '';
-  if (failing.length === 0) return null;
+  const listDistinct = (getField: (edit: (typeof edits)[number]) => string): readonly string[] => [
+    ...new Set(edits.map(getField)),
+  ];
   return {
-    text: failing.reduce((all, matcher) => all.replace(matcher.text, () => `${labelOf(matcher.text)}!=""`), text),
-    shown: `${selector.value.metric ?? ''}{${failing.map((matcher) => matcher.text).join(', ')}}`,
+    query: filled,
+    selectors: listDistinct(({ selector }) => selector),
+    shown: listDistinct(({ shown }) => shown),
   };
 };
 
-/** All round a selector up to the first arithmetic, or the whole. null: there 0 would not be what no failures give. */
-const countingPart = (selector: SyntaxNode): SyntaxNode | null => {
+/** Turns `r{code=~"5.."}` into `r{code!=""}`. Returns null if the selector does not select only failures. */
+const toAnyStatusSelector = (text: string): { readonly text: string; readonly shown: string } | null => {
+  const selector = readSelector(text);
+  if (!selector.ok) return null;
+  const errorMatchers = selector.value.matchers.filter(selectsErrors);
+  const getLabelName = (matcher: string): string => /^(?:"(?:[^"\\]|\\.)*"|\w+)/.exec(matcher)?.[0] ?? '';
+  if (errorMatchers.length === 0) return null;
+  return {
+    text: errorMatchers.reduce(
+      (rewritten, matcher) => rewritten.replace(matcher.text, () => `${getLabelName(matcher.text)}!=""`),
+      text,
+    ),
+    shown: `${selector.value.metric ?? ''}{${errorMatchers.map((matcher) => matcher.text).join(', ')}}`,
+  };
+};
+
+/**
+ * Finds the expression around a selector up to the first arithmetic operator, or else the whole query. Returns null if
+ * that expression would not be 0 without failures.
+ */
+const findErrorCountExpression = (selector: SyntaxNode): SyntaxNode | null => {
   let node = selector;
   for (let { parent } = node; parent?.parent != null; { parent } = parent) {
-    if (parent.name === 'BinaryExpr') return isArithmetic(parent) || hasUnmatchedZero(parent, node) ? node : null;
-    if (!TRANSPARENT.includes(parent.name) && !keepsZero(parent)) return null;
+    if (parent.name === 'BinaryExpr')
+      return isArithmeticNode(parent) || hasUnmatchedZeroFallback(parent, node) ? node : null;
+    if (!WRAPPER_NODES.includes(parent.name) && !isZeroPreservingCall(parent)) return null;
     if (parent.name !== 'FunctionCallBody') node = parent;
   }
   return node;
 };
 
-/** A comparison with `bool` gives a number as they do. */
-const isArithmetic = (node: SyntaxNode): boolean =>
-  [...ARITHMETIC, 'BoolModifier'].some((name) => node.getChild(name) !== null);
+/** True for an arithmetic operator. A comparison with `bool` counts as one, because it also returns a number. */
+const isArithmeticNode = (node: SyntaxNode): boolean =>
+  [...ARITHMETIC_NODES, 'BoolModifier'].some((name) => node.getChild(name) !== null);
 
-/** `(sum by (namespace) (…) or vector(0)) / sum by (namespace) (…)`: that zero has no labels, and finds no divisor. */
-const hasUnmatchedZero = (either: SyntaxNode, part: SyntaxNode): boolean => {
-  const isZero = functionOf(either.lastChild) === 'Vector';
+/**
+ * Detects `(sum by (namespace) (…) or vector(0)) / sum by (namespace) (…)`. That zero has no labels, so it matches no
+ * series of the divisor.
+ */
+const hasUnmatchedZeroFallback = (orNode: SyntaxNode, part: SyntaxNode): boolean => {
+  const isZero = functionOf(orNode.lastChild) === 'Vector';
   const isGrouped = part.getChild('AggregateModifier') !== null;
-  const isDivided = either.parent?.name === 'ParenExpr' && either.parent.parent?.getChild('Div') != null;
-  return either.getChild('Or') !== null && isZero && isGrouped && isDivided;
+  const isDivided = orNode.parent?.name === 'ParenExpr' && orNode.parent.parent?.getChild('Div') != null;
+  return orNode.getChild('Or') !== null && isZero && isGrouped && isDivided;
 };
 
-const keepsZero = (node: SyntaxNode): boolean =>
-  KEEP_ZERO.includes(functionOf(node) ?? node.getChild('AggregateOp')?.firstChild?.name ?? '');
+const isZeroPreservingCall = (node: SyntaxNode): boolean =>
+  ZERO_PRESERVING_FUNCTIONS.includes(functionOf(node) ?? node.getChild('AggregateOp')?.firstChild?.name ?? '');
 
-/** Whether a query is made for a selector that finds nothing: it has a fallback, or the selector's absence is asked for. */
+/**
+ * True if a query expects the selector to match no series, because it has a fallback or tests for the selector's
+ * absence.
+ */
 export const mayBeEmpty = (query: string, selector: string, isFallback: (text: string) => boolean): boolean =>
-  nodesNamed(treeOf(query), 'VectorSelector').every((place) => {
-    if (textOf(place, query) !== selector) return true;
-    for (let node = place; node.parent !== null; node = node.parent) {
+  nodesNamed(treeOf(query), 'VectorSelector').every((occurrence) => {
+    if (textOf(occurrence, query) !== selector) return true;
+    for (let node = occurrence; node.parent !== null; node = node.parent) {
       const { parent } = node;
       if (['Absent', 'AbsentOverTime'].includes(functionOf(parent) ?? '')) return true;
       const [left, right] = [parent.firstChild, parent.lastChild];
-      const other = left !== null && left.from === node.from ? right : left;
-      if (parent.getChild('Unless') !== null && other === left) return true;
-      if (parent.getChild('Or') !== null && other !== null && isFallback(textOf(other, query))) return true;
+      const otherOperand = left !== null && left.from === node.from ? right : left;
+      if (parent.getChild('Unless') !== null && otherOperand === left) return true;
+      if (parent.getChild('Or') !== null && otherOperand !== null && isFallback(textOf(otherOperand, query)))
+        return true;
     }
     return false;
   });

@@ -1,17 +1,21 @@
-/** What to do: a sentence, and what is to be pasted. Each may be ''. */
+/** The advice of a finding, split into a sentence and a snippet to paste. Either part may be empty. */
 export interface Advice {
   readonly text: string;
   readonly toPaste: string;
 }
 
-/** A sentence that announces what follows: words and a colon, which no line of YAML is. */
-const ANNOUNCES = /^[A-Za-z][^:\s]* [^\n]*:$/;
+/** Matches a sentence that introduces a snippet: several words that end in a colon. A YAML key does not match. */
+const INTRO_SENTENCE_PATTERN = /^[A-Za-z][^:\s]* [^\n]*:$/;
 
-/** Advice of several lines is something to paste, below the sentence that announces it, where it has one. */
+/**
+ * Splits advice into text and snippet. Multi-line advice is a snippet to paste, except for an introductory first line.
+ */
 export const adviceParts = (advice: string): Advice => {
-  const whole = advice.trim();
-  const end = whole.indexOf('\n');
-  if (end === -1) return { text: whole, toPaste: '' };
-  const first = whole.slice(0, end).trim();
-  return ANNOUNCES.test(first) ? { text: first, toPaste: whole.slice(end + 1) } : { text: '', toPaste: whole };
+  const trimmed = advice.trim();
+  const firstLineEnd = trimmed.indexOf('\n');
+  if (firstLineEnd === -1) return { text: trimmed, toPaste: '' };
+  const firstLine = trimmed.slice(0, firstLineEnd).trim();
+  return INTRO_SENTENCE_PATTERN.test(firstLine)
+    ? { text: firstLine, toPaste: trimmed.slice(firstLineEnd + 1) }
+    : { text: '', toPaste: trimmed };
 };

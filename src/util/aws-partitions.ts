@@ -1,4 +1,7 @@
-/** botocore 1.45.8, data/partitions.json: the region's prefix, `dnsSuffix` and `dualStackDnsSuffix`. */
+/**
+ * The AWS partitions other than the standard one, each with its region prefix, `dnsSuffix` and `dualStackDnsSuffix`.
+ * Source: botocore 1.45.8, data/partitions.json.
+ */
 const PARTITIONS: readonly (readonly [prefix: string, domain: string, dualStack: string])[] = [
   ['cn-', 'amazonaws.com.cn', 'api.amazonwebservices.com.cn'],
   ['eusc-', 'amazonaws.eu', 'api.amazonwebservices.eu'],
@@ -8,7 +11,7 @@ const PARTITIONS: readonly (readonly [prefix: string, domain: string, dualStack:
   ['us-isof-', 'csp.hci.ic.gov', 'api.aws.hci.ic.gov'],
 ];
 
-/** The domains of a region's endpoints. */
+/** Returns the standard and the dual-stack DNS suffix of an AWS region's endpoints. */
 export const awsDomains = (region: string): readonly [usual: string, dualStack: string] => {
   const [, domain = 'amazonaws.com', dualStack = 'api.aws'] =
     PARTITIONS.find(([prefix]) => region.startsWith(prefix)) ?? [];

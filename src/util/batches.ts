@@ -1,13 +1,16 @@
-const AT_ONCE = 8;
+const BATCH_SIZE = 8;
 
-/** Some at a time, in order. No more are begun after an answer that `isEnd` names. */
+/**
+ * Maps the items in concurrent batches, and keeps their order. No further batch starts once `shouldStop` is true for a
+ * result.
+ */
 export const inBatches = async <Item, Value>(
-  all: readonly Item[],
-  ask: (item: Item) => Promise<Value>,
-  isEnd: (value: Value) => boolean = () => false,
+  items: readonly Item[],
+  mapItem: (item: Item) => Promise<Value>,
+  shouldStop: (value: Value) => boolean = () => false,
 ): Promise<readonly Value[]> => {
   const values: Value[] = [];
-  while (values.length < all.length && !values.some(isEnd))
-    values.push(...(await Promise.all(all.slice(values.length, values.length + AT_ONCE).map(ask))));
+  while (values.length < items.length && !values.some(shouldStop))
+    values.push(...(await Promise.all(items.slice(values.length, values.length + BATCH_SIZE).map(mapItem))));
   return values;
 };

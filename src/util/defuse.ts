@@ -1,12 +1,15 @@
-// GitHub's runner reads commands from a step's output. Untrusted text must not issue any.
+// GitHub's runner reads workflow commands from a step's output, so untrusted text is escaped before it is printed.
 
 /**
- * The runner takes a line that begins with `::` (after white space) for a command, and the older `##[` anywhere in a
- * line (runner: ActionCommand.cs).
+ * Escapes GitHub workflow commands in a text. The runner treats a line that begins with `::` (after white space) as a
+ * command, and also the older `##[` anywhere in a line (runner: ActionCommand.cs).
  */
 export const defuseCommands = (text: string): string =>
   text.replace(/##(?=\[)/g, '# #').replace(/^([\s\u0085]*):(?=:)/gm, '$1: ');
 
-/** Serialises a value so that `defuseCommands` leaves it alone, and a parser reads the same strings. */
+/**
+ * Serialises a value as JSON that contains no GitHub workflow command. `escapeWorkflowCommands` leaves the JSON
+ * unchanged, so it parses to the original strings.
+ */
 export const toDefusedJson = (value: unknown, indent?: number): string =>
   JSON.stringify(value, null, indent).replaceAll('##[', '#\\u0023[');

@@ -2,67 +2,78 @@ import { nearest } from './nearest.ts';
 import { fieldsOf, listOf } from './shape.ts';
 import { ok, problem, type Result } from './units.ts';
 
-type Step = { readonly key: string } | { readonly index: number } | { readonly field: string; readonly is: string };
+type PathStep = { readonly key: string } | { readonly index: number } | { readonly field: string; readonly is: string };
 
-/** The part of JSONPath that leads to one value. Nothing in it is evaluated. */
+/** A path in the subset of JSONPath that selects a single value. No part of the path is evaluated as code. */
 export interface JsonPath {
-  readonly steps: readonly Step[];
-  /** What the value is compared with; null: it is the number itself. */
+  readonly steps: readonly PathStep[];
+  /**
+   * The literal after `==` that the selected value is compared with. Null if the value itself is used as the number.
+   */
   readonly equals: string | null;
 }
 
-const WORD = String.raw`(?:[\p{L}\p{N}_:@-]|\\.)+`;
-const QUOTED = String.raw`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'`;
-const LITERAL = String.raw`${QUOTED}|[\w.-]+`;
-const STEP = String.raw`\.(${WORD})|\.?\[\s*(?:(${QUOTED})|(-?\d+)|\?\(?\s*@\.(${WORD})\s*==\s*(${LITERAL})\s*\)?)\s*\]`;
-const END = new RegExp(String.raw`^(?:\s*==\s*(${LITERAL}))?$`, 'u');
+const KEY_PATTERN = String.raw`(?:[\p{L}\p{N}_:@-]|\\.)+`;
+const QUOTED_STRING_PATTERN = String.raw`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'`;
+const LITERAL_PATTERN = String.raw`${QUOTED_STRING_PATTERN}|[\w.-]+`;
+const PATH_STEP_PATTERN = String.raw`\.(${KEY_PATTERN})|\.?\[\s*(?:(${QUOTED_STRING_PATTERN})|(-?\d+)|\?\(?\s*@\.(${KEY_PATTERN})\s*==\s*(${LITERAL_PATTERN})\s*\)?)\s*\]`;
+const TRAILING_COMPARISON_PATTERN = new RegExp(String.raw`^(?:\s*==\s*(${LITERAL_PATTERN}))?$`, 'u');
 
-const plain = (text: string): string => (/^["']/.test(text) ? text.slice(1, -1) : text).replace(/\\(.)/g, '$1');
+const unquoteLiteral = (text: string): string =>
+  (/^["']/.test(text) ? text.slice(1, -1) : text).replace(/\\(.)/g, '$1');
 
-/** `$.a.b`, also as kubectl and jq write it: `{.a.b}`, `.a.b`, `a.b`. The problem is the rest that cannot be read. */
-export const parseJsonPath = (written: string): Result<JsonPath, string> => {
-  const bare = written.trim().replace(/^\{(.*)\}$/, '$1');
-  const text = /^[$.[]/.test(bare) ? bare.replace(/^\$/, '') : `.${bare}`;
-  const found = [...text.matchAll(new RegExp(STEP, 'guy'))];
-  const rest = text.slice(found.reduce((length, [all]) => length + all.length, 0));
-  const end = END.exec(rest);
-  if (end === null) return problem(rest);
-  const steps = found.map(([, word, quoted, index, field, is = '']): Step => {
+/**
+ * Parses a JSONPath such as `$.a.b`, or its kubectl and jq spellings `{.a.b}`, `.a.b` and `a.b`. On failure, the
+ * problem is the remainder that could not be parsed.
+ */
+export const parseJsonPath = (input: string): Result<JsonPath, string> => {
+  const withoutBraces = input.trim().replace(/^\{(.*)\}$/, '$1');
+  const text = /^[$.[]/.test(withoutBraces) ? withoutBraces.replace(/^\$/, '') : `.${withoutBraces}`;
+  const matches = [...text.matchAll(new RegExp(PATH_STEP_PATTERN, 'guy'))];
+  const rest = text.slice(matches.reduce((length, [match]) => length + match.length, 0));
+  const comparison = TRAILING_COMPARISON_PATTERN.exec(rest);
+  if (comparison === null) return problem(rest);
+  const steps = matches.map(([, word, quoted, index, field, is = '']): PathStep => {
     if (index !== undefined) return { index: Number(index) };
-    return field === undefined ? { key: plain(word ?? quoted ?? '') } : { field: plain(field), is: plain(is) };
+    return field === undefined
+      ? { key: unquoteLiteral(word ?? quoted ?? '') }
+      : { field: unquoteLiteral(field), is: unquoteLiteral(is) };
   });
-  return ok({ steps, equals: end[1] === undefined ? null : plain(end[1]) });
+  return ok({ steps, equals: comparison[1] === undefined ? null : unquoteLiteral(comparison[1]) });
 };
 
-const wordOf = (value: unknown): string | null =>
+const scalarToString = (value: unknown): string | null =>
   ['string', 'number', 'boolean'].includes(typeof value) ? String(value) : null;
 
-const below = (value: unknown, step: Step): readonly unknown[] => {
+const applyPathStep = (value: unknown, step: PathStep): readonly unknown[] => {
   if ('key' in step) return Object.hasOwn(fieldsOf(value), step.key) ? [fieldsOf(value)[step.key]] : [];
-  if ('index' in step) return [listOf(value).at(step.index)].filter((one) => one !== undefined);
-  return listOf(value).filter((item) => wordOf(fieldsOf(item)[step.field]) === step.is);
+  if ('index' in step) return [listOf(value).at(step.index)].filter((element) => element !== undefined);
+  return listOf(value).filter((item) => scalarToString(fieldsOf(item)[step.field]) === step.is);
 };
 
-/** NaN for what is no number: `null` and `""` are not 0. */
-const numberOf = (value: unknown, equals: string | null): number => {
-  const word = wordOf(value);
-  if (word === null || word.trim() === '') return Number.NaN;
-  return Number(equals === null ? value : word === equals);
+/**
+ * Converts a JSON value to a number, or to 1 or 0 if the path has a comparison. Returns NaN for a non-numeric value, so
+ * `null` and `""` do not count as 0.
+ */
+const toMetricValue = (value: unknown, equals: string | null): number => {
+  const text = scalarToString(value);
+  if (text === null || text.trim() === '') return Number.NaN;
+  return Number(equals === null ? value : text === equals);
 };
 
-/** One for each value that the path leads to. */
+/** Returns one number for each value that the JSONPath selects. */
 export const numbersAt = (content: unknown, { steps, equals }: JsonPath): readonly number[] =>
   steps
-    .reduce<readonly unknown[]>((values, step) => values.flatMap((value) => below(value, step)), [content])
-    .map((value) => numberOf(value, equals));
+    .reduce<readonly unknown[]>((values, step) => values.flatMap((value) => applyPathStep(value, step)), [content])
+    .map((value) => toMetricValue(value, equals));
 
-const MOST_KEYS = 1_000;
+const MAX_KEYS_TO_COMPARE = 1_000;
 
-/** Of a path that leads nowhere: the key that was probably meant. */
+/** Suggests the key that was probably meant when a JSONPath selects nothing. Returns null if no key is similar. */
 export const meantKey = (content: unknown, [step, ...rest]: JsonPath['steps']): string | null => {
   if (step === undefined) return null;
-  const [next] = below(content, step);
+  const [next] = applyPathStep(content, step);
   if (next !== undefined) return meantKey(next, rest);
   const keys = Object.keys(fieldsOf(content)).filter((key) => /^[\w.-]{1,60}$/.test(key));
-  return 'key' in step ? nearest(step.key, keys.slice(0, MOST_KEYS)) : null;
+  return 'key' in step ? nearest(step.key, keys.slice(0, MAX_KEYS_TO_COMPARE)) : null;
 };

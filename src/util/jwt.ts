@@ -1,15 +1,18 @@
 import { type Fields, jsonFields } from './shape.ts';
 import type { Ms } from './units.ts';
 
-/** What a JWT says; nothing when the token is none. The signature is the server's concern. */
+/**
+ * Returns the claims of a JWT, or an empty object if the token is not a JWT. Verifying the signature is left to the
+ * server.
+ */
 export const claimsOf = (token: string): Fields => {
-  const claims = token.split('.')[1];
-  if (claims === undefined) return {};
-  return jsonFields(Buffer.from(claims, 'base64url').toString('utf8'));
+  const payload = token.split('.')[1];
+  if (payload === undefined) return {};
+  return jsonFields(Buffer.from(payload, 'base64url').toString('utf8'));
 };
 
-/** `exp` of a JWT, epoch ms; null when the token is none or names no end. */
+/** Returns a JWT's `exp` claim in epoch milliseconds, or null if the token is not a JWT or has no expiry. */
 export const tokenExpiresAt = (token: string): Ms | null => {
-  const end = claimsOf(token)['exp'];
-  return typeof end === 'number' && Number.isFinite(end) ? end * 1000 : null;
+  const expirySeconds = claimsOf(token)['exp'];
+  return typeof expirySeconds === 'number' && Number.isFinite(expirySeconds) ? expirySeconds * 1000 : null;
 };

@@ -1,27 +1,27 @@
-/** A queue with one reader: `next` waits until something was pushed. */
-export interface Mailbox<Letter> {
-  push(letter: Letter): void;
-  next(): Promise<Letter>;
+/** An asynchronous queue with a single reader. `next` waits until a message has been pushed. */
+export interface Mailbox<Message> {
+  push(message: Message): void;
+  next(): Promise<Message>;
 }
 
-export const mailbox = <Letter>(): Mailbox<Letter> => {
-  const letters: Letter[] = [];
-  let waiting: ((letter: Letter) => void) | null = null;
+export const mailbox = <Message>(): Mailbox<Message> => {
+  const messages: Message[] = [];
+  let resolvePending: ((message: Message) => void) | null = null;
   return {
-    push: (letter) => {
-      if (waiting === null) {
-        letters.push(letter);
+    push: (message) => {
+      if (resolvePending === null) {
+        messages.push(message);
         return;
       }
-      const take = waiting;
-      waiting = null;
-      take(letter);
+      const deliver = resolvePending;
+      resolvePending = null;
+      deliver(message);
     },
     next: () => {
-      const letter = letters.shift();
-      if (letter !== undefined) return Promise.resolve(letter);
+      const message = messages.shift();
+      if (message !== undefined) return Promise.resolve(message);
       return new Promise((resolve) => {
-        waiting = resolve;
+        resolvePending = resolve;
       });
     },
   };

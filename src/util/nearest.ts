@@ -1,34 +1,45 @@
 import { distance } from 'fastest-levenshtein';
 
-const LONGEST = 253;
+const MAX_NAME_LENGTH = 253;
 
-/** The known name that was probably meant; null when none is near enough for a typo. */
-export const nearest = (name: string, known: readonly string[]): string | null => {
-  if (name.length > LONGEST) return null;
-  const lower = name.toLowerCase();
-  const [best] = known
-    .map((candidate) => ({ candidate, steps: distance(lower, candidate.toLowerCase()) }))
-    .sort((one, other) => one.steps - other.steps);
+/**
+ * Finds the known name that a misspelled name was probably meant to be. Returns null if none is close enough for a
+ * typo.
+ */
+export const nearest = (name: string, knownNames: readonly string[]): string | null => {
+  if (name.length > MAX_NAME_LENGTH) return null;
+  const lowerCaseName = name.toLowerCase();
+  const [best] = knownNames
+    .map((candidate) => ({ candidate, steps: distance(lowerCaseName, candidate.toLowerCase()) }))
+    .sort((a, b) => a.steps - b.steps);
   if (best === undefined) return null;
-  const swapped = best.steps === 2 && lettersOf(lower) === lettersOf(best.candidate);
-  return swapped || best.steps <= Math.max(1, Math.floor(best.candidate.length / 3)) ? best.candidate : null;
+  const hasSwappedLetters = best.steps === 2 && sortLetters(lowerCaseName) === sortLetters(best.candidate);
+  return hasSwappedLetters || best.steps <= Math.max(1, Math.floor(best.candidate.length / 3)) ? best.candidate : null;
 };
 
-const lettersOf = (word: string): string => [...word.toLowerCase()].sort().join('');
+const sortLetters = (word: string): string => [...word.toLowerCase()].sort().join('');
 
-const MOST_NAMED = 10;
+const MAX_LISTED_NAMES = 10;
 
-/** Names for a message: the first ten, sorted. */
+/** Formats names for a message: sorted, and cut off after the first ten. */
 export const someOf = (names: readonly string[]): string => {
   const sorted = [...names].sort();
-  return sorted.length <= MOST_NAMED ? sorted.join(', ') : `${sorted.slice(0, MOST_NAMED).join(', ')}, …`;
+  return sorted.length <= MAX_LISTED_NAMES ? sorted.join(', ') : `${sorted.slice(0, MAX_LISTED_NAMES).join(', ')}, …`;
 };
 
-/** `Did you mean "shop"? The cluster has: default, shop.`; `none` where there are no names. */
-export const suggestion = (name: string, known: readonly string[], where: string, none: string): string => {
-  if (known.length === 0) return none;
-  const near = nearest(name, known);
-  const all = `${where} has: ${someOf(known)}.`;
-  if (near === null) return all;
-  return known.length === 1 ? `Did you mean "${near}"?` : `Did you mean "${near}"? ${all}`;
+/**
+ * Formats a hint such as `Did you mean "shop"? The cluster has: default, shop.` Returns `emptyMessage` if there are no
+ * known names.
+ */
+export const suggestion = (
+  name: string,
+  knownNames: readonly string[],
+  location: string,
+  emptyMessage: string,
+): string => {
+  if (knownNames.length === 0) return emptyMessage;
+  const closestName = nearest(name, knownNames);
+  const listing = `${location} has: ${someOf(knownNames)}.`;
+  if (closestName === null) return listing;
+  return knownNames.length === 1 ? `Did you mean "${closestName}"?` : `Did you mean "${closestName}"? ${listing}`;
 };

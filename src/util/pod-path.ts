@@ -1,11 +1,11 @@
-const LONGEST = 500;
+const MAX_PATH_LENGTH = 500;
 
 /**
- * Whether a path, with its query, stays with the pod that it is asked of. It leads through the API server: `..`, written
- * plainly or escaped, would leave the pod and read any object that the runner may read.
+ * True if a URL path, including its query, cannot escape the pod that it is sent to. The request is proxied by the API
+ * server, so a plain or escaped `..` could read any object that the runner has permission to read.
  */
 export const isPodPath = (path: string): boolean =>
-  path.length <= LONGEST &&
+  path.length <= MAX_PATH_LENGTH &&
   /^\/[\w.~!$&'()*+,;=:@%/?-]*$/.test(path) &&
   !/%(?:2f|5c)/i.test(path) &&
   !path.split(/[/?]/).some((segment) => /^(?:\.|%2e){1,2}$/i.test(segment));

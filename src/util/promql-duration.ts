@@ -1,7 +1,10 @@
 import type { Ms } from './units.ts';
 
-/** https://prometheus.io/docs/prometheus/latest/querying/basics/#float-literals-and-time-durations */
-const UNITS: Readonly<Record<string, Ms>> = {
+/**
+ * The duration units of PromQL, in milliseconds:
+ * https://prometheus.io/docs/prometheus/latest/querying/basics/#float-literals-and-time-durations
+ */
+const MS_PER_UNIT: Readonly<Record<string, Ms>> = {
   ms: 1,
   s: 1_000,
   m: 60_000,
@@ -11,9 +14,9 @@ const UNITS: Readonly<Record<string, Ms>> = {
   y: 31_536_000_000,
 };
 
-/** Of a plain duration of PromQL, such as `1h30m`; null: it is anything else. */
+/** Parses a plain PromQL duration such as `1h30m` into milliseconds. Returns null for any other text. */
 export const promqlDurationMs = (text: string): Ms | null => {
   const parts = [...text.matchAll(/(\d+)(ms|[smhdwy])/g)];
   if (parts.map(([part]) => part).join('') !== text) return null;
-  return parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (UNITS[unit] ?? 0), 0);
+  return parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (MS_PER_UNIT[unit] ?? 0), 0);
 };

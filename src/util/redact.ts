@@ -1,49 +1,54 @@
-/** Shorter values are no secrets, and replacing them would make messages unreadable. */
-const SHORTEST_SECRET = 4;
-/** So many characters of a secret in a row are no accident, wherever it was cut. */
-const PIECE = 12;
+/** Shorter values are not treated as secrets, because masking them would make messages unreadable. */
+const MIN_SECRET_LENGTH = 4;
+/**
+ * This many consecutive characters of a secret are masked wherever they appear, because such a match is no coincidence.
+ */
+const FRAGMENT_LENGTH = 12;
 
-const HIDDEN = '***';
+const MASK = '***';
 
 /**
- * Replaces every secret in a text by `***`, and every piece of one: messages quote parts, cut long values and correct
- * capitals. Of a header such as `Bearer abc` the parts are secrets too.
+ * Creates a function that replaces every secret, and every fragment of one, with `***`. Fragments matter because
+ * messages may quote part of a value, truncate it or change its case. Each word of a header such as `Bearer abc` also
+ * counts as a secret.
  */
 export const redactor = (secrets: readonly string[]): ((text: string) => string) => {
   const parts = secrets.flatMap((secret) => [secret, ...secret.trim().split(/\s+/)]);
-  const known = [...new Set(parts)].filter((part) => part.length >= SHORTEST_SECRET && !SCHEMES.has(part));
-  const short = known.filter((part) => part.length < PIECE).sort((a, b) => b.length - a.length);
-  const hidePieces = pieceRedactor(known);
-  return (text) => short.reduce((rest, secret) => rest.replaceAll(secret, HIDDEN), hidePieces(text));
+  const candidates = [...new Set(parts)].filter((part) => part.length >= MIN_SECRET_LENGTH && !AUTH_SCHEMES.has(part));
+  const shortSecrets = candidates.filter((part) => part.length < FRAGMENT_LENGTH).sort((a, b) => b.length - a.length);
+  const redactFragments = pieceRedactor(candidates);
+  return (text) => shortSecrets.reduce((rest, secret) => rest.replaceAll(secret, MASK), redactFragments(text));
 };
 
-/** The same for long secrets only: a short one may be a word that everybody uses. */
+/** Creates a redactor that masks only long secrets and their fragments. A short secret may be a common word. */
 export const pieceRedactor = (secrets: readonly string[]): ((text: string) => string) => {
-  const pieces = new Set(secrets.flatMap((secret) => piecesOf(lower(secret))));
-  return (text) => (pieces.size === 0 ? text : withoutPieces(text, pieces));
+  const fragments = new Set(secrets.flatMap((secret) => listSecretFragments(toAsciiLowerCase(secret))));
+  return (text) => (fragments.size === 0 ? text : maskSecretFragments(text, fragments));
 };
 
-/** What a header value begins with: words that say nothing. */
-const SCHEMES: ReadonlySet<string> = new Set(['Basic', 'Bearer', 'Digest', 'basic', 'bearer']);
+/** The scheme names at the start of an Authorization header, which are not secret. */
+const AUTH_SCHEMES: ReadonlySet<string> = new Set(['Basic', 'Bearer', 'Digest', 'basic', 'bearer']);
 
-/** Unlike `toLowerCase`, this never changes the length. */
-const lower = (text: string): string => text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
+/** Lower-cases ASCII letters only. Unlike `toLowerCase`, this never changes the length of the text. */
+const toAsciiLowerCase = (text: string): string => text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 
-const piecesOf = (text: string): readonly string[] =>
-  Array.from({ length: Math.max(0, text.length - PIECE + 1) }, (_, at) => text.slice(at, at + PIECE));
+const listSecretFragments = (text: string): readonly string[] =>
+  Array.from({ length: Math.max(0, text.length - FRAGMENT_LENGTH + 1) }, (_, offset) =>
+    text.slice(offset, offset + FRAGMENT_LENGTH),
+  );
 
-const withoutPieces = (text: string, pieces: ReadonlySet<string>): string => {
-  const plain = lower(text);
-  const kept: string[] = [];
+const maskSecretFragments = (text: string, fragments: ReadonlySet<string>): string => {
+  const lowerCaseText = toAsciiLowerCase(text);
+  const segments: string[] = [];
   let from = 0;
-  let at = 0;
-  while (at + PIECE <= text.length) {
-    if (pieces.has(plain.slice(at, at + PIECE))) {
-      kept.push(text.slice(from, at), HIDDEN);
-      from = at + PIECE;
-      while (from < text.length && pieces.has(plain.slice(from - PIECE + 1, from + 1))) from += 1;
-      at = from;
-    } else at += 1;
+  let offset = 0;
+  while (offset + FRAGMENT_LENGTH <= text.length) {
+    if (fragments.has(lowerCaseText.slice(offset, offset + FRAGMENT_LENGTH))) {
+      segments.push(text.slice(from, offset), MASK);
+      from = offset + FRAGMENT_LENGTH;
+      while (from < text.length && fragments.has(lowerCaseText.slice(from - FRAGMENT_LENGTH + 1, from + 1))) from += 1;
+      offset = from;
+    } else offset += 1;
   }
-  return [...kept, text.slice(from)].join('');
+  return [...segments, text.slice(from)].join('');
 };

@@ -1,7 +1,10 @@
-/** A Retry-After header in ms from `now`: seconds or an HTTP date; null when absent or unreadable. At most an hour. */
+/**
+ * Parses a Retry-After header (seconds or an HTTP date) into a delay in milliseconds from `now`, capped at one hour.
+ * Returns null if the header is missing or invalid.
+ */
 export const retryAfterMs = (header: string | null, now: number): number | null => {
   if (header === null) return null;
   const text = header.trim();
-  const wait = /^\d+(\.\d+)?$/.test(text) ? Number(text) * 1000 : Date.parse(text) - now;
-  return Number.isFinite(wait) ? Math.min(Math.max(wait, 0), 3_600_000) : null;
+  const delayMs = /^\d+(\.\d+)?$/.test(text) ? Number(text) * 1000 : Date.parse(text) - now;
+  return Number.isFinite(delayMs) ? Math.min(Math.max(delayMs, 0), 3_600_000) : null;
 };

@@ -1,6 +1,6 @@
 /**
- * Readers for values that came over the wire: nothing is believed about a shape before it was looked at, and a wrong one
- * reads as absent.
+ * An object from an untrusted source, such as an API response. The readers in this file check each value's type, and
+ * treat a value of the wrong type as missing.
  */
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -13,13 +13,13 @@ export const textOf = (value: unknown): string | null => (typeof value === 'stri
 export const countOf = (value: unknown): number | null =>
   typeof value === 'number' && Number.isSafeInteger(value) && value >= 0 ? value : null;
 
-/** JSON with sorted keys: equal for values that mean the same. */
+/** Serialises a value as JSON with sorted keys, so that equal values give equal strings. */
 export const canonical = (value: unknown): string =>
-  JSON.stringify(value, (_key, part: unknown) =>
-    isFields(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
+  JSON.stringify(value, (_key, member: unknown) =>
+    isFields(member) ? Object.fromEntries(Object.entries(member).sort(([a], [b]) => (a < b ? -1 : 1))) : member,
   ) ?? 'null';
 
-/** undefined: the text is not JSON. */
+/** Returns undefined if the text is not valid JSON. */
 export const parseJson = (text: string): unknown => {
   try {
     return JSON.parse(text);
@@ -28,5 +28,5 @@ export const parseJson = (text: string): unknown => {
   }
 };
 
-/** The fields of a text that is a JSON object; none for any other text. */
+/** Parses a JSON object. Returns an empty object for any other text. */
 export const jsonFields = (text: string): Fields => fieldsOf(parseJson(text));

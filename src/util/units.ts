@@ -1,25 +1,34 @@
-/** Milliseconds: a duration, or an instant since the Unix epoch where the name says so. */
+/**
+ * A duration in milliseconds, or a timestamp in milliseconds since the Unix epoch if the name indicates a point in
+ * time.
+ */
 export type Ms = number;
 
-/** Hundredths of a percent, 0 to 10 000: weights have one decimal at most, and integers do not drift. */
+/**
+ * A traffic share in hundredths of a percent, from 0 to 10,000. Weights have at most one decimal, and integers avoid
+ * rounding errors.
+ */
 export type BasisPoints = number;
 
 export const ALL_TRAFFIC: BasisPoints = 10_000;
 
-/** One of the two versions of a rollout. */
+/** Identifies one of the two versions in a rollout. */
 export type Arm = 'stable' | 'canary';
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
-/** An expected outcome is a value, not a throw. */
+/**
+ * The result of an operation that is expected to fail sometimes. The failure is returned as a value instead of being
+ * thrown.
+ */
 export type Result<Value, Problem> =
   | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly problem: Problem };
 
 export const ok = <Value>(value: Value): { ok: true; value: Value } => ({ ok: true, value });
-export const problem = <Problem>(what: Problem): { ok: false; problem: Problem } => ({ ok: false, problem: what });
+export const problem = <Problem>(reason: Problem): { ok: false; problem: Problem } => ({ ok: false, problem: reason });
 
-/** `never` in the default of a switch: the compiler names the case that was forgotten. */
+/** Call this in the `default` of an exhaustive switch, so that the compiler reports any missing case. */
 export const unreachable = (value: never): never => {
   throw new Error(`unreachable: ${JSON.stringify(value)}`);
 };

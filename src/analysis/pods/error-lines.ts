@@ -1,51 +1,69 @@
 import type { ErrorKind } from '../../rollout/model/pod-diagnostics.ts';
 
-const LONGEST_LINE = 2_000;
-const MOST_KINDS = 10;
+const MAX_LINE_LENGTH = 2_000;
+const MAX_ERROR_GROUPS = 10;
 
-const COLOURS = /\p{Cc}\[[\d;]{0,20}m/gu;
-/** `"level":"error"`, `level=info`, and the numbers of pino and bunyan. */
-const NAMED_LEVEL = /(?:^|[\s{,".])(?:level|lvl|severity|levelname|loglevel|level_name|@l)"? ?[:=] ?"?(\w+)/i;
-/** `ERROR`, `[error]`, `error:` at the start, and a word between tabs. */
-const WORDS = 'trace|debug|info|notice|warn|warning|err|erro|error|fail|severe|crit|critical|alert|emerg|fatal|panic';
-const BARE_LEVEL = new RegExp(`\\b(${WORDS.toUpperCase()}|INF|WRN|DBG)\\b|(?:^|[[\\t:])(${WORDS})[\\]\\t:]`);
-const BAD_LEVEL = /^(?:err|fail|severe|crit|alert|emerg|fatal|d?panic|[56]0$)/i;
-/** klog's `E0102`, and what runtimes print as they die. */
-const WITHOUT_LEVEL =
+const ANSI_COLOUR_CODES = /\p{Cc}\[[\d;]{0,20}m/gu;
+/**
+ * Matches a log level field such as `"level":"error"` or `level=info`, including the numeric levels of pino and bunyan.
+ */
+const LEVEL_FIELD_PATTERN = /(?:^|[\s{,".])(?:level|lvl|severity|levelname|loglevel|level_name|@l)"? ?[:=] ?"?(\w+)/i;
+/**
+ * The log levels that are recognised without a field name: as `ERROR`, `[error]`, a leading `error:`, or a word between
+ * tabs.
+ */
+const LEVEL_NAMES =
+  'trace|debug|info|notice|warn|warning|err|erro|error|fail|severe|crit|critical|alert|emerg|fatal|panic';
+const BARE_LEVEL_PATTERN = new RegExp(
+  `\\b(${LEVEL_NAMES.toUpperCase()}|INF|WRN|DBG)\\b|(?:^|[[\\t:])(${LEVEL_NAMES})[\\]\\t:]`,
+);
+const ERROR_LEVEL_PATTERN = /^(?:err|fail|severe|crit|alert|emerg|fatal|d?panic|[56]0$)/i;
+/** Matches error lines without a log level, such as klog's `E0102` and the crash messages of language runtimes. */
+const UNLEVELLED_ERROR_PATTERN =
   /^[EF]\d{4} |^fatal error|^Exception in thread|^Unhandled exception| panicked at |(?:Error|Exception)(?::| \[|$)|Fatal error:/;
 
-/** A level outranks the words of the message: `level=info msg="0 ERROR"` is none. Indented lines go on with the one before. */
-const isError = (line: string): boolean => {
-  const [, word, other] = NAMED_LEVEL.exec(line) ?? BARE_LEVEL.exec(line) ?? [];
-  const level = word ?? other;
-  return level === undefined ? !/^\s|^[IW]\d{4} /.test(line) && WITHOUT_LEVEL.test(line) : BAD_LEVEL.test(level);
+/**
+ * The log level takes precedence over the message, so `level=info msg="0 ERROR"` is not an error. An indented line
+ * without a level continues the previous line.
+ */
+const isErrorLogLine = (line: string): boolean => {
+  const [, firstCapture, secondCapture] = LEVEL_FIELD_PATTERN.exec(line) ?? BARE_LEVEL_PATTERN.exec(line) ?? [];
+  const level = firstCapture ?? secondCapture;
+  return level === undefined
+    ? !/^\s|^[IW]\d{4} /.test(line) && UNLEVELLED_ERROR_PATTERN.test(line)
+    : ERROR_LEVEL_PATTERN.test(level);
 };
 
-/** Of a structured line these fields say what happened; the others say to whom. */
-const TELLING = /\b(?:msg|message|event|err|error|exception|@mt?)"? ?[:=] ?"((?:[^"\\]|\\.)*)/gi;
+/** Matches the fields of a structured log line that describe the event. The other fields only give its context. */
+const MESSAGE_FIELD_PATTERN = /\b(?:msg|message|event|err|error|exception|@mt?)"? ?[:=] ?"((?:[^"\\]|\\.)*)/gi;
 
-const kindOf = (line: string): string => {
-  const told = [...line.matchAll(TELLING)].map(([, text = '']) => text.replaceAll('\\"', '"')).join(' ');
-  const text = told || line;
+const fingerprintLogLine = (line: string): string => {
+  const messages = [...line.matchAll(MESSAGE_FIELD_PATTERN)]
+    .map(([, text = '']) => text.replaceAll('\\"', '"'))
+    .join(' ');
+  const text = messages || line;
   return (text.startsWith('{') ? text : text.replace(/"[^"]*"|\B'[^']*'/g, '#'))
     .replace(/[\w.@+-]+/g, (word) => (/[\d@]/.test(word) ? '#' : word))
     .replace(/\s+/g, ' ');
 };
 
-const errorsIn = (logs: readonly string[]): readonly string[] =>
+const listErrorLogLines = (logs: readonly string[]): readonly string[] =>
   logs
-    .flatMap((log) => log.split(/\r?\n/).map((line) => line.slice(0, LONGEST_LINE).replace(COLOURS, '')))
-    .filter(isError);
+    .flatMap((log) => log.split(/\r?\n/).map((line) => line.slice(0, MAX_LINE_LENGTH).replace(ANSI_COLOUR_CODES, '')))
+    .filter(isErrorLogLine);
 
-/** What the canary's pods logged as errors: the new kinds, then the others, each in the order of their first lines. */
+/**
+ * Groups the canary's error log lines by fingerprint. Errors that stable does not log come first, and otherwise the
+ * order of first occurrence is kept.
+ */
 export const errorKinds = (canary: readonly string[], stable: readonly string[]): readonly ErrorKind[] => {
-  const known = new Set(errorsIn(stable).map(kindOf));
-  return [...Map.groupBy(errorsIn(canary), kindOf)]
-    .map(([kind, lines]) => ({
+  const stableFingerprints = new Set(listErrorLogLines(stable).map(fingerprintLogLine));
+  return [...Map.groupBy(listErrorLogLines(canary), fingerprintLogLine)]
+    .map(([fingerprint, lines]) => ({
       line: lines[0] ?? '',
       count: lines.length,
-      isNew: stable.length === 0 ? null : !known.has(kind),
+      isNew: stable.length === 0 ? null : !stableFingerprints.has(fingerprint),
     }))
     .sort((a, b) => Number(b.isNew) - Number(a.isNew))
-    .slice(0, MOST_KINDS);
+    .slice(0, MAX_ERROR_GROUPS);
 };

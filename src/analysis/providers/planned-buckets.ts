@@ -3,40 +3,50 @@ import { hasMatch } from '../../rollout/model/cohort.ts';
 import type { Plan } from '../../rollout/model/plan.ts';
 import type { Ms } from '../../util/units.ts';
 
-/** The store that the steps of a plan wait for; null: none decides. */
+/**
+ * Returns the bucketed metrics provider that each step waits for, or null if none of its metrics can fail the rollout.
+ */
 export const awaitedProvider = ({ metrics, judgement }: Plan): PlannedProvider | null =>
   judgement.mode === 'dry-run'
     ? null
     : (metrics.find(({ store, dryRun }) => store !== undefined && !dryRun)?.store ?? null);
 
-/** How long a weight stands at least until the store has told its end: a step by its index, or one of the return to stable. */
+/**
+ * Returns the minimum time that a weight is held until the bucketed provider has reported on it. `hold` is a step
+ * index, or the return of traffic to stable.
+ */
 export const toldAfter = (plan: Plan, hold: number | 'return'): Ms => {
-  const store = awaitedProvider(plan);
+  const provider = awaitedProvider(plan);
   const step = hold === 'return' ? undefined : plan.steps[hold];
-  const isUnmet = step?.weight === 0 && step.mirror === undefined && !hasMatch(plan.target);
-  return store === null || isUnmet ? 0 : Math.max(step?.intervalMs ?? 0, store.bucketMs) + store.delayMs;
+  const hasNoTraffic = step?.weight === 0 && step.mirror === undefined && !hasMatch(plan.target);
+  return provider === null || hasNoTraffic ? 0 : Math.max(step?.intervalMs ?? 0, provider.bucketMs) + provider.delayMs;
 };
 
-/** A weight begins anywhere within a bucket: so much longer it may stand. */
+/** A weight can start anywhere within a provider's time bucket, so a step may last up to one bucket longer. */
 export const bucketSlack = (plan: Plan): Ms => awaitedProvider(plan)?.bucketMs ?? 0;
 
-/** The same for a whole rollout. */
+/** Returns the extra time that waiting for bucket boundaries can add to the whole rollout. */
 export const slackInAll = (plan: Plan): Ms =>
   bucketSlack(plan) * (plan.steps.length + (plan.abilities.allTraffic ? 2 : 0));
 
-type Named = Omit<PlannedProvider, 'requests'>;
+type ProviderSettings = Omit<PlannedProvider, 'requests'>;
 
-export const isSameProvider = (one: Named, other: Named | undefined): boolean =>
-  one.name === other?.name && one.bucketMs === other.bucketMs && one.delayMs === other.delayMs;
+export const isSameProvider = (a: ProviderSettings, b: ProviderSettings | undefined): boolean =>
+  a.name === b?.name && a.bucketMs === b.bucketMs && a.delayMs === b.delayMs;
 
-/** The inputs that a job lacks to go on with a plan, in words; null: none. */
-export const missingProvider = ({ metrics }: Plan, given: Named | undefined): string | null =>
-  metrics.every(({ store }) => store === undefined || isSameProvider(store, given))
+/**
+ * Describes the provider inputs that a job needs in order to continue a saved plan. Returns null if none are missing.
+ */
+export const missingProvider = ({ metrics }: Plan, configuredProvider: ProviderSettings | undefined): string | null =>
+  metrics.every(({ store }) => store === undefined || isSameProvider(store, configuredProvider))
     ? null
     : '`store` and its related inputs, with the same `bucket` and `delay` as the release';
 
-/** The store by which harm is counted, which has not told the last of it when a rollout turns back; null: none. */
+/**
+ * Returns the bucketed provider that counts failed requests, whose last counts are still outstanding at a rollback.
+ * Returns null unless all counter metrics use one.
+ */
 export const lateCounter = ({ metrics }: Plan): PlannedProvider | null => {
-  const counted = metrics.filter(({ kind }) => kind === 'counted');
-  return counted.some(({ store }) => store === undefined) ? null : (counted[0]?.store ?? null);
+  const counterMetrics = metrics.filter(({ kind }) => kind === 'counted');
+  return counterMetrics.some(({ store }) => store === undefined) ? null : (counterMetrics[0]?.store ?? null);
 };
