@@ -11,7 +11,8 @@ export const bounded = <Arguments extends readonly unknown[], Value>(
     try {
       return await task(...args);
     } finally {
-      // The slot is handed over directly, so that a new caller cannot jump the queue.
+      // A finished call hands its concurrency slot directly to the next waiting call, so that a new caller cannot jump
+      // the queue.
       const next = waitQueue.shift();
       if (next === undefined) runningCount -= 1;
       else next();

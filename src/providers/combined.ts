@@ -107,7 +107,10 @@ interface FallbackPodSource {
   readonly intervalMs: Ms;
 }
 
-/** Tries each pod source for the remaining counters, then Prometheus for the rest and for expressions. */
+/**
+ * Assigns each counter to the first pod scraper that exposes it. The remaining counters and all PromQL expressions are
+ * checked against Prometheus.
+ */
 const checkAllProviders = async (
   pods: readonly PodSource[],
   prometheus: MetricsProvider | null,
@@ -168,7 +171,8 @@ const discoverMetricsOnPods = async (
     const discovery = await source.discover(batch, signal);
     const intervalMs = discovery.scrapeIntervalMs ?? ROUND_EVERY_MS;
     findings.push(...discovery.about);
-    // If these pods lack the label that identifies failures, a later source may have it.
+    // A metric with an error, such as a missing status label, is not assigned to these pods, because a later provider
+    // may have the label.
     const isUsable = ({ has, findings: metricFindings }: MetricDiscovery): boolean =>
       has && !metricFindings.some(({ severity }) => severity === 'error');
     for (const metricDiscovery of discovery.metrics) {

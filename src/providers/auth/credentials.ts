@@ -31,7 +31,7 @@ export interface Credentials {
    * credentials.
    */
   readonly lastsMs: Ms;
-  /** Set if the credentials expire and cannot be refreshed. */
+  /** The expiry of credentials that cannot be refreshed. Unset if they can be refreshed, or never expire. */
   readonly end?: Omit<CredentialEnd, 'where' | 'from'>;
 }
 

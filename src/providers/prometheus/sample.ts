@@ -180,8 +180,8 @@ const detectEmptyOrStaleSeries = (
 };
 
 /**
- * The query is repeated with a shortened range only if there are earlier points to exclude, because a shorter range
- * also changes a rate.
+ * The PromQL query is repeated with its ranges shortened only if there are earlier points to exclude, because a shorter
+ * range also changes a rate.
  */
 const sampleFullAndShortenedRange = async (
   runQuery: RunQuery,
@@ -254,8 +254,8 @@ const parseSuccessRatioQuery = (
 
 /**
  * Returns 0 for a success ratio whose numerator has no series. A version that fails every request has no success
- * series, so its users would otherwise suffer until `no-data-timeout`. The query counts as a ratio if matching every
- * code gives 1 or 100. Returns null if this does not apply.
+ * series, and would otherwise keep its traffic until `no-data-timeout`. The query counts as a ratio if matching every
+ * status code gives 1 or 100. Returns null if this does not apply.
  */
 export const withoutSuccesses = async (
   runQuery: RunQuery,
@@ -463,7 +463,10 @@ type ReplicaGroup = readonly [LabelledSeries, ...LabelledSeries[]];
 
 const NO_OMITTED_LABELS: ReadonlySet<string> = new Set();
 
-/** The replicas in a group are sorted by their labels, so that the same replica comes first on every poll. */
+/**
+ * Series from different Prometheus replicas are sorted by their labels, so that the same replica comes first on every
+ * poll.
+ */
 const groupSeriesByKey = (
   allSeries: readonly LabelledSeries[],
   getKey: (series: LabelledSeries) => string,
@@ -485,7 +488,7 @@ const groupSeriesByKey = (
     );
 };
 
-/** Merges the points of all replicas in time order. On equal timestamps, the first replica wins. */
+/** Merges the points from all Prometheus replicas in time order. On equal timestamps, the first replica wins. */
 const mergeReplicaPoints = ([first, ...rest]: ReplicaGroup): Points => {
   if (rest.length === 0) return first.points;
   const byTime = new Map<Ms, number>();

@@ -37,7 +37,7 @@ import { boundOf, firstSeries, NO_BOUNDS_MESSAGE, toBuckets, withoutReplicas, wi
 
 type MeasuredQuery = BoundQuery & { readonly kind: 'measured' };
 
-/** Each poll reads all raw points, so polling faster would add load but little information. */
+/** Each Prometheus poll reads all raw points, so polling faster would add load but little information. */
 const POLL_INTERVAL_MS = 5_000;
 
 /** Runs every query once at the provider's current time. An unreachable provider is reported only once. */
@@ -393,7 +393,7 @@ const listBoundsPerHistogram = (
   return [...boundsById.values()];
 };
 
-/** Suggests the nearest bucket boundaries that all series share. */
+/** Suggests the nearest histogram bucket boundaries that all series share. */
 const suggestNearestBucketBounds = (bound: number, bounds: readonly ReadonlySet<number>[]): string => {
   // The user may have given milliseconds instead of seconds, or the reverse.
   const convertedBound = [bound / 1000, bound * 1000].find((candidate) =>

@@ -96,7 +96,7 @@ export const createRounds = (options: RoundsOptions): Rounds => {
       const now = options.clock.now();
       const isDue =
         startedAt === null || now - startedAt >= (options.roundMs ?? MIN_ROUND_INTERVAL_MS) || now < startedAt;
-      // Concurrent rounds could report a pod's counters out of order.
+      // Only one scrape round runs at a time, because concurrent rounds could report a pod's counters out of order.
       if (currentRound === null || (isDue && !isRunning)) {
         startedAt = now;
         isRunning = true;

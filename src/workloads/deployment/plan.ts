@@ -169,15 +169,17 @@ export const cannotUpdate = (cache: ObjectCache, target: Target, { holder }: Gua
 };
 
 const planStableImageUpdate = (stable: Deployment, ref: ObjectRef, target: Target, guard: Guard): Requests => {
-  const changes = target.images.map((wanted) => ({
-    wanted,
-    found: stable.containers.find(({ name }) => name === wanted.container),
+  const changes = target.images.map((releasedImage) => ({
+    wanted: releasedImage,
+    found: stable.containers.find(({ name }) => name === releasedImage.container),
   }));
-  const missingContainer = changes.find(({ found }) => found === undefined);
+  const missingContainer = changes.find(({ found: container }) => container === undefined);
   if (missingContainer !== undefined)
     return problem(`${refText(ref)} no longer has a container "${missingContainer.wanted.container}".`);
-  const operations = changes.flatMap(({ wanted, found }) =>
-    found === undefined || isSameImage(found.image, wanted.image) ? [] : setImage(found, wanted.image),
+  const operations = changes.flatMap(({ wanted: releasedImage, found: container }) =>
+    container === undefined || isSameImage(container.image, releasedImage.image)
+      ? []
+      : setImage(container, releasedImage.image),
   );
   return ok(operations.length === 0 ? [] : [guarded(stable.object, ref, guard, operations)]);
 };

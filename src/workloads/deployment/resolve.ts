@@ -80,14 +80,14 @@ const chooseCanaryLabelChanges = (
     const selector = serviceSelector(candidate);
     return selector === null ? [] : [{ one: candidate, what: `Service ${candidate.metadata.name}`, selector }];
   });
-  const otherServices = services.filter(({ one }) => one !== sharedService);
+  const otherServices = services.filter(({ one: candidate }) => candidate !== sharedService);
   const deployments = [stable, ...others.deployments.filter(({ name }) => name !== stable.name)].map(
     ({ name, selector }) => ({ what: `Deployment ${name}`, selector }),
   );
   const constraints: LabelRules = {
     labels: untracked(stable.labels),
     prefer: selectorKeys(stable.selector),
-    keep: services.filter(({ one }) => one === sharedService).map(({ selector }) => selector),
+    keep: services.filter(({ one: candidate }) => candidate === sharedService).map(({ selector }) => selector),
     avoid: [...otherServices, ...deployments],
   };
   const strictResult = findRelabel(constraints);
@@ -108,19 +108,19 @@ const NO_LABEL_CHANGES: Relabelling = { kind: 'found', relabel: {} };
  * If the canary's pods have an extra label that stable's lack, a separate selector is needed to list the pods of both
  * versions.
  */
-const buildBothVersionsSelectorField = (releasedStable: Deployment, relabel: Labels): { readonly arms?: string } => {
+const buildSelectorFieldForBothVersions = (releasedStable: Deployment, relabel: Labels): { readonly arms?: string } => {
   if (Object.keys(CANARY_LABEL).every((key) => !Object.hasOwn(relabel, key))) return {};
   const selector = canaryDeploymentSelector(releasedStable, {});
   return { arms: selectorKeys(selector).length === 0 ? '' : selectorText(selector) };
 };
 
 /**
- * The HPA controller multiplies by all ready pods that stable's selector matches (kubernetes,
- * pkg/controller/podautoscaler/replica_calculator.go). If these include the canary's pods, stable grows. If pod counts
- * set the weight, the canary then grows too, and a metric such as memory drives both to the maximum. The HPA's bounds
- * must be pinned in that case, so its findings cannot be allowed.
+ * The HPA controller counts every ready pod that stable's selector matches (kubernetes,
+ * pkg/controller/podautoscaler/replica_calculator.go). If that includes the canary's pods, the HPA scales stable up.
+ * With `route: replicas` the canary then grows too, and a metric such as memory drives both to the maximum. The HPA's
+ * bounds must be pinned in that case, so `allow` cannot waive its findings.
  */
-const removeAllowIfHpaCountsCanary = (
+const makeHpaFindingsUnwaivable = (
   discovery: Discovery,
   stable: Deployment,
   relabel: Labels | null,
@@ -266,7 +266,7 @@ const resolveTargetForStable = (cache: ObjectCache, discovery: Discovery, stable
   const findings = [
     ...healthFindings(discovery, stable),
     ...ownerFindings(discovery, stable),
-    ...removeAllowIfHpaCountsCanary(discovery, stable, relabel, scaling.findings),
+    ...makeHpaFindingsUnwaivable(discovery, stable, relabel, scaling.findings),
     ...versionFindings,
     ...serviceFindings,
     ...sharingFindings,
@@ -294,7 +294,7 @@ const resolveTargetForStable = (cache: ObjectCache, discovery: Discovery, stable
     canaryService,
     ...subsetFields,
     relabel,
-    ...(adopted === null ? buildBothVersionsSelectorField(releasedStable, relabel) : {}),
+    ...(adopted === null ? buildSelectorFieldForBothVersions(releasedStable, relabel) : {}),
     images: version.images,
     template: adopted === null ? version.template : null,
     ...(version.manifest === undefined ? {} : { manifest: version.manifest }),

@@ -36,7 +36,10 @@ const UNRESPONSIVE_BACKOFF = { looks: 3, ms: 15_000 } as const;
 const withTimeoutSignal = (ms: Ms, signal: AbortSignal): AbortSignal =>
   AbortSignal.any([signal, AbortSignal.timeout(ms)]);
 
-/** Queries for vendors and web endpoints are excluded, because they are not written in PromQL. */
+/**
+ * True for a counter or histogram query in PromQL. Vendors have their own query languages, so their queries are
+ * excluded.
+ */
 const isPrometheusCounterQuery = (query: BoundQuery): query is CounterQuery =>
   isOfCounters(query) && !('store' in query) && !('from' in query);
 
@@ -186,9 +189,6 @@ type MergeSeries<Kind> = (stored: readonly Kind[], read: readonly Kind[], from: 
  */
 const createSeriesMerger = <Kind extends Series>(): MergeSeries<Kind> => {
   const tracks = new Map<string, ScrapedCounterHistory<Kind>>();
-  /**
-   * The first map pairs Prometheus series IDs with scraped IDs. The second gives the reported ID for each scraped ID.
-   */
   const [scrapedIdByStoredId, reportedIdByScrapedId] = [new Map<string, string>(), new Map<string, string>()];
   return (stored, scraped, from) => {
     for (const series of scraped)

@@ -180,7 +180,7 @@ const serializeSpecWithoutSelector = ({ spec, specs }: KubeObject): string =>
 export const isCounterpart = (policy: KubeObject, other: KubeObject): boolean =>
   policy !== other && serializeSpecWithoutSelector(policy) === serializeSpecWithoutSelector(other);
 
-const listPoliciesCoveringOnly = (
+const listSingleVersionPolicies = (
   version: 'stable' | 'canary',
   kind: CopiedKind,
   objects: readonly KubeObject[],
@@ -197,8 +197,8 @@ export const lackingCopies = (
   objects: readonly KubeObject[],
   targets: Covered,
 ): readonly KubeObject[] => {
-  const stableOnly = listPoliciesCoveringOnly('stable', kind, objects, targets);
-  const canaryOnly = listPoliciesCoveringOnly('canary', kind, objects, targets);
+  const stableOnly = listSingleVersionPolicies('stable', kind, objects, targets);
+  const canaryOnly = listSingleVersionPolicies('canary', kind, objects, targets);
   // A Service has only one policy of each kind, so any policy for the canary counts, whatever its content.
   const hasCanaryEquivalent = (object: KubeObject): boolean =>
     canaryOnly.some((other) => isCounterpart(object, other) || targetServices(object, targets.namespace).length > 0);
@@ -209,8 +209,8 @@ export const lackingCopies = (
 
 /** Lists the NetworkPolicies that select only the canary's pods and have no equivalent for stable. */
 export const canaryAlone = (policies: readonly KubeObject[], targets: Covered): readonly KubeObject[] => {
-  const stableOnly = listPoliciesCoveringOnly('stable', 'NetworkPolicy', policies, targets);
-  return listPoliciesCoveringOnly('canary', 'NetworkPolicy', policies, targets).filter(
+  const stableOnly = listSingleVersionPolicies('stable', 'NetworkPolicy', policies, targets);
+  return listSingleVersionPolicies('canary', 'NetworkPolicy', policies, targets).filter(
     (object) => !stableOnly.some((other) => isCounterpart(object, other)),
   );
 };

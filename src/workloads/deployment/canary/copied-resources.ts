@@ -1,4 +1,4 @@
-// Creates and removes the copied resources that the plan lists.
+// Creates and removes the canary's copies of policies, monitors, Services and autoscalers, as listed in the plan.
 import type { Guard } from '../../../kube/objects/fencing-tokens.ts';
 import { isHeld, makeRequest } from '../../../kube/objects/managed.ts';
 import {

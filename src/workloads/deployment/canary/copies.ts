@@ -110,15 +110,20 @@ const buildNetworkPolicyPodSelector = (sources: CopySources): Fields => {
 };
 
 /** Builds the fields, other than metadata, of the canary's copy of one object. */
-const buildCopyContent = (kind: CopiedKind, object: KubeObject, sources: CopySources, targets: Covered): Fields => {
+const buildCopiedResourceFields = (
+  kind: CopiedKind,
+  object: KubeObject,
+  sources: CopySources,
+  targets: Covered,
+): Fields => {
   const selector = buildCanaryPodSelector(sources);
-  if (!isAttached(kind)) return { spec: buildCopySpec(kind, object, sources, targets, selector) };
+  if (!isAttached(kind)) return { spec: buildCopiedResourceSpec(kind, object, sources, targets, selector) };
   // Istio's workload selectors do not support `matchExpressions`.
   const labels = { ...texts(selector['matchLabels']), ...sources.target.relabel };
   return contentForAttached(object, targets, labels);
 };
 
-const buildCopySpec = (
+const buildCopiedResourceSpec = (
   kind: CopiedKind,
   object: KubeObject,
   sources: CopySources,
@@ -163,7 +168,7 @@ const buildCopiesOfKind = (kind: CopiedKind, sources: CopySources, targets: Cove
   const copies = lackingCopies(kind, objects, targets)
     .filter(shouldCopy)
     .map((object) =>
-      copiedResource(copyRef(kind, object, targets), object, buildCopyContent(kind, object, sources, targets)),
+      copiedResource(copyRef(kind, object, targets), object, buildCopiedResourceFields(kind, object, sources, targets)),
     );
   if (kind !== 'NetworkPolicy') return copies;
   const selector = buildNetworkPolicyPodSelector(sources);

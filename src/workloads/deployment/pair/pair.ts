@@ -262,7 +262,7 @@ const checkServicesSelectingCanary = (
           `Service ${namespace}/${candidate.metadata.name}`,
           `Service ${namespace}/${candidate.metadata.name} selects the pods of both ${stable.name} and ${canary.name}, so requests can reach the canary without going through the route.`,
           "Set `route: replicas` to split by pod count, or change the Service to select only stable's pods.",
-          // This finding cannot be allowed for the route's own Service, because the weights would have no effect.
+          // `allow` cannot waive this finding for the route's own Service, because the weights would have no effect.
           candidate === service ? {} : { allow: `Service/${candidate.metadata.name}` },
         ),
       ),

@@ -62,7 +62,7 @@ const withCanaryLabelValue = (labels: Labels, changes: Labels, key: string): Lab
 const listStillMatchingSelectors = (constraints: LabelRules, changes: Labels): LabelRules['avoid'] =>
   constraints.avoid.filter(({ selector }) => matches(selector, { ...constraints.labels, ...changes }));
 
-const listChangesThatBreakSelector = (
+const listLabelChangesAvoidingSelector = (
   selector: LabelSelector,
   constraints: LabelRules,
   keys: readonly string[],
@@ -82,7 +82,7 @@ const searchLabelChangesExactly = (
   const [firstMatch] = listStillMatchingSelectors(constraints, changes);
   if (firstMatch === undefined) return changes;
   if (depth === 0) return null;
-  for (const candidate of listChangesThatBreakSelector(firstMatch.selector, constraints, keys, changes)) {
+  for (const candidate of listLabelChangesAvoidingSelector(firstMatch.selector, constraints, keys, changes)) {
     const solution = searchLabelChangesExactly(constraints, keys, candidate, depth - 1);
     if (solution !== null) return solution;
   }
@@ -93,7 +93,7 @@ const searchLabelChangesGreedily = (constraints: LabelRules, keys: readonly stri
   const remaining = listStillMatchingSelectors(constraints, changes);
   const [firstMatch] = remaining;
   if (firstMatch === undefined) return { kind: 'found', relabel: changes };
-  const choices = listChangesThatBreakSelector(firstMatch.selector, constraints, keys, changes);
+  const choices = listLabelChangesAvoidingSelector(firstMatch.selector, constraints, keys, changes);
   const best = choices
     .map((next) => ({ next, left: listStillMatchingSelectors(constraints, next).length }))
     .reduce<{ next: Labels; left: number } | null>(

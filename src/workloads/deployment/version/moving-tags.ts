@@ -69,7 +69,10 @@ const mapManifestImages = (manifest: Manifest, replaceImage: (image: string) => 
   return { ...manifest, deployment: { ...manifest.deployment, spec: toJson(spec) } };
 };
 
-/** Every container that uses the tag gets the digest, as it would get the new build from `kubectl rollout restart`. */
+/**
+ * Every container that uses the mutable tag is pinned to the digest, just as `kubectl rollout restart` would give them
+ * all the new build.
+ */
 export const withDigest = (
   stable: Deployment,
   version: ReleaseSource,
