@@ -51,7 +51,8 @@ export const findOwner = async (
 ): Promise<{ readonly owner: PollResult | null; readonly unread: Listed['unread'] }> => {
   const { engine, workload, deployment, followed } = input.spec;
   if (engine === 'none' || workload !== undefined) return { owner: null, unread: [] };
-  // A cancel ends a native release at once, so it must not wait for these calls.
+  // Unless the inputs are for an external controller, these API calls abort on cancellation, because a cancelled
+  // rollout must end immediately.
   const signal = followed === undefined ? () => AbortSignal.any([input.cancelled, deadline()]) : deadline;
   const { snapshots, unread } = await listControllers(input, namespace, signal);
   const snapshot = await controllerFor(input, snapshots, deployment, followed?.isKindNamed);
@@ -60,7 +61,9 @@ export const findOwner = async (
   return { owner: isNativeRelease ? null : snapshot, unread };
 };
 
-/** The reason codes with which a native release is rejected if an external controller manages the workload. */
+/**
+ * The reason codes with which the action's own pre-flight checks reject a workload that an external controller manages.
+ */
 const CONTROLLER_SYMPTOM_CODES: readonly ReasonCode[] = [
   'deployment-not-found',
   'stable-not-healthy',

@@ -75,7 +75,7 @@ const checkMetricSeparatesVersions = (metric: MetricSpec, target: Target, snapsh
   return [finding('controller-query-selector', `metric "${metric.name}"`, message, 'Select by `{{pods}}`')];
 };
 
-/** Validates the action's own metrics against stable, and adds their analysis settings to the release note. */
+/** Validates the action's own metrics against stable, and adds their analysis settings to the `ReleaseNote`. */
 export const withAnalysis = async (
   input: FollowedRelease,
   snapshot: PollResult,

@@ -31,7 +31,7 @@ export interface Reach {
   readonly until: Until | null;
   readonly endsAt: Ms;
   readonly onCancel: 'rollback' | 'keep';
-  /** True if another job reports the release and maintains its release note. */
+  /** True if another job reports the release and maintains its release annotation. */
   readonly isGuest?: true;
 }
 
@@ -260,8 +260,8 @@ const startPodDiagnostics = (
       );
 
 /**
- * Polls faster when a metric is about to be due, so that the action's own metrics are sampled as often as in a native
- * release.
+ * Polls faster when a metric is about to be due, so that metrics are sampled as often as in a rollout that the action
+ * runs itself.
  */
 const getNextPollDelayMs = ({ rollout }: Track, now: Ms): Ms =>
   questionOf(rollout, now + POLL_MS / 2) !== null || (rollout.metrics.length > 0 && rollout.step < 0)

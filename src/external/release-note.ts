@@ -33,8 +33,8 @@ const noteSchema = z.object({
 });
 
 /**
- * Parses the release note annotation. Returns null if it is missing or invalid, because any user with write access to
- * the object can change it.
+ * Parses the release annotation. Returns null if it is missing or invalid, because any user with write access to the
+ * object can change it.
  */
 export const read = (object: KubeObject): Note | null => {
   try {
@@ -44,7 +44,7 @@ export const read = (object: KubeObject): Note | null => {
   }
 };
 
-/** The release note's size is limited, because all annotations of an object share 256 KiB. */
+/** The release annotation's size is limited, because all annotations of an object share 256 KiB. */
 const MAX_NOTE_LENGTH = 64 * 1024;
 
 const serializeReleaseNote = (note: Note): string => {
@@ -66,7 +66,7 @@ const buildAnnotationPatch = (ref: ObjectRef, { metadata }: KubeObject, key: str
   return jsonPatch(ref, [...guard, value === null ? removeAt(path) : addAt(path, value)]);
 };
 
-/** Builds the patch that writes the release note, or removes it if `note` is null. */
+/** Builds the patch that writes the release annotation, or removes it if `note` is null. */
 export const write = (ref: ObjectRef, object: KubeObject, note: Note | null): Request =>
   buildAnnotationPatch(ref, object, NOTE, note === null ? null : serializeReleaseNote(note));
 

@@ -161,7 +161,8 @@ const chooseRevisionToFollow = (
   // Reusing stable's revision annotation restores stable's exact pod template, which needs no canary analysis.
   const isReturnToStable =
     input.spec.manifest === null && carries(stable, { images, mark: null }) && (controller.returnsToStable || !isBusy);
-  // There is nothing to write. The outcome is the controller's verdict on the template's current configuration.
+  // The pod template is already stable's, so nothing is written. The outcome is the controller's verdict on the current
+  // configuration.
   if (
     isReturnToStable &&
     preflight.isThere &&
@@ -174,8 +175,8 @@ const chooseRevisionToFollow = (
 };
 
 /**
- * Reports the outcome of the previous release. Its release note is being replaced, so its pull request would otherwise
- * never get a result.
+ * Reports the outcome of the previous release. Its release annotation is being replaced, so its pull request would
+ * otherwise never get a result.
  */
 const reportPreviousRelease = async (
   input: FollowedRelease,
@@ -216,8 +217,8 @@ const writePodTemplate = async (
 };
 
 /**
- * Replaces the previous release's note and leftover commands with this release's note. Returns any failure as a
- * warning.
+ * Writes this release's annotation, and removes the commands that the previous release left on the object. Returns any
+ * failure as a warning.
  */
 const replaceReleaseNote = async (
   input: FollowedRelease,
@@ -270,7 +271,7 @@ const startOrJoinRelease = async (input: FollowedRelease, preflight: Checked): P
     `${refText(snapshot.controller.holder(snapshot))} ${shouldWrite ? 'now has' : 'has'} the new version. Following ${refText(snapshot.ref)}`,
   );
   // An object that a GitOps tool manages is annotated only if pull request comments must find the release, or if it
-  // already has a release note.
+  // already has a release annotation.
   const shouldAnnotate = preflight.version.owner === null || note.run.pullRequest !== null || existingNote !== null;
   const annotationWarnings = shouldAnnotate ? await replaceReleaseNote(input, snapshot, note, previousNote) : [];
   if (previousNote !== null) {

@@ -11,7 +11,10 @@ import type { Following, PollResult, Track } from './context.ts';
 import * as notes from './release-note.ts';
 import { advanced, statusIn, trackOf } from './track.ts';
 
-/** Returns the current state of the release that the release note describes, or null if there is no note. */
+/**
+ * Returns the current state of the release that the object's release annotation describes, or null if there is no such
+ * annotation.
+ */
 export const notedIn = (input: Following, snapshot: PollResult): Track | null => {
   const note = notes.read(snapshot.object);
   return note === null ? null : advanced(input, trackOf(input, snapshot, note));
@@ -57,7 +60,7 @@ export const wasPromoted = (input: Following, snapshot: PollResult): boolean => 
   );
 };
 
-/** A re-run of `resume` must not approve the gate at which its first attempt stopped. */
+/** A re-run of a `resume` job must not approve the manual gate at which its first attempt stopped. */
 export const isAtOwnGate = ({ run }: Following, release: Track, until: Until | null): boolean => {
   const { step, wait } = statusIn(release);
   const weight = release.rollout.plan.steps[step]?.weight ?? -1;

@@ -43,7 +43,7 @@ const NO_ANALYSIS_SETTINGS: Pick<Note, 'metrics' | 'judgement' | 'timings' | 'co
 
 const UNKNOWN_RUN: Run = { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null };
 
-/** Creates a release note for the controller's current release, with no workflow run and no metrics. */
+/** Creates a `ReleaseNote` for the controller's current release, with no workflow run and no metrics. */
 export const bareNote = (snapshot: PollResult, deployment: string): Note => ({
   ...NO_ANALYSIS_SETTINGS,
   id: snapshot.ref.name,
@@ -133,7 +133,10 @@ const withExecutedSteps = (plan: Plan, { steps }: Rollout, status: ControllerSta
   return { ...plan, steps: executedSteps.map((step) => ({ ...step, approval: false, canaryReplicas: 1 })) };
 };
 
-/** Updates the tracked release with the latest poll, and with commands that other jobs recorded in the release note. */
+/**
+ * Updates the tracked release with the latest poll, and with commands that other jobs recorded in the release
+ * annotation.
+ */
 export const advanced = ({ clock }: Following, previous: Track, snapshot: PollResult = previous.snapshot): Track => {
   const savedNote = notes.read(snapshot.object);
   const isNoteForThisRelease = savedNote !== null && isSameRelease(savedNote, previous.note.revision);
@@ -163,8 +166,8 @@ export const advanced = ({ clock }: Following, previous: Track, snapshot: PollRe
 };
 
 /**
- * Restores a release from its release note, as the last job left it. The controller's current status is not applied
- * yet.
+ * Restores a release from its release annotation, as the last job left it. The controller's current status is not
+ * applied yet.
  */
 export const trackOf = ({ clock }: Following, snapshot: PollResult, note: Note): Track => {
   const { steps, startedAt, leftAt } = note;

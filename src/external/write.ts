@@ -42,7 +42,7 @@ export const rewrite = async (
     : rewrite(input, snapshot, buildRequests, attemptsLeft - 1);
 };
 
-/** Saves the release note, but never overwrites the note of a later release. */
+/** Saves the release annotation, but never overwrites that of a later release. */
 export const saveNote = (
   input: Following,
   { snapshot, note }: Pick<Track, 'snapshot' | 'note'>,
@@ -64,7 +64,7 @@ export const undoing = (snapshot: PollResult, note: Note): readonly Request[] =>
 
 /**
  * Removes the action's changes from the controller's object after a release, leaving only the record of a promotion.
- * `keepsNote` keeps the release note if the result still has to be reported.
+ * `keepsNote` keeps the release annotation if the result still has to be reported.
  */
 export const tidy = async (input: Following, release: Track, keepsNote = false): Promise<Track> => {
   const writeProblem = await rewrite(input, release.snapshot, (freshSnapshot, savedNote) =>
@@ -96,7 +96,10 @@ export const pressStop = async (input: Following, release: Track): Promise<Track
     : warned(release, `The abort request failed and will be retried: ${writeProblem.message}`);
 };
 
-/** The abort is sent before the release note is saved, because the note only explains the reason to other jobs. */
+/**
+ * The abort is sent before the release annotation is saved, because the annotation only explains the reason to other
+ * jobs.
+ */
 export const stopped = async (input: Following, release: Track, reason: Reason): Promise<Track> => {
   const updatedRelease = await pressStop(
     input,
@@ -106,7 +109,7 @@ export const stopped = async (input: Following, release: Track, reason: Reason):
   return updatedRelease;
 };
 
-/** Carries out a command, and records its result as the last entry of the release note's `asked` list. */
+/** Carries out a command, and records its result as the last entry of `asked` in the release annotation. */
 export const obey = async (input: Following, release: Track, command: Command): Promise<Track> => {
   const { name, by, rolloutId } = command;
   const at = input.clock.now();
@@ -126,7 +129,7 @@ export const obey = async (input: Following, release: Track, command: Command): 
   if (rolloutId !== null && rolloutId !== release.note.id) return recordCommand('the command is for another release');
   const requests = requestsFor(release, statusIn(release), name);
   if (!requests.ok) return recordCommand(requests.problem);
-  // The release note is saved first, because it records which changes must be undone at the end.
+  // The release annotation is saved first, because it records which changes must be undone at the end.
   const saveProblem = await saveNote(input, recordCommand(null));
   if (name === 'abort') return pressStop(input, recordCommand(null));
   const writeProblem = saveProblem ?? (await sendAll(input, requests.value));

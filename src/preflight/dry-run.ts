@@ -256,7 +256,10 @@ const listPatchedPaths = (operation: Fields, operations: readonly Fields[]): rea
   return omittedCount > 0 ? [...paths.slice(0, MAX_LISTED_FIELDS), `${path} (${omittedCount} more fields)`] : paths;
 };
 
-/** `test` operations write nothing, and an empty annotations map only exists to hold the fencing token. */
+/**
+ * True for JSON Patch operations that the plan does not report: `test` operations, and empty annotation or label maps
+ * that exist only to hold later keys.
+ */
 const isAuxiliaryPatchOperation = (operation: Readonly<Record<string, unknown>>): boolean =>
   operation['op'] === 'test' || /^\/metadata\/(annotations|labels)$/.test(String(operation['path']));
 

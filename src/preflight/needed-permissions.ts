@@ -161,7 +161,10 @@ const listAutoscalerPermissions = (
       ),
   );
 
-/** Without `list` on these, the canary could run outside stable's security policies unchecked. */
+/**
+ * The security policy kinds. Without the `list` permission on them, the canary could run outside stable's policies
+ * unnoticed.
+ */
 const SECURITY_POLICIES: readonly CopiedKind[] = ['NetworkPolicy', 'AuthorizationPolicy', 'PeerAuthentication'];
 
 /**

@@ -277,7 +277,8 @@ const listFeaturePermissions = ({
   sourcePermissions,
 }: PreflightInput): readonly Permission[] => {
   const namedRouter = routerNamed(routers, spec.route);
-  // The router's permissions are unknown until the route is known.
+  // The router's RBAC permissions can be listed only if `route` names the router. Otherwise they are checked after
+  // route discovery.
   const routerPermissions = namedRouter === null ? [] : namedRoutePermissions(namedRouter, spec.route);
   const basePermissions = OWN_PERMISSIONS.filter(({ resource }) => spec.podLogs !== 'off' || resource !== 'pods/log');
   const watchdogPermissions = spec.watchdog === null ? [] : (watchdog?.permissions ?? []);
@@ -328,7 +329,7 @@ const planAndValidateRollout = async (
     finestWeights(input, router, target, cache),
     withSamplePod(input, target, cache),
   ]);
-  const planResult = buildRolloutPlan(
+  const planResult = planRolloutForTarget(
     input,
     target,
     { ...router, abilities: granularityResult.abilities },
@@ -450,7 +451,7 @@ export const discoverWhenStable = async (
  * Builds the rollout plan from the discovered objects. If no plan can be made, `plan` is null and the findings explain
  * why.
  */
-const buildRolloutPlan = (
+const planRolloutForTarget = (
   { spec, run, workload }: { readonly spec: Spec; readonly run: Run; readonly workload: Workload },
   target: Target,
   router: TrafficRouter,

@@ -28,7 +28,7 @@ const APPLY_ROLES_ADVICE = 'Ask a cluster admin to apply these Roles and RoleBin
 /** A message names at most this many resources. The printed Role lists all of them. */
 const MAX_NAMED_RESOURCES = 3;
 
-/** The denied verbs on one resource. */
+/** A permission in one namespace, reduced to the verbs that RBAC denies. */
 type DeniedPermission = Permission & { readonly namespace: string };
 
 /**
@@ -248,7 +248,7 @@ export const namedRoutePermissions = (router: TrafficRouter, choice: Spec['route
   );
 };
 
-/** The permissions to create and delete preview routes of the rollout's kinds. */
+/** Lists the RBAC permissions to create and delete preview routes, if `preview` or `match` is set. */
 export const previewPermissions = (
   { preview, match }: Pick<Spec, 'preview' | 'match'>,
   router: TrafficRouter,

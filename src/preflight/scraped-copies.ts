@@ -95,8 +95,8 @@ const dryRunScrapeCopies = async (
 };
 
 /**
- * Adds the copies that get the canary scraped like stable. A release that uses router metrics does not need them, so a
- * copy that cannot be created only causes a warning.
+ * Adds copies of stable's metrics Services and monitors, so that the canary is scraped like stable. A release that uses
+ * router metrics does not need them, so a copy that cannot be created only causes a warning.
  */
 export const withScrapedCopies = async (
   input: CopiesInput,

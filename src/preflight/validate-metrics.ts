@@ -108,7 +108,8 @@ const validateMetricsOnce = async (
     ...allowing([...resolution.findings, ...providerFindings.map(downgradeIfDryRun)], allow),
     ...notices.filter(({ where }) => customMetricNames.some((name) => where === whereOf({ name }))),
   ];
-  // Per-pod variance matters most at the step with the fewest pods.
+  // The analysis is calibrated for the first step, because variance between pods matters most when the canary has the
+  // fewest.
   const stablePods = input.workload.observe(cache, target).stable?.replicas ?? 1;
   const canaryPods = Math.max(1, Math.ceil(((spec.steps[0]?.weight ?? 0) / 10_000) * stablePods));
   const result = { metrics: resolution.metrics.map(withoutStableChecks), scrapeIntervalMs, counterIntervalMs, paceMs };

@@ -77,7 +77,7 @@ const computeActiveWaits = ({ waits, asked }: Rollout, { wait }: ControllerStatu
 
 const computeTrafficState = ({ traffic, steps }: Rollout, status: ControllerStatus, now: Ms): Rollout['traffic'] => {
   const verified = status.weight === null ? null : weightOnly(status.weight);
-  // A release that has ended may have had traffic between two polls.
+  // A finished release is assumed to have had canary traffic, because it may have run entirely between two polls.
   const mayHaveHadTraffic = steps.length > 0 || status.weight !== 0 || isOver(status);
   return {
     ...traffic,

@@ -246,7 +246,9 @@ const buildSelectorFinding = (
 const listMatchersRequiringLabel = ({ matchers }: Selector): readonly Matcher[] =>
   matchers.filter(({ matches }) => !matches(''));
 
-/** Ignores the label name, because two metrics may store a pod's name under different labels. */
+/**
+ * Compares two matchers without their label names, because two metrics may store a pod's name under different labels.
+ */
 const hasSameOperatorAndValue = (a: Matcher, b: Matcher): boolean => a.operator === b.operator && a.value === b.value;
 
 /** Builds a matcher that requires the label to exist, with any value. */
@@ -272,7 +274,7 @@ const buildUnknownMetricFinding = async (
   emptySelector: Empty,
   metric: string,
 ): Promise<Finding> => {
-  // OpenMetrics adds the suffix to counters, and some providers drop it.
+  // OpenMetrics adds the `_total` suffix to counters, and some providers drop it.
   const alternativeName = metric.endsWith(TOTAL_SUFFIX)
     ? metric.slice(0, -TOTAL_SUFFIX.length)
     : `${metric}${TOTAL_SUFFIX}`;

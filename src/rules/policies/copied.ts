@@ -126,7 +126,7 @@ const extractLabelMatchers = (promql: string): readonly QueryMatcher[] =>
     ),
   );
 
-/** A Service of stable that ServiceMonitors select, and the name of its copy. */
+/** A Service of stable that ServiceMonitors select, and the name of the canary's copy of that Service. */
 interface MonitoredService {
   readonly name: string;
   readonly copy: string;

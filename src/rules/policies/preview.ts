@@ -1,4 +1,5 @@
-// Anyone who sends the header can reach a preview, so the policies that protect the app must protect the preview too.
+// Checks that the policies that protect the app also protect its preview, because any client that sends the preview
+// header can reach it.
 
 import { type Finding, finding } from '../../findings/finding.ts';
 import {

@@ -361,6 +361,7 @@ const HEALTH_CHECK_CONSEQUENCE =
 /** The gateway controllers' policy kinds that attach to a Service. Other API versions of each kind are found too. */
 const SERVICE_POLICY_KINDS: readonly Policy[] = [
   {
+    // The Gateway API's standard policy for TLS to a backend:
     // https://gateway-api.sigs.k8s.io/api-types/backendtlspolicy/
     type: resource('gateway.networking.k8s.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
     consequence: "the gateway would not use stable's TLS settings for the canary, so requests to it could fail",

@@ -181,7 +181,7 @@ const listRouteKinds = ({ paths }: Situation): readonly ResourceKind[] => [
   ).values(),
 ];
 
-/** Objects other than the routes that point to one of these Services. */
+/** Finds Ingresses and routes that point to one of these Services but do not belong to the rollout. */
 const findOtherRoutesToServices = (
   context: Situation,
   services: readonly KubeObject[],

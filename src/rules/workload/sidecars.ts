@@ -8,7 +8,7 @@ import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
 import { controllerUid } from '../../workloads/deployment/read/discovery.ts';
 import { containersOf, type Deployment, items, plain } from '../../workloads/deployment/read/shape.ts';
 
-/** The parts of a pod that its template has too. */
+/** The parts of a pod that also exist in a pod template, and can therefore be compared with it. */
 interface PodParts {
   readonly annotations: unknown;
   readonly labels: unknown;

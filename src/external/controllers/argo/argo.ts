@@ -221,7 +221,8 @@ export const rolloutController = (variant: Dialect): ExternalController => ({
     ),
   }),
   route: ({ ref, object }) => findRolloutRouteName(object) ?? ref.name,
-  // A version that is stable already has nothing left to replace.
+  // `replaces` is the hash of the stable ReplicaSet that this release replaces. It is empty if the current version is
+  // already stable.
   baseline: ({ object }) => ({
     replaces: variant.stableHash(object) === currentHash(object) ? '' : variant.stableHash(object),
   }),
