@@ -3,9 +3,12 @@ import type { Ms } from '../../util/units.ts';
 import type { ApplicationAdvance, Rollout } from '../model/rollout.ts';
 import { enterNamed } from './stage.ts';
 
-const POLL_MS: Ms = 1_000;
+const TASK_POLL_INTERVAL_MS: Ms = 1_000;
 
-/** The stage's write stays due. New progress is a new revision, so it is saved before the next task runs. */
+/**
+ * Records the progress of an application's tasks, and leaves the stage's write pending. New progress increases the
+ * revision, so that it is saved before the next task runs.
+ */
 export const recordAdvance = (
   rollout: Rollout,
   { progress, waitingFor, template, undoes }: ApplicationAdvance,
@@ -13,7 +16,7 @@ export const recordAdvance = (
   now: Ms,
 ): Rollout => {
   const { plan, stage, revision, warnings } = rollout;
-  const advanced: Rollout = {
+  const updatedRollout: Rollout = {
     ...rollout,
     application: progress,
     plan: template === undefined ? plan : { ...plan, target: { ...plan.target, template } },
@@ -24,10 +27,10 @@ export const recordAdvance = (
       countedUntil: now,
       trouble: waitingFor,
       troubleCode: null,
-      retryAt: waitingFor === null ? now : now + POLL_MS,
+      retryAt: waitingFor === null ? now : now + TASK_POLL_INTERVAL_MS,
     },
   };
   return undoes === undefined
-    ? advanced
-    : enterNamed({ ...advanced, reason: undoes, undoes: true }, 'revert-stable', now);
+    ? updatedRollout
+    : enterNamed({ ...updatedRollout, reason: undoes, undoes: true }, 'revert-stable', now);
 };

@@ -1,22 +1,26 @@
+// Confirms that the canary has drained when a rollout has only `query` metrics, by reading the counters behind those
+// queries.
 import type { Ms } from '../../util/units.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { Sample, Series } from '../model/sample.ts';
 
-/** A path without a request for so long is empty, however many scrapes that was. */
-const EMPTY_MS: Ms = 10_000;
-/** As many due requests make their absence mean something. */
-const ENOUGH_REQUESTS = 20;
-/** Scrapes before the traffic left, by which it is known how many were due since. */
-const BUSY_SCRAPES = 4;
+/** The canary counts as drained after this long without a request, however few scrapes that covers. */
+const DRAINED_AFTER_MS: Ms = 10_000;
+/** A period without requests is evidence of a drain only if at least this many were expected in it. */
+const MIN_EXPECTED_REQUESTS = 20;
+/** The number of scrapes before the drain from which the expected request rate is computed. */
+const RATE_SAMPLE_SCRAPES = 4;
 
-const scrapeMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timings.minWindowMs / 4);
-
-/** Scrapes without a request on the canary before its path counts as empty, where they come so often. */
-export const emptyScrapes = (everyMs: Ms): number => (everyMs >= EMPTY_MS ? 1 : 2);
+const getScrapeIntervalMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timings.minWindowMs / 4);
 
 /**
- * Whether measured metrics are asked for the counters that their queries read, to see whether the canary still gets requests:
- * nothing else counts any.
+ * Returns how many scrapes without a request are needed, at this scrape interval, before the canary counts as drained.
+ */
+export const emptyScrapes = (scrapeIntervalMs: Ms): number => (scrapeIntervalMs >= DRAINED_AFTER_MS ? 1 : 2);
+
+/**
+ * True if the drain must be confirmed from the raw counters behind the `query` metrics, because no other metric counts
+ * the canary's requests.
  */
 export const readsArrivals = ({ stage, plan, traffic }: Rollout): boolean =>
   stage.name === 'drain' &&
@@ -24,17 +28,21 @@ export const readsArrivals = ({ stage, plan, traffic }: Rollout): boolean =>
   plan.abilities.unit === 'requests' &&
   plan.metrics.every(({ kind }) => kind === 'measured');
 
-const leftAt = ({ stage }: Rollout): Ms => stage.verifiedAt ?? stage.since;
+const getDrainStartTime = ({ stage }: Rollout): Ms => stage.verifiedAt ?? stage.since;
 
-/** From when on there can be enough scrapes of an empty path. */
+/** Returns the earliest time at which there can be enough scrapes to confirm the drain. */
 export const arrivalsDue = (rollout: Rollout): Ms =>
-  leftAt(rollout) + emptyScrapes(scrapeMs(rollout)) * scrapeMs(rollout);
+  getDrainStartTime(rollout) + emptyScrapes(getScrapeIntervalMs(rollout)) * getScrapeIntervalMs(rollout);
 
-/** Where a question about them has to begin. */
-export const arrivalsFrom = (rollout: Rollout): Ms => leftAt(rollout) - (BUSY_SCRAPES + 1) * scrapeMs(rollout);
+/** Returns the start of the time range for the drain query. The range includes some scrapes from before the drain. */
+export const arrivalsFrom = (rollout: Rollout): Ms =>
+  getDrainStartTime(rollout) - (RATE_SAMPLE_SCRAPES + 1) * getScrapeIntervalMs(rollout);
 
-/** Each pod is read in a moment of its own, so that a seldom scrape is not waited for in whole ones. */
-const queryAgainAfter = (rollout: Rollout): Ms => Math.min(scrapeMs(rollout) / 2, 2_000);
+/**
+ * Returns the time between two drain queries. Each pod is scraped at its own time, so the query is repeated more often
+ * than the scrape interval.
+ */
+const getDrainQueryIntervalMs = (rollout: Rollout): Ms => Math.min(getScrapeIntervalMs(rollout) / 2, 2_000);
 
 export const foldArrivals = (
   rollout: Rollout,
@@ -45,39 +53,51 @@ export const foldArrivals = (
   ...rollout,
   metrics: rollout.metrics.map((metric) => {
     if (!names.includes(metric.name)) return metric;
-    const sample = samples.find((one) => one.metric === metric.name && one.arm === 'canary');
-    const needed = emptyScrapes(scrapeMs(rollout));
-    const isEmpty = sample?.kind === 'counters' && isQuiet(sample.requests, leftAt(rollout), needed);
-    return { ...metric, nextAt: now + queryAgainAfter(rollout), quietScrapes: isEmpty ? needed : 0 };
+    const sample = samples.find((candidate) => candidate.metric === metric.name && candidate.arm === 'canary');
+    const neededScrapes = emptyScrapes(getScrapeIntervalMs(rollout));
+    const isDrained =
+      sample?.kind === 'counters' && haveCountersStopped(sample.requests, getDrainStartTime(rollout), neededScrapes);
+    return { ...metric, nextAt: now + getDrainQueryIntervalMs(rollout), quietScrapes: isDrained ? neededScrapes : 0 };
   }),
 });
 
 type Points = Series['points'];
 
-/** What a counter gained in a millisecond while there was traffic; 0 where a scrape brought nothing new. */
-const paceOf = (points: Points, until: Ms): number => {
-  const before = points.filter(([at]) => at <= until).slice(-BUSY_SCRAPES - 1);
-  const [first, last] = [before[0], before.at(-1)];
-  const isSteady = before.every(([, value], index) => index === 0 || value > (before[index - 1]?.[1] ?? value));
-  if (first === undefined || last === undefined || before.length <= BUSY_SCRAPES || !isSteady) return 0;
+/**
+ * Returns a counter's increase per millisecond while the canary had traffic. Returns 0 if there are too few scrapes, or
+ * if any of them showed no increase.
+ */
+const computeCounterRateBeforeDrain = (points: Points, until: Ms): number => {
+  const earlierPoints = points.filter(([at]) => at <= until).slice(-RATE_SAMPLE_SCRAPES - 1);
+  const [first, last] = [earlierPoints[0], earlierPoints.at(-1)];
+  const isSteady = earlierPoints.every(
+    ([, value], index) => index === 0 || value > (earlierPoints[index - 1]?.[1] ?? value),
+  );
+  if (first === undefined || last === undefined || earlierPoints.length <= RATE_SAMPLE_SCRAPES || !isSteady) return 0;
   return (last[1] - first[1]) / (last[0] - first[0]);
 };
 
-/** The points since which nothing changed any more. */
-const restOf = (points: Points, since: Ms): Points => {
-  const changed = points.findLastIndex(([, value], index) => index > 0 && value !== points[index - 1]?.[1]);
-  return points.slice(Math.max(0, changed)).filter(([at]) => at >= since);
+/** Returns the points at or after `since` during which the counter has kept its latest value. */
+const listPointsSinceLastChange = (points: Points, since: Ms): Points => {
+  const lastChangeIndex = points.findLastIndex(([, value], index) => index > 0 && value !== points[index - 1]?.[1]);
+  return points.slice(Math.max(0, lastChangeIndex)).filter(([at]) => at >= since);
 };
 
 /**
- * Whatever a query reads may be counted. A counter that goes on without requests keeps the path from looking empty; one that
- * did not rise all the time while there was traffic says nothing; and a pod that was busy and is not told of any more is not
- * known to be empty.
+ * True if the counters show that the canary gets no more requests. A query may read any kind of counter, so the test is
+ * cautious:
+ * - A counter that keeps rising prevents the result, even if it counts something other than requests.
+ * - A counter that did not rise steadily under traffic is no evidence of a drain.
+ * - A pod that was busy and has no newer scrapes is not assumed to be drained.
  */
-const isQuiet = (series: readonly Series[], since: Ms, needed: number): boolean => {
-  const reported = series.map(({ points }) => ({ pace: paceOf(points, since), points, rest: restOf(points, since) }));
-  const relevant = reported.filter(({ pace, points }) => pace > 0 || (points.at(-1)?.[0] ?? 0) >= since);
-  const quietMs = Math.min(...relevant.map(({ rest }) => (rest.at(-1)?.[0] ?? 0) - (rest[0]?.[0] ?? 0)));
-  const isRested = relevant.length > 0 && relevant.every(({ rest }) => rest.length > needed);
-  return isRested && Math.max(...relevant.map(({ pace }) => pace)) * quietMs >= ENOUGH_REQUESTS;
+const haveCountersStopped = (series: readonly Series[], since: Ms, neededScrapes: number): boolean => {
+  const counters = series.map(({ points }) => ({
+    pace: computeCounterRateBeforeDrain(points, since),
+    points,
+    rest: listPointsSinceLastChange(points, since),
+  }));
+  const relevantCounters = counters.filter(({ pace, points }) => pace > 0 || (points.at(-1)?.[0] ?? 0) >= since);
+  const quietMs = Math.min(...relevantCounters.map(({ rest }) => (rest.at(-1)?.[0] ?? 0) - (rest[0]?.[0] ?? 0)));
+  const areAllIdle = relevantCounters.length > 0 && relevantCounters.every(({ rest }) => rest.length > neededScrapes);
+  return areAllIdle && Math.max(...relevantCounters.map(({ pace }) => pace)) * quietMs >= MIN_EXPECTED_REQUESTS;
 };

@@ -8,67 +8,85 @@ import type { Rollout, StepRecord } from '../model/rollout.ts';
 import type { Sample } from '../model/sample.ts';
 import type { MetricSpec } from '../model/spec.ts';
 
-/** What reaches stable past the route, by what was counted. */
+/** The measured rate of requests that reach stable without passing through the route. */
 export interface Outside {
   readonly perSecond: number;
-  /** The weight at which it was counted. */
+  /** The canary weight at which the rate was measured. */
   readonly at: BasisPoints;
 }
 
-/** A handful may have begun before the weight was in force. */
-const LEAST_REQUESTS = 5;
-/** What is further back tells less about now, and is not asked for. */
-const LONGEST_MS: Ms = 5 * 60_000;
+/**
+ * Fewer requests than this are not reported as bypass traffic, because a few may have started before the weight took
+ * effect.
+ */
+const MIN_BYPASS_REQUESTS = 5;
+/** The bypass query looks back at most this far, because older requests are less relevant to the current traffic. */
+const MAX_LOOKBACK_MS: Ms = 5 * 60_000;
 
-/** The metric in which traffic is seen at all; null: nothing counts requests while they come. */
-const countedMetric = ({ metrics }: Plan): MetricSpec | null =>
+/** Returns the first metric that counts requests without a provider's delay, or null if there is none. */
+const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
   metrics.find(({ kind, store }) => kind !== 'measured' && store === undefined) ?? null;
 
-/** Metrics that are asked only to see what still reaches stable: while it is updated and the route leads nobody to it. */
+/**
+ * Returns the metric to query for requests that bypass the route. It is queried only while stable is being updated and
+ * the route sends it no traffic.
+ */
 export const outsideMetrics = ({ plan, stage, traffic, undoes }: Rollout): readonly string[] => {
-  const counted = countedMetric(plan);
-  const isEmpty = stage.name === 'stable-ready' && traffic.verified?.canary === ALL_TRAFFIC && !undoes;
-  return counted === null || !isEmpty || traffic.wanted.canary !== ALL_TRAFFIC ? [] : [counted.name];
+  const metric = findRequestCountMetric(plan);
+  const isStableUnrouted = stage.name === 'stable-ready' && traffic.verified?.canary === ALL_TRAFFIC && !undoes;
+  return metric === null || !isStableUnrouted || traffic.wanted.canary !== ALL_TRAFFIC ? [] : [metric.name];
 };
 
-/** From when on the old path is empty but for those who take another: as long as a drain takes. */
-const emptySince = ({ stage, plan }: Rollout, now: Ms): Ms =>
-  Math.max(stage.since + Math.max(plan.timings.drainMs, plan.timings.settleMs), now - LONGEST_MS);
+/**
+ * Returns the time from which every request to stable must have bypassed the route. That is one drain period into the
+ * stage, and at most five minutes ago.
+ */
+const getBypassWindowStart = ({ stage, plan }: Rollout, now: Ms): Ms =>
+  Math.max(stage.since + Math.max(plan.timings.drainMs, plan.timings.settleMs), now - MAX_LOOKBACK_MS);
 
-/** When there is something to ask about: two scrapes of a path that should be empty. */
+/** Returns when the bypass query can first be useful: two scrapes after stable should have drained. */
 export const outsideDue = ({ stage, plan }: Rollout): Ms =>
   stage.since + Math.max(plan.timings.drainMs, plan.timings.settleMs) + 2 * Math.max(1_000, plan.timings.counterMs);
 
-/** Where a question about it has to begin. */
-export const outsideFrom = (rollout: Rollout, now: Ms): Ms => Math.min(now, emptySince(rollout, now));
+/** Returns the start of the time range for the bypass query. */
+export const outsideFrom = (rollout: Rollout, now: Ms): Ms => Math.min(now, getBypassWindowStart(rollout, now));
 
-/** One answer about stable, as the whole of what is known: the question covers all of the time. */
+/**
+ * Records the requests that still reached stable. The new count replaces the previous one, because each query covers
+ * the whole window.
+ */
 export const foldOutside = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
   const [name] = outsideMetrics(rollout);
   const sample = samples.find(({ metric, arm }) => metric === name && arm === 'stable');
-  const since = emptySince(rollout, now);
-  const every = Math.max(1_000, rollout.plan.timings.counterMs);
-  const asked: Rollout = {
+  const since = getBypassWindowStart(rollout, now);
+  const intervalMs = Math.max(1_000, rollout.plan.timings.counterMs);
+  const rescheduled: Rollout = {
     ...rollout,
-    metrics: rollout.metrics.map((metric) => (metric.name === name ? { ...metric, nextAt: now + every } : metric)),
+    metrics: rollout.metrics.map((metric) => (metric.name === name ? { ...metric, nextAt: now + intervalMs } : metric)),
   };
-  const spec = countedMetric(rollout.plan);
+  const spec = findRequestCountMetric(rollout.plan);
   const series = requestSeries(sample && ofUsers(sample, spec?.kind === 'measured' ? undefined : spec?.signals));
-  const points = series.map((one) => one.points.filter(([at]) => at >= since));
-  const instants = points.flatMap((some) => some.map(([at]) => at));
+  const points = series.map((counter) => counter.points.filter(([at]) => at >= since));
+  const instants = points.flatMap((counterPoints) => counterPoints.map(([at]) => at));
   const ms = instants.length === 0 ? 0 : Math.max(...instants) - Math.min(...instants);
-  if (ms < every) return asked;
-  return { ...asked, outside: { requests: points.reduce((sum, some) => sum + riseOf(some), 0), ms } };
+  if (ms < intervalMs) return rescheduled;
+  return {
+    ...rescheduled,
+    outside: { requests: points.reduce((sum, counterPoints) => sum + riseOf(counterPoints), 0), ms },
+  };
 };
 
-/** With a weight that was held: stable had more of the requests than the weight leaves it, beyond chance. */
-const bypassRate = (
+/**
+ * Estimates the requests per second that bypassed the route during a step. Returns 0 unless stable's share exceeded its
+ * weight by more than chance explains.
+ */
+const estimateBypassRate = (
   plan: Plan,
   { weight, observedShare, metrics, startedAt, verifiedAt, endedAt }: StepRecord,
 ): number => {
-  const counts = metrics.find(({ name }) => name === countedMetric(plan)?.name)?.requests ?? null;
+  const counts = metrics.find(({ name }) => name === findRequestCountMetric(plan)?.name)?.requests ?? null;
   if (counts === null || observedShare === null || verifiedAt === null || endedAt === null) return 0;
-  const [requests, asked, seconds] = [
+  const [requests, expectedShare, seconds] = [
     counts.canary + counts.stable,
     weight / ALL_TRAFFIC,
     (endedAt - verifiedAt) / 1000,
@@ -76,45 +94,55 @@ const bypassRate = (
   if (requests === 0 || seconds <= 0 || weight === ALL_TRAFFIC) return 0;
   const share = observedShare / ALL_TRAFFIC;
   const scrapes = Math.max(1, (seconds * 1000) / Math.max(1_000, plan.timings.counterMs));
-  // As wide as the share may be off the other way (`wrongShare`).
-  const error = Math.max(0.03, 4 * Math.sqrt((asked * (1 - asked)) / requests)) + (1.5 * asked * (1 - asked)) / scrapes;
-  // The counts begin with the step, before its weight is confirmed.
-  return share >= asked - error ? 0 : (requests * (1 - share / asked)) / ((endedAt - startedAt) / 1000);
+  // The tolerance mirrors the one that `checkObservedShare` uses for a canary share that is too high.
+  const tolerance =
+    Math.max(0.03, 4 * Math.sqrt((expectedShare * (1 - expectedShare)) / requests)) +
+    (1.5 * expectedShare * (1 - expectedShare)) / scrapes;
+  // The rate uses the whole step, because counting starts before the step's weight is confirmed.
+  return share >= expectedShare - tolerance
+    ? 0
+    : (requests * (1 - share / expectedShare)) / ((endedAt - startedAt) / 1000);
 };
 
-/** null: nothing was seen to come another way, or nothing counts requests. */
+/** Returns the traffic that bypassed the route, or null if none was seen or no metric counts requests. */
 export const outsideOf = ({ plan, outside, steps }: Rollout): Outside | null => {
   if (plan.abilities.unit === 'pods') return null;
   if (outside !== null)
-    return outside.requests < LEAST_REQUESTS
+    return outside.requests < MIN_BYPASS_REQUESTS
       ? null
       : { perSecond: outside.requests / (outside.ms / 1000), at: ALL_TRAFFIC };
-  const last = steps.findLast(({ verdict }) => verdict === 'passed');
-  const perSecond = last === undefined ? 0 : bypassRate(plan, last);
-  return last === undefined || perSecond === 0 ? null : { perSecond, at: last.weight };
+  const lastPassedStep = steps.findLast(({ verdict }) => verdict === 'passed');
+  const perSecond = lastPassedStep === undefined ? 0 : estimateBypassRate(plan, lastPassedStep);
+  return lastPassedStep === undefined || perSecond === 0 ? null : { perSecond, at: lastPassedStep.weight };
 };
 
-/** `4 requests/s still reached stable past the route …`; null as `outsideOf`. */
+/** Builds the warning about requests that bypassed the route and reached stable. Returns null if none were seen. */
 export const outsideText = (rollout: Rollout): string | null => {
-  const outside = outsideOf(rollout);
-  if (outside === null) return null;
-  const rate = `${formatNumber(Number(outside.perSecond.toPrecision(2)), '')} requests/s`;
+  const bypass = outsideOf(rollout);
+  if (bypass === null) return null;
+  const rate = `${formatNumber(Number(bypass.perSecond.toPrecision(2)), '')} requests/s`;
   if (rollout.plan.target.selectors !== undefined)
     return `${rate} still reached stable after the selector switch, on open connections or through another Service. These clients got the new version only when stable was updated. The figure includes health checks if the metric counts them`;
-  const when =
-    outside.at === ALL_TRAFFIC
+  const explanation =
+    bypass.at === ALL_TRAFFIC
       ? 'bypassed the route and reached stable while the canary weight was 100%'
-      : `bypassed the route and reached stable, in addition to its weight of ${formatWeight(ALL_TRAFFIC - outside.at)}`;
-  return `${rate} ${when}. These requests were not split, and got the new version only when stable was updated. The figure includes health checks if the metric counts them`;
+      : `bypassed the route and reached stable, in addition to its weight of ${formatWeight(ALL_TRAFFIC - bypass.at)}`;
+  return `${rate} ${explanation}. These requests were not split, and got the new version only when stable was updated. The figure includes health checks if the metric counts them`;
 };
 
-const ofRoute = ({ routes, selectors }: Target): string =>
+const describeRoutedTraffic = ({ routes, selectors }: Target): string =>
   `all traffic on the ${routes.length === 0 || selectors !== undefined ? 'Service' : routes.length === 1 ? 'route' : 'routes'}`;
 
-/** What a plan can say that the canary gets: not everything, where there is another way to stable's pods. */
+/**
+ * Returns the phrase for a weight of 100% in a plan. It is "all traffic", or "all traffic on the route" if another path
+ * reaches stable's pods.
+ */
 export const allOfPlan = ({ beside, target }: Pick<Plan, 'beside' | 'target'>): string =>
-  beside.length === 0 ? 'all traffic' : ofRoute(target);
+  beside.length === 0 ? 'all traffic' : describeRoutedTraffic(target);
 
-/** The same of a rollout, which may have seen requests that came another way. */
+/**
+ * Returns the phrase for a weight of 100% in a running rollout. It is "all traffic on the route" if requests are known
+ * to bypass the route.
+ */
 export const allTrafficOf = (rollout: Rollout): string =>
-  outsideOf(rollout) === null ? allOfPlan(rollout.plan) : ofRoute(rollout.plan.target);
+  outsideOf(rollout) === null ? allOfPlan(rollout.plan) : describeRoutedTraffic(rollout.plan.target);

@@ -23,82 +23,92 @@ import { withUncompared } from './tag-drift.ts';
 import { cancel, end, fail, failOver, leave } from './transitions.ts';
 import { holdOver, waitsForApproval } from './waiting.ts';
 
-// The state machine: `transition` records an event, decides what follows, and opens the effects for it.
+// The rollout's state machine. `applyRolloutEvent` records an event, decides the next state, and opens the effects that
+// this state needs.
 
 /**
- * One event in, the next state out: what happened is recorded, then everything else follows from the facts and the
- * event's `now` alone. Pure; the effects to be under way are `open` of the answer. Nothing depends on having seen an
- * edge, so a resumed rollout needs no path of its own.
+ * Computes the rollout's next state from one event. The function is pure: it records the event, then derives everything
+ * else from the state and the event's `now`. It is level-triggered, so a resumed rollout needs no special handling.
  *
- * The driver's loop: run the effects that are new in `open`, forget those that are gone from it (reads and timers), and
- * feed every answer back as the event that carries its number.
+ * The result's `open` field lists the effects that should be running. The caller starts the new ones, drops the reads
+ * and timers that are gone, and feeds each result back as an event with the effect's id.
  */
 export const transition = (rollout: Rollout, event: Event): Rollout => {
-  if (isTerminal(rollout.phase) || isStale(rollout, event)) return rollout;
-  return decide(record(rollout, event), event);
+  if (isTerminal(rollout.phase) || isStaleEvent(rollout, event)) return rollout;
+  return decideNextState(record(rollout, event), event);
 };
 
-const isStale = (rollout: Rollout, event: Event): boolean =>
+const isStaleEvent = (rollout: Rollout, event: Event): boolean =>
   'effect' in event && !rollout.open.some(({ id }) => id === event.effect);
 
-const decide = (recorded: Rollout, event: Event): Rollout => {
+const decideNextState = (recordedRollout: Rollout, event: Event): Rollout => {
   const { now } = event;
   if (event.kind === 'lock-lost') {
     const text = `Lost the lock: ${event.how}. This run makes no further changes`;
-    return end(recorded, 'halted', { code: 'lock-lost', text, metric: null }, now);
+    return end(recordedRollout, 'halted', { code: 'lock-lost', text, metric: null }, now);
   }
-  // The time up to now counts by what was so until now: a pause that ends with this event was one.
-  const ticked = tickClock(withOutageWarning(recorded), now);
-  let current = refreshRecord(asked(ticked, event), now);
-  for (let next = advance(current, now); next !== current; next = advance(current, now)) current = next;
-  return withEffects({ ...current, waits: waitsOf(current, now) }, now);
+  // The clock advances before a command is applied, so that the time before a `resume` still counts as paused.
+  const tickedRollout = advanceStepClock(withStableOutageWarning(recordedRollout), now);
+  let current = refreshRecord(applyCancelOrCommand(tickedRollout, event), now);
+  for (let next = makeOneTransition(current, now); next !== current; next = makeOneTransition(current, now))
+    current = next;
+  return withEffects({ ...current, waits: listActiveWaits(current, now) }, now);
 };
 
-/** An outage that ends before the rollout does would otherwise leave no trace in a green report. */
-const withOutageWarning = (rollout: Rollout): Rollout => {
+/**
+ * Adds a warning if stable has no ready pod and the router needs one. An outage that ends before the rollout does would
+ * otherwise leave no trace in a successful report.
+ */
+const withStableOutageWarning = (rollout: Rollout): Rollout => {
   const requirement = findUnmetRequirement(rollout);
   if (requirement === null) return rollout;
   const warning = `Stable lost all ready pods. ${describeStableRequirement(requirement)}`;
   return rollout.warnings.includes(warning) ? rollout : { ...rollout, warnings: [...rollout.warnings, warning] };
 };
 
-const asked = (rollout: Rollout, event: Event): Rollout => {
+const applyCancelOrCommand = (rollout: Rollout, event: Event): Rollout => {
   if (event.kind === 'cancel-requested') return cancel(rollout, event.now);
   return event.kind === 'commanded' ? obey(rollout, event.command, event.now) : rollout;
 };
 
-/** Stores find new pods, and a new weight, with their next scrapes: until then nothing is missing. */
-const awaitsFirstData = ({ stage, plan }: Rollout, now: Ms): boolean =>
+/**
+ * True while it is too early to report missing data. A metrics provider needs a few scrapes to discover new pods and to
+ * reflect a new weight.
+ */
+const isAwaitingFirstScrapes = ({ stage, plan }: Rollout, now: Ms): boolean =>
   now < (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs;
 
-const waitsOf = (rollout: Rollout, now: Ms): Rollout['waits'] => {
+const listActiveWaits = (rollout: Rollout, now: Ms): Rollout['waits'] => {
   if (isTerminal(rollout.phase)) return [];
   const { paused, approval, stage } = rollout;
-  const baking =
+  const metricWaits =
     stage.name === 'bake'
       ? bakeWaits(rollout).filter(
-          ({ kind }) => clockIsUp(rollout) || (kind === 'no-data' && !awaitsFirstData(rollout, now)),
+          ({ kind }) =>
+            hasStepIntervalElapsed(rollout) || (kind === 'no-data' && !isAwaitingFirstScrapes(rollout, now)),
         )
-      : isHeldUp(rollout)
+      : isBlockedBySuspectMetric(rollout)
         ? suspicions(rollout)
         : [];
   return [
-    ...baking,
+    ...metricWaits,
     ...(paused === null ? [] : [{ kind: 'paused', ...paused } as const]),
     ...(approval !== null && waitsForApproval(rollout) ? [{ kind: 'approval', since: approval.since } as const] : []),
   ];
 };
 
-const clockIsUp = (rollout: Rollout): boolean => rollout.stage.heldMs >= currentStep(rollout).intervalMs;
+const hasStepIntervalElapsed = (rollout: Rollout): boolean => rollout.stage.heldMs >= currentStep(rollout).intervalMs;
 
-/** The step's clock: it runs while the weight is held and nothing makes it wait. */
-const tickClock = (rollout: Rollout, now: Ms): Rollout => {
+/**
+ * Advances the step's clock. It runs only while the weight is held, the rollout is not paused and no metric lacks data.
+ */
+const advanceStepClock = (rollout: Rollout, now: Ms): Rollout => {
   const { stage } = rollout;
-  if (isHeldUp(rollout)) return tickSuspicion(rollout, now);
+  if (isBlockedBySuspectMetric(rollout)) return advanceSuspicionClock(rollout, now);
   if (stage.name !== 'bake') return rollout;
-  if (clockIsUp(rollout)) return tickSuspicion(rollout, now);
-  const counted = clockStands(rollout) ? 0 : Math.max(0, now - stage.countedUntil);
-  const heldMs = Math.min(currentStep(rollout).intervalMs, stage.heldMs + counted);
+  if (hasStepIntervalElapsed(rollout)) return advanceSuspicionClock(rollout, now);
+  const elapsedMs = clockStands(rollout) ? 0 : Math.max(0, now - stage.countedUntil);
+  const heldMs = Math.min(currentStep(rollout).intervalMs, stage.heldMs + elapsedMs);
   return {
     ...rollout,
     suspectedUntil: now,
@@ -106,39 +116,51 @@ const tickClock = (rollout: Rollout, now: Ms): Rollout => {
   };
 };
 
-const BEFORE_MORE: readonly StageName[] = ['scale', 'capacity', 'all-traffic'];
+const STAGES_BEFORE_MORE_TRAFFIC: readonly StageName[] = ['scale', 'capacity', 'all-traffic'];
 
-/** Suspicion that came after the step, while capacity was made or all traffic was new: nothing rises until it is over. */
-const isHeldUp = (rollout: Rollout): boolean =>
-  BEFORE_MORE.includes(rollout.stage.name) && !rollout.skipsSteps && isSuspected(rollout);
+/**
+ * True if a metric became suspicious after its step ended, while the canary was scaling up or getting all traffic. The
+ * rollout does not advance until the suspicion clears.
+ */
+const isBlockedBySuspectMetric = (rollout: Rollout): boolean =>
+  STAGES_BEFORE_MORE_TRAFFIC.includes(rollout.stage.name) && !rollout.skipsSteps && isSuspected(rollout);
 
-/** Time that a step is held only by a suspicious metric. All steps share one budget for it. */
-const tickSuspicion = (rollout: Rollout, now: Ms): Rollout => {
-  // A job that ended, or a runner that died, is no time in which anybody waited for evidence.
+/**
+ * Adds up the time that a step is extended only because a metric is suspicious. All steps share one budget for this
+ * time.
+ */
+const advanceSuspicionClock = (rollout: Rollout, now: Ms): Rollout => {
+  // Time in which no job was running does not count, because no evidence was collected then.
   const since = Math.max(rollout.suspectedUntil, rollout.stage.since);
-  const stood = isSuspected(rollout) && rollout.paused === null ? Math.max(0, now - since) : 0;
-  return { ...rollout, suspectedMs: rollout.suspectedMs + stood, suspectedUntil: now };
+  const blockedMs = isSuspected(rollout) && rollout.paused === null ? Math.max(0, now - since) : 0;
+  return { ...rollout, suspectedMs: rollout.suspectedMs + blockedMs, suspectedUntil: now };
 };
 
-/** One move: a failure has its consequence, or a stage that is over makes way for the next. The same rollout: no move. */
-const advance = (rollout: Rollout, now: Ms): Rollout => {
-  const rule = ruleOf(rollout);
-  if (rule === null || isTerminal(rollout.phase)) return rollout;
+/**
+ * Makes at most one transition, such as handling a failure or entering the next stage. Returns the same object if
+ * nothing changes, which ends the loop in `decideNextState`.
+ */
+const makeOneTransition = (rollout: Rollout, now: Ms): Rollout => {
+  const definition = ruleOf(rollout);
+  if (definition === null || isTerminal(rollout.phase)) return rollout;
   const failover = failoverNow(rollout);
   if (failover !== null) return failOver(rollout, failover, rollout.observation, now);
   const failure = failureOf(rollout, now);
-  if (failure !== null) return failed(rollout, rule.onFailure, failure, now);
-  if (isReadingStable(rollout)) return readStable(rollout, now);
-  if (cameBack(rollout)) return putBackAgain(rollout, now);
-  if (isOutgrown(rollout)) return enterNamed(rollout, 'scale', now);
-  if (isChecked(rollout, now)) return stand(rollout, now);
-  if (rule.waitingFor(rollout, now) !== null || isHeldUp(rollout)) return rollout;
-  if (rollout.paused === null || !raisesNext(rollout)) return nextStage(rollout, now);
-  return rollout.stage.name === 'all-traffic' && !polledSince(rollout, now) ? rollout : stand(rollout, now);
+  if (failure !== null) return handleStageFailure(rollout, definition.onFailure, failure, now);
+  if (isReadStableStage(rollout)) return decideFromStableVersion(rollout, now);
+  if (hasCanaryBackendReappeared(rollout)) return restoreRouteAgain(rollout, now);
+  if (isCanaryUndersized(rollout)) return enterNamed(rollout, 'scale', now);
+  if (hasSweepSampledMetrics(rollout, now)) return stayPaused(rollout, now);
+  if (definition.waitingFor(rollout, now) !== null || isBlockedBySuspectMetric(rollout)) return rollout;
+  if (rollout.paused === null || !wouldRaiseWeightNext(rollout)) return enterNextStage(rollout, now);
+  return rollout.stage.name === 'all-traffic' && !polledSince(rollout, now) ? rollout : stayPaused(rollout, now);
 };
 
-/** Back to what was waited for. A halted rollout that a sweep opened only for this halts again. */
-const afterFailover = (rollout: Rollout, now: Ms): Rollout => {
+/**
+ * Returns to the stage that a failover interrupted. A halted rollout that a sweep reopened only for the failover halts
+ * again.
+ */
+const continueAfterFailover = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.checks && rollout.haltedBy !== undefined && rollout.paused === null)
     return end(rollout, 'halted', rollout.haltedBy, now);
   if (rollout.undoes) return enterNamed(rollout, 'revert-stable', now);
@@ -149,40 +171,65 @@ const afterFailover = (rollout: Rollout, now: Ms): Rollout => {
   );
 };
 
-const failed = (rollout: Rollout, onFailure: 'roll-back' | 'halt' | 'go-on', reason: Reason, now: Ms): Rollout =>
+const handleStageFailure = (
+  rollout: Rollout,
+  onFailure: 'roll-back' | 'halt' | 'go-on',
+  reason: Reason,
+  now: Ms,
+): Rollout =>
   onFailure === 'go-on'
-    ? nextStage({ ...rollout, warnings: [...rollout.warnings, leftover(rollout, reason)] }, now)
+    ? enterNextStage({ ...rollout, warnings: [...rollout.warnings, describeIncompleteCleanup(rollout, reason)] }, now)
     : fail(rollout, reason, now);
 
-/** The state that has the old values goes at the end: whoever has to put them back learns them here. */
-const leftover = ({ stage, plan: { target } }: Rollout, reason: Reason): string => {
-  const before =
-    stage.name === 'release-autoscaler' ? heldText(target) : stage.name === 'give-back' ? pairText(target) : '';
-  return `Cleanup is incomplete (${stage.name}). ${reason.text}${before === '' ? '' : `. ${before}`}`;
+/**
+ * Builds the warning for a cleanup stage that failed. It includes the original values for a manual restore, because the
+ * state that holds them is deleted at the end.
+ */
+const describeIncompleteCleanup = ({ stage, plan: { target } }: Rollout, reason: Reason): string => {
+  const restoreHint =
+    stage.name === 'release-autoscaler'
+      ? describePinnedAutoscaler(target)
+      : stage.name === 'give-back'
+        ? describeOriginalCanaryDeployment(target)
+        : '';
+  return `Cleanup is incomplete (${stage.name}). ${reason.text}${restoreHint === '' ? '' : `. ${restoreHint}`}`;
 };
 
-/** Somebody scaled stable up while a weight is held: the canary's share of the work has grown with it. */
-const isOutgrown = (rollout: Rollout): boolean =>
+/** True if the canary has too few pods for its weight, as happens when stable is scaled up during a step. */
+const isCanaryUndersized = (rollout: Rollout): boolean =>
   rollout.stage.name === 'bake' &&
   splitsRequests(rollout) &&
   freshObservation(rollout)?.canary != null &&
   (rollout.observation?.canary?.replicas ?? 0) < stepReplicas(rollout);
 
-/** A write whose response was lost can land after the route was restored. A poll before the Service is deleted detects it. */
-const cameBack = (rollout: Rollout): boolean =>
+/**
+ * True if the canary's backend is in the route again after cleanup. A write whose response was lost can land after the
+ * route was restored, and a poll detects that before the Service is deleted.
+ */
+const hasCanaryBackendReappeared = (rollout: Rollout): boolean =>
   ['remove-canary', 'give-back', 'remove-service'].includes(rollout.stage.name) &&
   splitsRequests(rollout) &&
   freshObservation(rollout)?.restored === false &&
   !rollout.restoredAgain;
 
-/** Once: whoever writes it again and again must not keep the rollout from ending. */
-const CAME_BACK = 'The canary backend reappeared in the route after cleanup, and was removed again';
+/**
+ * The warning for a route that had to be restored a second time. There is no third attempt, so that a client which
+ * keeps rewriting the route cannot keep the rollout from ending.
+ */
+const BACKEND_REAPPEARED_WARNING = 'The canary backend reappeared in the route after cleanup, and was removed again';
 
-const putBackAgain = (rollout: Rollout, now: Ms): Rollout =>
-  enterNamed({ ...rollout, restoredAgain: true, warnings: [...rollout.warnings, CAME_BACK] }, 'restore-route', now);
+const restoreRouteAgain = (rollout: Rollout, now: Ms): Rollout =>
+  enterNamed(
+    { ...rollout, restoredAgain: true, warnings: [...rollout.warnings, BACKEND_REAPPEARED_WARNING] },
+    'restore-route',
+    now,
+  );
 
-/** Whether more of the traffic would move next: a pause holds the rollout there. What it had before it may have again. */
-const raisesNext = (rollout: Rollout): boolean => {
+/**
+ * True if the next stage would send more traffic to the canary, which a pause prevents. Restoring a weight that the
+ * canary already had is allowed.
+ */
+const wouldRaiseWeightNext = (rollout: Rollout): boolean => {
   const { phase, stage, steps, step, traffic } = rollout;
   if (phase === 'preparing') return nextRule(rollout) === null;
   if (stage.name === 'scale' || stage.name === 'end-cohort') return steps[step] === undefined;
@@ -190,172 +237,206 @@ const raisesNext = (rollout: Rollout): boolean => {
   return stage.name === 'bake' || stage.name === 'all-traffic';
 };
 
-/** Nothing moves while it is paused; opened for one look at the metrics only, it is left again after that look. */
-const stand = (rollout: Rollout, now: Ms): Rollout =>
+/**
+ * Keeps a paused rollout where it is. If a sweep opened it only to sample the metrics, the job ends and leaves it
+ * paused.
+ */
+const stayPaused = (rollout: Rollout, now: Ms): Rollout =>
   rollout.checks && rollout.paused !== null
-    ? leave(rollout, rollout.paused.by, pausedReason(rollout.paused.by), now)
+    ? leave(rollout, rollout.paused.by, buildStillPausedReason(rollout.paused.by), now)
     : rollout;
 
-/** A paused weight is analysed once more, whatever is left of its interval. */
-const isChecked = (rollout: Rollout, now: Ms): boolean =>
+/** True once a sweep has sampled every metric of a paused step, however much of the step's interval is left. */
+const hasSweepSampledMetrics = (rollout: Rollout, now: Ms): boolean =>
   rollout.checks && rollout.paused !== null && rollout.stage.name === 'bake' && polledSince(rollout, now);
 
-const pausedReason = (by: string): Reason => ({
+const buildStillPausedReason = (by: string): Reason => ({
   code: 'paused',
   text: `The rollout is still paused (${by})`,
   metric: null,
 });
 
-const nextStage = (rollout: Rollout, now: Ms): Rollout => {
-  if (isKeeping(rollout.stage.name)) return kept(rollout, now);
-  if (isFailover(rollout.stage.name)) return afterFailover(rollout, now);
+const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
+  if (isKeeping(rollout.stage.name)) return continueFallbackToCanary(rollout, now);
+  if (isFailover(rollout.stage.name)) return continueAfterFailover(rollout, now);
   if (rollout.stage.name === 'hold-canary' && holdsCanary(rollout))
     return withHeldCanary(end(rollout, 'rolled-back', rollout.reason, now), now);
-  if (leavesAtPromotion(rollout)) return leaveUntil(rollout, 'until: promotion', now);
-  const rule = nextRule(rollout);
-  if (rule !== null) return enterStage(withDoubts(withUncompared(withUnseenCohort(rollout))), rule, now);
+  if (leavesAtPromotion(rollout)) return pauseAtUntilGate(rollout, 'until: promotion', now);
+  const definition = nextRule(rollout);
+  if (definition !== null)
+    return enterStage(withPromotionWarnings(withUncompared(withUnseenCohort(rollout))), definition, now);
   switch (rollout.phase) {
     case 'preparing':
       return enterPhase({ ...rollout, step: 0 }, 'progressing', now);
     case 'progressing':
-      return stepOver(rollout, now);
+      return finishStep(rollout, now);
     case 'promoting':
       if (rollout.undoes) return end(rollout, 'rolled-back', rollout.reason, now);
       return rollout.application?.failure === undefined
-        ? end(rollout, 'promoted', completed(rollout), now)
+        ? end(rollout, 'promoted', buildCompletedReason(rollout), now)
         : end(rollout, 'halted', rollout.application.failure, now);
     default:
       return end(rollout, 'rolled-back', rollout.reason, now);
   }
 };
 
-/** The canary has what it can take: it gets the pods for the rest, then the rest, and a person is called. */
-const kept = (rollout: Rollout, now: Ms): Rollout => {
+/**
+ * Continues moving traffic back to the canary after a failed promotion. The canary first gets the weight that its pods
+ * can serve, then more pods, then the remaining traffic. After that, the rollout halts.
+ */
+const continueFallbackToCanary = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.stage.name === 'keep-capacity' && rollout.traffic.wanted.canary < ALL_TRAFFIC)
     return enterNamed(rollout, 'keep-canary', now);
   if (rollout.stage.name === 'keep-canary' && needsCapacity(rollout)) return enterNamed(rollout, 'keep-capacity', now);
   return end(rollout, 'halted', rollout.reason, now);
 };
 
-const completed = (rollout: Rollout): Reason => ({
+const buildCompletedReason = (rollout: Rollout): Reason => ({
   code: 'completed',
   text: `The new version serves ${allTrafficOf(rollout)}`,
   metric: null,
 });
 
-/** Ends the job where `until` said; the rollout that is resumed goes past it. */
-const leaveUntil = (rollout: Rollout, until: string, now: Ms): Rollout =>
+/** Ends the job at the `until` gate and leaves the rollout paused. When it is resumed, it continues past the gate. */
+const pauseAtUntilGate = (rollout: Rollout, until: string, now: Ms): Rollout =>
   leave({ ...rollout, untilReached: true }, until, { code: 'paused', text: `Reached \`${until}\``, metric: null }, now);
 
-/** Warns when the updated stable could not be analysed, and about traffic that bypassed the route. */
-const withDoubts = (rollout: Rollout): Rollout => {
-  const outside = rollout.stage.name === 'stable-ready' && !rollout.undoes ? outsideText(rollout) : null;
-  if (outside !== null && !rollout.warnings.includes(outside))
-    return { ...rollout, warnings: [...rollout.warnings, outside] };
-  // Without a router no traffic returns, and no number is waited for.
+/** Adds a warning if traffic bypassed the route, or if the updated stable could not be analysed. */
+const withPromotionWarnings = (rollout: Rollout): Rollout => {
+  const bypassWarning = rollout.stage.name === 'stable-ready' && !rollout.undoes ? outsideText(rollout) : null;
+  if (bypassWarning !== null && !rollout.warnings.includes(bypassWarning))
+    return { ...rollout, warnings: [...rollout.warnings, bypassWarning] };
+  // Without a router, no traffic shifts back to stable, so no metric data is expected.
   const isAnalysed = isReturning(rollout.stage.name) && !rollout.undoes && rollout.plan.abilities.allTraffic;
-  const silent = isAnalysed ? silentMetric(rollout) : null;
-  if (silent === null) return rollout;
+  const missingData = isAnalysed ? silentMetric(rollout) : null;
+  if (missingData === null) return rollout;
   return {
     ...rollout,
     warnings: [
       ...rollout.warnings,
-      `The updated stable was not analysed ${rollout.stage.name === 'return-all' ? 'with all traffic' : 'with part of the traffic'} (${silent})`,
+      `The updated stable was not analysed ${rollout.stage.name === 'return-all' ? 'with all traffic' : 'with part of the traffic'} (${missingData})`,
     ],
   };
 };
 
-const stepOver = (rollout: Rollout, now: Ms): Rollout => {
-  // `promote` does not skip the analysis, and there is none before the first weight.
+const finishStep = (rollout: Rollout, now: Ms): Rollout => {
+  // `promote` skips the remaining steps but not the analysis, and a step at weight 0 has no traffic to analyse.
   if (rollout.skipsSteps && !isUnmet(rollout)) return skipRest(rollout, now);
   const isApproved = rollout.approval?.step === rollout.step && rollout.approval.by !== null;
   if (currentStep(rollout).approval && !isApproved && !rollout.skipsSteps) return requestApproval(rollout, now);
   const until = leavesAfterStep(rollout);
-  if (until !== null) return leaveUntil(rollout, until, now);
-  const passed = refreshRecord(rollout, now, 'passed');
-  return passed.step + 1 < passed.plan.steps.length
-    ? enterPhase({ ...passed, step: passed.step + 1 }, 'progressing', now)
-    : enterPhase(passed, 'promoting', now);
+  if (until !== null) return pauseAtUntilGate(rollout, until, now);
+  const passedRollout = refreshRecord(rollout, now, 'passed');
+  return passedRollout.step + 1 < passedRollout.plan.steps.length
+    ? enterPhase({ ...passedRollout, step: passedRollout.step + 1 }, 'progressing', now)
+    : enterPhase(passedRollout, 'promoting', now);
 };
 
 // --- restore hints ------------------------------------------------------------
 
-const nameOf = (path: string): string => (path.split('/').at(-1) ?? path).replaceAll('~1', '/').replaceAll('~0', '~');
+const getJsonPointerLastKey = (path: string): string =>
+  (path.split('/').at(-1) ?? path).replaceAll('~1', '/').replaceAll('~0', '~');
 
-/** What a person has to put back when the rollout could not, in words; '' without an autoscaler. */
-const heldText = ({ autoscaler }: Target): string => {
+/**
+ * Describes the autoscaler fields that the user must restore by hand if the rollout could not. Returns '' if there is
+ * no autoscaler.
+ */
+const describePinnedAutoscaler = ({ autoscaler }: Target): string => {
   if (autoscaler === null) return '';
   const values = autoscaler.fields.map(({ path, was, held }) => {
-    const before = was === null ? 'absent' : JSON.stringify(was);
-    return `${nameOf(path)} set to ${JSON.stringify(held)} (${before} before the rollout)`;
+    const originalValue = was === null ? 'absent' : JSON.stringify(was);
+    return `${getJsonPointerLastKey(path)} set to ${JSON.stringify(held)} (${originalValue} before the rollout)`;
   });
   return `${refText(autoscaler.ref)} may still have ${values.join(', and ')}`;
 };
 
-/** What the user's own canary Deployment had before, in words; '' for a canary that was made. */
-const pairText = ({ pair, namespace, canaryDeployment }: Target): string => {
+/**
+ * Describes the original replicas and images of the user's own canary Deployment. Returns '' if the rollout created the
+ * canary.
+ */
+const describeOriginalCanaryDeployment = ({ pair, namespace, canaryDeployment }: Target): string => {
   if (pair === null) return '';
   const images = pair.images.map(({ container, image }) => `${container}=${image}`).join(', ');
   return `Before the rollout, Deployment ${namespace}/${canaryDeployment} had ${pair.replicas} replicas and ${images}`;
 };
 
-// The stage `read-stable`: past the point of no return, what stable runs decides whether a rollout is finished or undone.
+// The functions below implement the `read-stable` stage. Past the point of no return, the version that stable runs
+// decides whether the promotion is finished or undone.
 
-const isReadingStable = ({ stage }: Rollout): boolean => stage.name === 'read-stable';
+const isReadStableStage = ({ stage }: Rollout): boolean => stage.name === 'read-stable';
 
-const readStable = (rollout: Rollout, now: Ms): Rollout => {
-  const observed = freshObservation(rollout);
-  if (observed === null || observed.progress === null) return rollout;
-  return isDeployedByUser(rollout) ? afterDeployStep(rollout, observed, now) : afterHalt(rollout, observed, now);
+const decideFromStableVersion = (rollout: Rollout, now: Ms): Rollout => {
+  const observation = freshObservation(rollout);
+  if (observation === null || observation.progress === null) return rollout;
+  return isDeployedByUser(rollout)
+    ? decideAfterDeployStep(rollout, observation, now)
+    : decideAfterHalt(rollout, observation, now);
 };
 
-/** The updated stable failed the analysis, or runs another build: it must not get traffic again unasked. */
-const wasRejected = ({ haltedBy }: Rollout): boolean =>
+/**
+ * True if the updated stable failed the analysis or runs a different build. It must then get no traffic again unless a
+ * user requests that.
+ */
+const wasUpdatedStableRejected = ({ haltedBy }: Rollout): boolean =>
   haltedBy !== undefined && (haltedBy.metric !== null || haltedBy.code === 'image-moved');
 
 /**
- * `abort` undoes a halted promotion. A newer release finishes it where stable is ready, or was only interrupted, and undoes it
- * otherwise.
+ * Decides how a halted promotion continues. `abort` undoes it. A newer release finishes it if stable is ready or was
+ * only interrupted, and undoes it otherwise.
  */
-const afterHalt = (rollout: Rollout, observed: Observation, now: Ms): Rollout => {
+const decideAfterHalt = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
   const { reason, haltedBy } = rollout;
-  if (reason === null) return finish(rollout, now);
-  const isUnderWay = observed.stable?.isReleased === true && haltedBy?.code === 'cancelled';
-  const canFinish = (observed.progress?.kind === 'done' || isUnderWay) && !wasRejected(rollout);
-  return reason.code === 'superseded' && canFinish ? finish(rollout, now) : undo(rollout, reason, now);
+  if (reason === null) return finishPromotion(rollout, now);
+  const wasInterrupted = observation.stable?.isReleased === true && haltedBy?.code === 'cancelled';
+  const canFinish = (observation.progress?.kind === 'done' || wasInterrupted) && !wasUpdatedStableRejected(rollout);
+  return reason.code === 'superseded' && canFinish
+    ? finishPromotion(rollout, now)
+    : undoPromotion(rollout, reason, now);
 };
 
 /**
- * After `until: promotion` the user's deploy step or GitOps controller updates stable, and the action never writes it. The
- * commit may be in Git already, so a newer release waits for the sync. Only a revert, `abort`, `hold` or a halt give
- * that up.
+ * Decides how a rollout continues after `until: promotion`. The user's deploy step or GitOps controller updates stable,
+ * and the action never writes it. The commit may already be in Git, so a newer release waits for the sync. Only a
+ * revert, `abort`, an expired `hold` or a halt ends that wait.
  */
-const afterDeployStep = (rollout: Rollout, observed: Observation, now: Ms): Rollout => {
+const decideAfterDeployStep = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
   const { reason, haltedBy } = rollout;
-  if (observed.progress?.kind === 'done' && (reason === null || !wasRejected(rollout))) return finish(rollout, now);
-  const { stable } = observed;
-  const isOther = stable !== null && stable.isReleased !== true;
-  if (reason?.isRevert === true && isOther) return undo(rollout, reason, now);
+  if (observation.progress?.kind === 'done' && (reason === null || !wasUpdatedStableRejected(rollout)))
+    return finishPromotion(rollout, now);
+  const { stable } = observation;
+  const runsOtherVersion = stable !== null && stable.isReleased !== true;
+  if (reason?.isRevert === true && runsOtherVersion) return undoPromotion(rollout, reason, now);
   const waitsForSync = reason?.code === 'superseded' && haltedBy === undefined;
-  const why = (waitsForSync ? null : reason) ?? holdOver(rollout, now);
-  if (why === null) return wait(rollout, now);
-  // A version that nobody analysed gets traffic only when a person has seen the halt, and asks again.
-  if (isOther && (isOldVersion(rollout.plan, stable) || haltedBy !== undefined)) return undo(rollout, why, now);
-  if (why.code === 'hold-expired' && stable?.isReleased === true && !rollout.checks) return wait(rollout, now);
-  const text = isOther
+  const stopReason = (waitsForSync ? null : reason) ?? holdOver(rollout, now);
+  if (stopReason === null) return waitForDeployStep(rollout, now);
+  // A version that was never analysed gets traffic only after the rollout has halted and a user has repeated the
+  // request.
+  if (runsOtherVersion && (isOldVersion(rollout.plan, stable) || haltedBy !== undefined))
+    return undoPromotion(rollout, stopReason, now);
+  if (stopReason.code === 'hold-expired' && stable?.isReleased === true && !rollout.checks)
+    return waitForDeployStep(rollout, now);
+  const text = runsOtherVersion
     ? 'Stable runs neither the old version nor the analysed one, so traffic is unchanged. To send all traffic to that version, run `command: abort`'
     : 'Stable cannot take the traffic, so traffic is unchanged. Deploy the old version or a fix to stable, then run `command: abort`';
-  return end(rollout, 'halted', { ...why, code: 'stable-not-updated', text: `${why.text}. ${text}` }, now);
+  return end(
+    rollout,
+    'halted',
+    { ...stopReason, code: 'stable-not-updated', text: `${stopReason.text}. ${text}` },
+    now,
+  );
 };
 
-const finish = (rollout: Rollout, now: Ms): Rollout =>
+const finishPromotion = (rollout: Rollout, now: Ms): Rollout =>
   enterNamed({ ...rollout, paused: null, reason: null }, 'stable-ready', now);
 
-const undo = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
+const undoPromotion = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
   enterNamed({ ...rollout, reason, paused: null, undoes: true }, 'revert-stable', now);
 
-/** The deploy step may still come. A sweep leaves the rollout as it is; a job that was started for it waits for stable. */
-const wait = (rollout: Rollout, now: Ms): Rollout => {
+/**
+ * Waits for the user's deploy step, which may still update stable. A sweep leaves the rollout paused, and any other job
+ * waits for stable.
+ */
+const waitForDeployStep = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.checks && rollout.paused !== null) {
     const text = 'Waiting for the deploy step after `until: promotion` to update stable';
     return leave(rollout, rollout.paused.by, { code: 'paused', text, metric: null }, now);

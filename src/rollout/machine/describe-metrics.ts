@@ -4,47 +4,50 @@ import { ALL_TRAFFIC, type Arm, type Ms } from '../../util/units.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
 import { loadText } from './phases/load.ts';
 
-type Spec = Rollout['plan']['metrics'][number];
+type PlannedMetric = Rollout['plan']['metrics'][number];
 
-/** All metrics at the current weight, for one log line; '' without metrics. */
+/** Summarises all metrics at the current weight for one log line. Returns '' if there are no metrics. */
 export const metricsText = (rollout: Rollout, now: Ms): string =>
   [...rollout.metrics.map((state) => metricText(rollout, state, now)), loadText(rollout)].filter(Boolean).join('; ');
 
-/** `errors: canary 2.7% (4/150), stable 0% (0/3,238)` */
+/** Summarises one metric for the log, as in `errors: canary 2.7% (4/150), stable 0% (0/3,238)`. */
 export const metricText = (rollout: Rollout, state: MetricState, now: Ms): string => {
   const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
-  // A preset's metrics are named `http: latency`.
-  return `${state.name.replace(': ', ' ')}: ${spec === undefined ? 'no data' : valuesText(rollout, spec, state, now)}`;
+  // A preset's metrics have names such as `http: latency`, so the colon is dropped to avoid printing two.
+  return `${state.name.replace(': ', ' ')}: ${spec === undefined ? 'no data' : formatMetricValues(rollout, spec, state, now)}`;
 };
 
-const valuesText = (rollout: Rollout, spec: Spec, state: MetricState, now: Ms): string => {
+const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: MetricState, now: Ms): string => {
   if (state.noDataSince !== null) return state.noDataWhy ?? 'no data';
-  const arms: readonly Arm[] = subjectOf(rollout) === 'canary' ? ['canary', 'stable'] : ['stable', 'canary'];
+  const versions: readonly Arm[] = subjectOf(rollout) === 'canary' ? ['canary', 'stable'] : ['stable', 'canary'];
   if (spec.kind === 'measured') {
-    const values = arms.flatMap((arm) => {
-      const value = state.value[arm];
-      return value === null ? [] : [`${arm} ${formatNumber(value, spec.unit ?? '')}`];
+    const values = versions.flatMap((version) => {
+      const value = state.value[version];
+      return value === null ? [] : [`${version} ${formatNumber(value, spec.unit ?? '')}`];
     });
     return values.length === 0 ? 'no value yet' : values.join(', ');
   }
-  const missing = uncountedText(rollout, spec, now);
-  if (arms.every((arm) => state.step[arm].requests === 0)) return missing;
-  const slow = spec.kind === 'latency' ? ' slow' : '';
-  return arms
-    .flatMap((arm) => {
-      const { requests, failures } = state.step[arm];
-      if (requests > 0) return [`${arm} ${formatRate(failures, requests)}${slow}`];
-      return hasTraffic(rollout, arm) ? [`${arm} ${missing}`] : [];
+  const missingText = describeMissingCounts(rollout, spec, now);
+  if (versions.every((version) => state.step[version].requests === 0)) return missingText;
+  const slowSuffix = spec.kind === 'latency' ? ' slow' : '';
+  return versions
+    .flatMap((version) => {
+      const { requests, failures } = state.step[version];
+      if (requests > 0) return [`${version} ${formatRate(failures, requests)}${slowSuffix}`];
+      return isVersionRouted(rollout, version) ? [`${version} ${missingText}`] : [];
     })
     .join(', ');
 };
 
-/** A count of zero describes the metrics, not the traffic: an increase takes two scrapes, and a new pod has to be discovered. */
-const uncountedText = ({ stage, plan }: Rollout, spec: Spec, now: Ms): string => {
+/**
+ * Explains a request count of zero. It need not mean that there is no traffic, because an increase takes two scrapes
+ * and a new pod must first be discovered.
+ */
+const describeMissingCounts = ({ stage, plan }: Rollout, spec: PlannedMetric, now: Ms): string => {
   if (spec.kind !== 'measured' && spec.store !== undefined) return 'waiting for the metrics provider';
   const isEarly = now < (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs;
   return isEarly ? 'waiting for the next scrape' : 'request counters have not increased';
 };
 
-const hasTraffic = ({ traffic: { wanted } }: Rollout, arm: Arm): boolean =>
-  arm === 'stable' ? wanted.canary < ALL_TRAFFIC : wanted.canary > 0 || wanted.mirror > 0 || wanted.cohort !== null;
+const isVersionRouted = ({ traffic: { wanted } }: Rollout, version: Arm): boolean =>
+  version === 'stable' ? wanted.canary < ALL_TRAFFIC : wanted.canary > 0 || wanted.mirror > 0 || wanted.cohort !== null;

@@ -1,18 +1,26 @@
 import type { Event, Rollout, StageName } from '../model/rollout.ts';
 
-/** Stages that wait for canary pods. */
-const WAITING: readonly StageName[] = ['canary', 'scale', 'capacity'];
+/** The stages that wait for canary pods to become ready. */
+const STAGES_AWAITING_CANARY_PODS: readonly StageName[] = ['canary', 'scale', 'capacity'];
 
-const failureOf = ({ stage, observation }: Rollout): string | null =>
-  WAITING.includes(stage.name) ? (observation?.canary?.failure ?? null) : null;
+const findCanaryFailureReason = ({ stage, observation }: Rollout): string | null =>
+  STAGES_AWAITING_CANARY_PODS.includes(stage.name) ? (observation?.canary?.failure ?? null) : null;
 
-/** Why the canary fails to start; null while it is merely starting. Untrusted text. */
+/** Returns why the canary's pods fail to start, or null while they are starting normally. The text is untrusted. */
 export const startTrouble = (rollout: Rollout): string | null =>
-  failureOf(rollout) === null ? null : (rollout.observation?.canary?.problem ?? null);
+  findCanaryFailureReason(rollout) === null ? null : (rollout.observation?.canary?.problem ?? null);
 
-/** Logged when the reason changes, not for every restart or pod. */
+/**
+ * Returns a log line if the canary has begun to fail for a new reason, and otherwise null. Further restarts or pods
+ * with the same reason are not logged.
+ */
 export const podTroubleOf = (before: Rollout, event: Event, after: Rollout): string | null => {
   const problem = startTrouble(after);
-  if (event.kind !== 'observed' || problem === null || failureOf(after) === failureOf(before)) return null;
+  if (
+    event.kind !== 'observed' ||
+    problem === null ||
+    findCanaryFailureReason(after) === findCanaryFailureReason(before)
+  )
+    return null;
   return `The canary is failing to start: ${problem}`;
 };

@@ -26,20 +26,25 @@ import { isTerminal, ruleOf } from './stage.ts';
 import { passedWithoutData } from './steps.ts';
 import { waitsForApproval } from './waiting.ts';
 
-/** The log lines for one event. Changes are `info` or above; polls and bookkeeping are `debug`. Pure. */
+/**
+ * Builds the log lines for one event, without side effects. Changes are logged at `info` or above, and polls and
+ * bookkeeping at `debug`.
+ */
 export const describe = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => [
-  // As recorded, before what follows from it: a new weight begins with empty tallies.
-  ...samplesOf(before, event, event.kind === 'sampled' ? record(before, event) : after),
-  ...troubleOf(before, event, after),
-  ...waitsBegun(before, event, after),
-  ...commandEntries(before, event, after, (rollout, text, level) => entry(rollout, event.now, text, level)),
-  ...stepPassed(before, event, after),
-  ...transitionOf(before, event, after),
-  ...stageEntered(before, event, after),
-  ...ended(before, event, after),
+  // Samples are described from the state right after they were recorded, because a new weight resets the counts.
+  ...describeMetricSamples(before, event, event.kind === 'sampled' ? record(before, event) : after),
+  ...describeErrorsAndWarnings(before, event, after),
+  ...describeNewDataWaits(before, event, after),
+  ...describeCommandsAndChecks(before, event, after, (rollout, text, level) =>
+    createLogEntry(rollout, event.now, text, level),
+  ),
+  ...describePassedStep(before, event, after),
+  ...describeStateTransition(before, event, after),
+  ...describeEnteredStage(before, event, after),
+  ...describeRolloutEnd(before, event, after),
 ];
 
-const groupOf = (rollout: Rollout): string => {
+const getLogGroupTitle = (rollout: Rollout): string => {
   switch (rollout.phase) {
     case 'preparing':
       return 'Prepare';
@@ -59,30 +64,30 @@ const groupOf = (rollout: Rollout): string => {
   }
 };
 
-const entry = (rollout: Rollout, at: Ms, text: string, level: Entry['level'] = 'info'): Entry => ({
+const createLogEntry = (rollout: Rollout, at: Ms, text: string, level: Entry['level'] = 'info'): Entry => ({
   at,
-  group: groupOf(rollout),
+  group: getLogGroupTitle(rollout),
   level,
   text,
 });
 
-const sentences = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join('. ');
+const joinSentences = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join('. ');
 
-const podsText = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;
+const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;
 
 // --- heartbeat ----------------------------------------------------------------
 
-/** Stages in which the metrics are about the current weight. */
-const ANALYSED: readonly StageName[] = ['bake', 'all-traffic', 'return-some', 'return-all'];
+/** The stages in which the metrics describe the current weight. */
+const STAGES_WITH_CURRENT_METRICS: readonly StageName[] = ['bake', 'all-traffic', 'return-some', 'return-all'];
 
-/** Where the rollout is, what it is waiting for, and the current metrics. */
+/** Builds the periodic log line with the canary weight, the current activity and the latest metrics. */
 export const heartbeat = (rollout: Rollout, now: Ms): Entry => {
   const weight = `Canary at ${formatWeight(rollout.traffic.wanted.canary)}`;
-  const metrics = ANALYSED.includes(rollout.stage.name) ? metricsText(rollout, now) : '';
-  return entry(rollout, now, sentences(`${weight}, ${activityText(rollout, now)}`, metrics));
+  const metrics = STAGES_WITH_CURRENT_METRICS.includes(rollout.stage.name) ? metricsText(rollout, now) : '';
+  return createLogEntry(rollout, now, joinSentences(`${weight}, ${describeCurrentActivity(rollout, now)}`, metrics));
 };
 
-const activityText = (rollout: Rollout, now: Ms): string => {
+const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
   const { stage, paused, plan, step } = rollout;
   if (paused !== null) return `paused for ${formatDuration(now - paused.since)}`;
   if (waitsForApproval(rollout)) return 'waiting for approval';
@@ -95,50 +100,63 @@ const activityText = (rollout: Rollout, now: Ms): string => {
 
 // --- analysis -----------------------------------------------------------------
 
-/** The verdict is already in, so a suspicious metric changes nothing. */
-const QUIET: readonly StageName[] = ['way-back', 'drain', 'stable-ready'];
+/** The stages in which the outcome is already decided, so that a suspicious metric is not logged. */
+const STAGES_IGNORING_SUSPICION: readonly StageName[] = ['way-back', 'drain', 'stable-ready'];
 
-const samplesOf = (before: Rollout, event: Event, recorded: Rollout): readonly Entry[] => {
+const describeMetricSamples = (before: Rollout, event: Event, recorded: Rollout): readonly Entry[] => {
   if (event.kind !== 'sampled') return [];
   const effect = before.open.find(({ id }) => id === event.effect);
   if (effect?.kind !== 'query') return [];
-  // The verdict may have ended the phase in which the sample was taken; its line belongs to that one.
+  // A verdict may have ended the phase in which the sample was taken, so the line is grouped under the earlier phase.
   return [
     ...effect.metrics.flatMap((name) => {
       const state = recorded.metrics.find((metric) => metric.name === name);
-      return state === undefined ? [] : [entry(before, event.now, metricText(recorded, state, event.now), 'debug')];
+      return state === undefined
+        ? []
+        : [createLogEntry(before, event.now, metricText(recorded, state, event.now), 'debug')];
     }),
-    ...recorded.metrics.flatMap((state) => suspicionOf(before, state, event.now)),
+    ...recorded.metrics.flatMap((state) => describeNewSuspectMetric(before, state, event.now)),
   ];
 };
 
-/** Logged once each: a metric starts to hold the weight, or a dry-run metric would have rolled back. */
-const suspicionOf = (before: Rollout, state: MetricState, now: Ms): readonly Entry[] => {
-  const old = before.metrics.find(({ name }) => name === state.name);
+/**
+ * Builds a warning when a metric starts to block the next weight, or when a dry-run metric would first have rolled
+ * back.
+ */
+const describeNewSuspectMetric = (before: Rollout, state: MetricState, now: Ms): readonly Entry[] => {
+  const previousState = before.metrics.find(({ name }) => name === state.name);
   const { verdict, wouldHave, name } = state;
-  if (wouldHave !== null && old?.wouldHave === null)
-    return [entry(before, now, `Dry run, would have rolled back. ${name}: ${wouldHave.explanation}`, 'warning')];
-  const begins = verdict.kind === 'held' && old?.verdict.kind !== 'held' && !QUIET.includes(before.stage.name);
-  return begins ? [entry(before, now, `Holding the weight. ${name}: ${verdict.explanation}`, 'warning')] : [];
+  if (wouldHave !== null && previousState?.wouldHave === null)
+    return [
+      createLogEntry(before, now, `Dry run, would have rolled back. ${name}: ${wouldHave.explanation}`, 'warning'),
+    ];
+  const startsHolding =
+    verdict.kind === 'held' &&
+    previousState?.verdict.kind !== 'held' &&
+    !STAGES_IGNORING_SUSPICION.includes(before.stage.name);
+  return startsHolding
+    ? [createLogEntry(before, now, `Holding the weight. ${name}: ${verdict.explanation}`, 'warning')]
+    : [];
 };
 
-/** Missing data is logged when it starts to hold the step up. Other waits appear in the heartbeat. */
-const waitsBegun = (before: Rollout, event: Event, after: Rollout): readonly Entry[] =>
+/** Builds a warning when missing metric data starts to delay a step. Other waits appear only in the heartbeat. */
+const describeNewDataWaits = (before: Rollout, event: Event, after: Rollout): readonly Entry[] =>
   after.waits.flatMap((wait) =>
-    wait.kind === 'no-data' && !before.waits.some((old) => old.kind === 'no-data' && old.metric === wait.metric)
-      ? [entry(after, event.now, `Waiting for metrics (${wait.why})`, 'warning')]
+    wait.kind === 'no-data' &&
+    !before.waits.some((previousWait) => previousWait.kind === 'no-data' && previousWait.metric === wait.metric)
+      ? [createLogEntry(after, event.now, `Waiting for metrics (${wait.why})`, 'warning')]
       : [],
   );
 
-const stepPassed = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
+const describePassedStep = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
   if (before.stage.name === 'load' && after.stage.name !== 'load' && after.reason === null)
-    return [entry(before, event.now, sentences('Load test passed', loadText(after)))];
+    return [createLogEntry(before, event.now, joinSentences('Load test passed', loadText(after)))];
   const isPassed = ({ steps }: Rollout): boolean => steps[before.step]?.verdict === 'passed';
   if (before.phase !== 'progressing' || isPassed(before) || !isPassed(after)) return [];
   const step = after.steps[before.step];
   const outcome = step !== undefined && passedWithoutData(after, step) ? 'Step ended without analysis' : 'Step passed';
-  // The next weight starts with empty counts, so these come from the state before it.
-  return [entry(before, event.now, sentences(outcome, metricsText(record(before, event), event.now)))];
+  // The metrics come from the state before the next step, because a new weight resets the counts.
+  return [createLogEntry(before, event.now, joinSentences(outcome, metricsText(record(before, event), event.now)))];
 };
 
 const describeEndOfSteps = (rollout: Rollout): string => {
@@ -149,39 +167,43 @@ const describeEndOfSteps = (rollout: Rollout): string => {
 
 // --- errors -------------------------------------------------------------------
 
-const troubleOf = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
+const describeErrorsAndWarnings = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
   if (event.kind === 'written' && event.outcome.kind !== 'done') {
-    // The rollback that follows logs it.
+    // A failed migration is logged by the rollback that follows.
     if (event.outcome.code === 'migration-failed') return [];
-    return [entry(before, event.now, `Could not apply a change: ${event.outcome.reason}`, 'warning')];
+    return [createLogEntry(before, event.now, `Could not apply a change: ${event.outcome.reason}`, 'warning')];
   }
   if (event.kind === 'observe-failed' && before.stage.trouble !== event.reason) {
-    return [entry(before, event.now, `Could not read from the API server: ${event.reason}`, 'warning')];
+    return [createLogEntry(before, event.now, `Could not read from the API server: ${event.reason}`, 'warning')];
   }
   if (event.kind === 'save-failed')
-    return [entry(before, event.now, `Could not save the rollout state: ${event.reason}`, 'warning')];
-  const unsent = after.load?.trouble ?? null;
-  // Where pods are the weight, there are none while the first one starts.
-  if (unsent !== null && unsent !== before.load?.trouble && after.stage.name !== 'shift')
-    return [entry(after, event.now, `Could not analyse \`load\`: ${unsent}`, 'warning')];
-  const pods = podTroubleOf(before, event, after);
-  const news = [...(pods === null ? [] : [pods]), ...after.warnings.slice(before.warnings.length)];
-  return news.map((text) => entry(after, event.now, text, 'warning'));
+    return [createLogEntry(before, event.now, `Could not save the rollout state: ${event.reason}`, 'warning')];
+  const loadError = after.load?.trouble ?? null;
+  // With `route: replicas`, the canary has no pod until the `shift` stage has started one, so load errors are expected
+  // then.
+  if (loadError !== null && loadError !== before.load?.trouble && after.stage.name !== 'shift')
+    return [createLogEntry(after, event.now, `Could not analyse \`load\`: ${loadError}`, 'warning')];
+  const podError = podTroubleOf(before, event, after);
+  const warnings = [...(podError === null ? [] : [podError]), ...after.warnings.slice(before.warnings.length)];
+  return warnings.map((text) => createLogEntry(after, event.now, text, 'warning'));
 };
 
-const isLastResort = ({ open }: Rollout, id: number): boolean =>
+const isLastResortWrite = ({ open }: Rollout, id: number): boolean =>
   open.some((effect) => effect.id === id && effect.kind === 'write' && effect.intent.kind === 'last-resort');
 
-/** The canary scales up for the next weight during the current step. */
-const podsAhead = ({ stage, open }: Rollout, id: number): number | null => {
-  const effect = stage.name === 'bake' ? open.find((one) => one.id === id) : undefined;
+/**
+ * Returns the replica count if this effect scales the canary up for the next weight during the current step, and
+ * otherwise null.
+ */
+const findPrescaleReplicas = ({ stage, open }: Rollout, id: number): number | null => {
+  const effect = stage.name === 'bake' ? open.find((candidate) => candidate.id === id) : undefined;
   const isScaling = effect?.kind === 'write' && !effect.superseded && effect.intent.kind === 'workload';
   return isScaling && effect.intent.stage.kind === 'canary' ? effect.intent.stage.replicas : null;
 };
 
 // --- transitions --------------------------------------------------------------
 
-const transitionOf = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
+const describeStateTransition = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
   const isSameStage = before.stage.name === after.stage.name && before.phase === after.phase;
   if (
     event.kind === 'observed' &&
@@ -189,29 +211,36 @@ const transitionOf = (before: Rollout, event: Event, after: Rollout): readonly E
     before.stage.write.kind === 'done' &&
     after.stage.write.kind === 'none'
   )
-    return [entry(after, event.now, 'The last change is no longer in effect. Applying it again', 'warning')];
+    return [createLogEntry(after, event.now, 'The last change is no longer in effect. Applying it again', 'warning')];
   if (event.kind === 'cancel-requested' && isSameStage && after.phase === 'promoting')
     return [
-      entry(
+      createLogEntry(
         after,
         event.now,
         'Ignoring the cancellation, because finishing this stage is the safest option',
         'warning',
       ),
     ];
-  if (event.kind === 'written' && event.outcome.kind === 'done' && isLastResort(before, event.effect)) {
+  if (event.kind === 'written' && event.outcome.kind === 'done' && isLastResortWrite(before, event.effect)) {
     const text = `Could not restore the weights. Service ${after.plan.target.canaryService} now selects the stable pods instead`;
-    return [entry(after, event.now, text, 'warning')];
+    return [createLogEntry(after, event.now, text, 'warning')];
   }
-  const ahead = event.kind === 'written' && event.outcome.kind === 'done' ? podsAhead(before, event.effect) : null;
-  if (ahead !== null)
-    return [entry(before, event.now, `Scaling the canary to ${podsText(ahead)} ahead of the next weight`)];
+  const prescaleReplicas =
+    event.kind === 'written' && event.outcome.kind === 'done' ? findPrescaleReplicas(before, event.effect) : null;
+  if (prescaleReplicas !== null)
+    return [
+      createLogEntry(
+        before,
+        event.now,
+        `Scaling the canary to ${formatPodCount(prescaleReplicas)} ahead of the next weight`,
+      ),
+    ];
   if (before.phase !== 'rolling-back' && after.phase === 'rolling-back') {
-    return [entry(after, event.now, `Rolling back. ${after.reason?.text ?? ''}`, 'error')];
+    return [createLogEntry(after, event.now, `Rolling back. ${after.reason?.text ?? ''}`, 'error')];
   }
   if (!isKeeping(before.stage.name) && after.stage.name === 'keep-canary') {
     return [
-      entry(
+      createLogEntry(
         after,
         event.now,
         `Promotion stopped. ${after.reason?.text ?? ''}. ${
@@ -226,77 +255,92 @@ const transitionOf = (before: Rollout, event: Event, after: Rollout): readonly E
   return [];
 };
 
-const stageEntered = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
-  const isSame =
+const describeEnteredStage = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
+  const isSameStage =
     before.stage.name === after.stage.name && before.stage.since === after.stage.since && before.phase === after.phase;
   const lines: Entry[] = [];
-  if (drainEnded(before, after)) {
+  if (hasDrainEnded(before, after)) {
     const stage = before.stage.name === 'drain' ? before.stage : { ...before.stage, since: event.now };
-    const wasSeen = [before, after].some((rollout) => drainWasSeen({ ...rollout, stage }, event.now));
-    lines.push(entry(before, event.now, wasSeen ? 'Canary drained' : 'Drain period ended'));
+    const wasDrainConfirmed = [before, after].some((rollout) => drainWasSeen({ ...rollout, stage }, event.now));
+    lines.push(createLogEntry(before, event.now, wasDrainConfirmed ? 'Canary drained' : 'Drain period ended'));
   }
-  const text = isSame && event.kind !== 'started' ? null : stageText(after);
+  const text = isSameStage && event.kind !== 'started' ? null : describeStageStart(after);
   return text === null || isTerminal(after.phase)
     ? lines
-    : [...lines, entry(after, event.now, text, isRoutine(after) ? 'debug' : 'info')];
+    : [...lines, createLogEntry(after, event.now, text, isRoutineStage(after) ? 'debug' : 'info')];
 };
 
-/** Bookkeeping, and stages whose result is logged a moment later. A slow one shows in the heartbeat. */
-const ROUTINE: readonly StageName[] = ['claim', 'canary-service', 'settle', 'remove-service', 'unclaim'];
+/**
+ * The stages that are logged only at `debug` level, because they are bookkeeping or their result is logged a moment
+ * later. If one is slow, it appears in the heartbeat.
+ */
+const ROUTINE_STAGES: readonly StageName[] = ['claim', 'canary-service', 'settle', 'remove-service', 'unclaim'];
 
-const isRoutine = (rollout: Rollout): boolean =>
-  ROUTINE.includes(rollout.stage.name) || (rollout.stage.name === 'scale' && !scalesUp(rollout));
+const isRoutineStage = (rollout: Rollout): boolean =>
+  ROUTINE_STAGES.includes(rollout.stage.name) || (rollout.stage.name === 'scale' && !needsCanaryScaleUp(rollout));
 
-const scalesUp = ({ plan, step, observation }: Rollout): boolean =>
+const needsCanaryScaleUp = ({ plan, step, observation }: Rollout): boolean =>
   (observation?.canary?.replicas ?? 0) < (plan.steps[step]?.canaryReplicas ?? 0);
 
-/** Also when the canary was already drained, so that the stage was skipped. */
-const drainEnded = (before: Rollout, after: Rollout): boolean => {
+/** True if this transition ended the drain. That includes skipping the stage because the canary was already drained. */
+const hasDrainEnded = (before: Rollout, after: Rollout): boolean => {
   if (before.stage.name === 'drain') return after.stage.name !== 'drain';
   const isReturned = before.stage.name === 'way-back' || before.stage.name === 'return-all';
   return isReturned && after.traffic.firstAt !== null && after.stage.name !== 'drain' && isCleaning(after.stage.name);
 };
 
-const ended = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
+const describeRolloutEnd = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
   if (isTerminal(before.phase) || !isTerminal(after.phase)) return [];
-  const took = formatDuration(event.now - after.startedAt);
+  const durationText = formatDuration(event.now - after.startedAt);
   const reason = after.reason?.text ?? '';
   switch (after.phase) {
     case 'promoted':
-      return [entry(after, event.now, `Promoted after ${took}`)];
+      return [createLogEntry(after, event.now, `Promoted after ${durationText}`)];
     case 'rolled-back':
-      return [entry(after, event.now, `Rolled back after ${took}. ${reason}`, 'error')];
+      return [createLogEntry(after, event.now, `Rolled back after ${durationText}. ${reason}`, 'error')];
     case 'left':
-      return [entry(after, event.now, leftText(after, event.now), 'warning')];
+      return [createLogEntry(after, event.now, describePausedRollout(after, event.now), 'warning')];
     default:
-      return [entry(after, event.now, `Halted after ${took}. ${reason}`, 'error')];
+      return [createLogEntry(after, event.now, `Halted after ${durationText}. ${reason}`, 'error')];
   }
 };
 
-const leftText = ({ plan, traffic, reason, paused }: Rollout, now: Ms): string => {
-  const left = Math.max(0, (paused?.since ?? now) + plan.conduct.holdMs - now);
-  return `Paused with the canary at ${formatWeight(traffic.wanted.canary)}. ${reason?.text ?? ''}. No analysis runs until a job resumes it, and \`hold\` expires in ${formatDuration(left)}`;
+const describePausedRollout = ({ plan, traffic, reason, paused }: Rollout, now: Ms): string => {
+  const remainingMs = Math.max(0, (paused?.since ?? now) + plan.conduct.holdMs - now);
+  return `Paused with the canary at ${formatWeight(traffic.wanted.canary)}. ${reason?.text ?? ''}. No analysis runs until a job resumes it, and \`hold\` expires in ${formatDuration(remainingMs)}`;
 };
 
-type Say = (rollout: Rollout, text: string, level?: Entry['level']) => Entry;
+type EntryFactory = (rollout: Rollout, text: string, level?: Entry['level']) => Entry;
 
-/** Log lines for commands, approvals and checks. */
-const commandEntries = (before: Rollout, event: Event, after: Rollout, say: Say): readonly Entry[] => [
-  ...(event.kind === 'commanded' ? answered(before, event.command, after, say) : []),
-  ...approvalOf(before, after, say),
-  ...workflowsOf(before, after, say),
+/** Builds the log lines for commands, approvals and checks. */
+const describeCommandsAndChecks = (
+  before: Rollout,
+  event: Event,
+  after: Rollout,
+  createEntry: EntryFactory,
+): readonly Entry[] => [
+  ...(event.kind === 'commanded' ? describeCommandResult(before, event.command, after, createEntry) : []),
+  ...describeApprovalRequest(before, after, createEntry),
+  ...describeCheckUpdates(before, after, createEntry),
 ];
 
-const answered = (before: Rollout, command: Command, after: Rollout, say: Say): readonly Entry[] => {
-  const asked = after.asked.at(-1);
-  if (after.asked.length === before.asked.length || asked === undefined) return [];
-  const who = command.by ?? 'a cluster user';
-  if (asked.refused !== null)
-    return [say(before, `Rejected \`${command.name}\` from ${who}: ${asked.refused}`, 'warning')];
-  return [say(before, `Received \`${command.name}\` from ${who}${consequence(before, command, after)}`)];
+const describeCommandResult = (
+  before: Rollout,
+  command: Command,
+  after: Rollout,
+  createEntry: EntryFactory,
+): readonly Entry[] => {
+  const recordedCommand = after.asked.at(-1);
+  if (after.asked.length === before.asked.length || recordedCommand === undefined) return [];
+  const sender = command.by ?? 'a cluster user';
+  if (recordedCommand.refused !== null)
+    return [createEntry(before, `Rejected \`${command.name}\` from ${sender}: ${recordedCommand.refused}`, 'warning')];
+  return [
+    createEntry(before, `Received \`${command.name}\` from ${sender}${describeCommandEffect(before, command, after)}`),
+  ];
 };
 
-const consequence = (before: Rollout, { name }: Command, after: Rollout): string => {
+const describeCommandEffect = (before: Rollout, { name }: Command, after: Rollout): string => {
   const weight = formatWeight(after.traffic.wanted.canary);
   switch (name) {
     case 'pause':
@@ -310,53 +354,59 @@ const consequence = (before: Rollout, { name }: Command, after: Rollout): string
   }
 };
 
-const approvalOf = (before: Rollout, after: Rollout, say: Say): readonly Entry[] => {
+const describeApprovalRequest = (before: Rollout, after: Rollout, createEntry: EntryFactory): readonly Entry[] => {
   if (!waitsForApproval(after) || waitsForApproval(before)) return [];
   const { approvers, timeoutMs } = after.plan.conduct.approval;
-  const who = approvers.length === 0 ? 'any user who can send commands' : approvers.join(', ');
+  const approversText = approvers.length === 0 ? 'any user who can send commands' : approvers.join(', ');
   const comment = after.plan.run.pullRequest === null ? '' : ' or comment `/canary resume`';
   return [
-    say(
+    createEntry(
       after,
-      `Waiting for approval by ${who}, for up to ${formatDuration(timeoutMs)}. The analysis continues. To approve, run a job with \`command: resume\`${comment}`,
+      `Waiting for approval by ${approversText}, for up to ${formatDuration(timeoutMs)}. The analysis continues. To approve, run a job with \`command: resume\`${comment}`,
     ),
   ];
 };
 
 // --- workflows and Jobs -------------------------------------------------------
 
-/** Status changes of workflow and Job checks. A failure is logged with the rollback that it causes. */
-const workflowsOf = (before: Rollout, after: Rollout, say: Say): readonly Entry[] =>
+/**
+ * Builds the log lines for status changes of workflow and Job checks. A failure is logged by the rollback that it
+ * causes.
+ */
+const describeCheckUpdates = (before: Rollout, after: Rollout, createEntry: EntryFactory): readonly Entry[] =>
   before.workflows === after.workflows
     ? []
-    : (after.workflows ?? []).flatMap((one, index) => {
-        const news = sentence(before.workflows?.[index], one);
-        return news === null ? [] : [say(after, `The ${testKind(one)} ${one.file} ${news.text}`, news.level)];
+    : (after.workflows ?? []).flatMap((check, index) => {
+        const update = describeCheckStatusChange(before.workflows?.[index], check);
+        return update === null
+          ? []
+          : [createEntry(after, `The ${testKind(check)} ${check.file} ${update.text}`, update.level)];
       });
 
-type Sentence = Pick<Entry, 'text'> & Partial<Pick<Entry, 'level'>>;
+type CheckUpdate = Pick<Entry, 'text'> & Partial<Pick<Entry, 'level'>>;
 
-const sentence = (old: AskedWorkflow | undefined, one: AskedWorkflow): Sentence | null => {
-  if (old === undefined) return { text: 'is starting' };
-  if (one.endedAt !== null && old.endedAt === null) return ending(one);
-  if (one.endedAt !== null) return null;
-  const [run, why] = [one.run?.url ?? null, one.why];
-  if (run !== null && old.run === null) return { text: `is running: ${run}${why === null ? '' : ` (${why})`}` };
-  if (isJob(one) && one.state === 'started' && old.state === 'asked') return { text: 'is running' };
-  if (why === null || why === old.why) return null;
-  if (one.rateLimitedMs !== old.rateLimitedMs)
+const describeCheckStatusChange = (previous: AskedWorkflow | undefined, check: AskedWorkflow): CheckUpdate | null => {
+  if (previous === undefined) return { text: 'is starting' };
+  if (check.endedAt !== null && previous.endedAt === null) return describeCheckEnd(check);
+  if (check.endedAt !== null) return null;
+  const [runUrl, why] = [check.run?.url ?? null, check.why];
+  if (runUrl !== null && previous.run === null)
+    return { text: `is running: ${runUrl}${why === null ? '' : ` (${why})`}` };
+  if (isJob(check) && check.state === 'started' && previous.state === 'asked') return { text: 'is running' };
+  if (why === null || why === previous.why) return null;
+  if (check.rateLimitedMs !== previous.rateLimitedMs)
     return {
       text: `is delayed: ${why}. The rollout waits, and this time does not count towards \`within\``,
       level: 'warning',
     };
-  if (isJob(one) && one.state === 'asked') return { text: `has not started yet: ${why}`, level: 'warning' };
-  if (run === null && !isJob(one)) return { text: `has no run yet: ${why}`, level: 'warning' };
-  return one.state === 'unheard'
+  if (isJob(check) && check.state === 'asked') return { text: `has not started yet: ${why}`, level: 'warning' };
+  if (runUrl === null && !isJob(check)) return { text: `has no run yet: ${why}`, level: 'warning' };
+  return check.state === 'unheard'
     ? { text: `has an unknown status: ${why}`, level: 'warning' }
     : { text: `is in progress: ${why}` };
 };
 
-const ending = ({ state, why, askedAt, endedAt }: AskedWorkflow): Sentence | null => {
+const describeCheckEnd = ({ state, why, askedAt, endedAt }: AskedWorkflow): CheckUpdate | null => {
   if (state === 'passed') return { text: `passed after ${formatDuration((endedAt ?? askedAt) - askedAt)}` };
   if (state !== 'dropped') return null;
   return why === null
@@ -364,7 +414,7 @@ const ending = ({ state, why, askedAt, endedAt }: AskedWorkflow): Sentence | nul
     : { text: `could not be cancelled: ${why}`, level: 'warning' };
 };
 
-const VERIFIED: Readonly<Record<VerificationLevel, string>> = {
+const VERIFICATION_LEVEL_TEXT: Readonly<Record<VerificationLevel, string>> = {
   V0: 'written to the route',
   V1: 'accepted by the router',
   V2: 'programmed in the data plane',
@@ -388,12 +438,12 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   watchdog: ({ plan }) =>
     `Starting the watchdog. It shifts traffic back to stable if this run stops responding for ${formatDuration(plan.watchdog?.afterMs ?? 0)}`,
   'hold-autoscaler': ({ plan }) =>
-    isPaused(plan)
-      ? `Pausing ${autoscalerText(plan)}`
-      : `Holding ${autoscalerText(plan)} at ${podsText(plan.stableReplicas)} or more`,
-  companions: ({ plan }) => `Copying ${copiesText(copiedResourcesOf(plan.target, false))} for the canary`,
+    usesKedaScaledObject(plan)
+      ? `Pausing ${describeAutoscaler(plan)}`
+      : `Holding ${describeAutoscaler(plan)} at ${formatPodCount(plan.stableReplicas)} or more`,
+  companions: ({ plan }) => `Copying ${formatCopiedResources(copiedResourcesOf(plan.target, false))} for the canary`,
   'scraped-services': ({ plan }) =>
-    `Copying ${copiesText(copiedResourcesOf(plan.target, true))} so that the canary is scraped`,
+    `Copying ${formatCopiedResources(copiedResourcesOf(plan.target, true))} so that the canary is scraped`,
   'read-stable': ({ plan }) => `Checking which version Deployment ${plan.target.deployment} runs`,
   'await-stable': ({ plan }) => `Waiting for Deployment ${plan.target.deployment} to run the analysed version`,
   'route-entry': () => 'Canary is ready. Adding it to the route with weight 0',
@@ -402,8 +452,8 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   settle: ({ plan }) =>
     `Waiting ${formatDuration(plan.timings.standMs)} to check that the route change is not reverted`,
   scale: (rollout) => {
-    const pods = podsText(rollout.plan.steps[rollout.step]?.canaryReplicas ?? 0);
-    return scalesUp(rollout) ? `Scaling the canary to ${pods}` : `Checking that the canary has ${pods} ready`;
+    const pods = formatPodCount(rollout.plan.steps[rollout.step]?.canaryReplicas ?? 0);
+    return needsCanaryScaleUp(rollout) ? `Scaling the canary to ${pods}` : `Checking that the canary has ${pods} ready`;
   },
   'end-cohort': () => 'The `match` step is over. Removing its rule from the route',
   shift: ({ traffic, plan }) =>
@@ -411,10 +461,10 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
       ? `Routing requests with ${cohortText(traffic.wanted.cohort)} to the canary`
       : traffic.wanted.mirror > 0
         ? `Mirroring ${formatWeight(traffic.wanted.mirror)} of requests to the canary`
-        : (switchText(plan, traffic.wanted.canary) ??
+        : (describeSelectorSwitch(plan, traffic.wanted.canary) ??
           `Setting canary weight to ${formatWeight(traffic.wanted.canary)}`),
   bake: ({ traffic, plan, step, skipsSteps }) =>
-    `Canary weight is ${formatWeight(traffic.wanted.canary)} (${traffic.rung === null ? 'not verified' : VERIFIED[traffic.rung]}). ${skipsSteps ? 'Analysing the canary once before skipping the remaining steps' : `Holding for ${formatDuration(plan.steps[step]?.intervalMs ?? 0)}`}`,
+    `Canary weight is ${formatWeight(traffic.wanted.canary)} (${traffic.rung === null ? 'not verified' : VERIFICATION_LEVEL_TEXT[traffic.rung]}). ${skipsSteps ? 'Analysing the canary once before skipping the remaining steps' : `Holding for ${formatDuration(plan.steps[step]?.intervalMs ?? 0)}`}`,
   capacity: (rollout) => `${describeEndOfSteps(rollout)}. Checking that the canary has enough pods for all traffic`,
   'all-traffic': (rollout) => `Shifting ${allTrafficOf(rollout)} to the canary`,
   commit: () => 'Promoting. Automatic rollback is no longer available',
@@ -451,26 +501,28 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   'remove-canary': ({ plan }) => `Deleting Deployment ${plan.target.canaryDeployment}`,
   'give-back': ({ plan }) => `Restoring Deployment ${plan.target.canaryDeployment}`,
   'remove-service': ({ plan }) => `Deleting Service ${plan.target.canaryService}`,
-  'remove-companions': ({ plan }) => `Deleting the canary's copies of ${copiesText(plan.target.companions)}`,
+  'remove-companions': ({ plan }) => `Deleting the canary's copies of ${formatCopiedResources(plan.target.companions)}`,
   'release-autoscaler': ({ plan }) =>
-    isPaused(plan) ? `Resuming ${autoscalerText(plan)}` : `Restoring the replica limits of ${autoscalerText(plan)}`,
+    usesKedaScaledObject(plan)
+      ? `Resuming ${describeAutoscaler(plan)}`
+      : `Restoring the replica limits of ${describeAutoscaler(plan)}`,
   unclaim: () => "Removing this rollout's annotations",
 };
 
-const switchText = ({ target: { selectors, service } }: Plan, weight: number): string | null => {
+const describeSelectorSwitch = ({ target: { selectors, service } }: Plan, weight: number): string | null => {
   if (selectors === undefined) return null;
   return weight === 0
     ? `Service ${service} still selects stable. The canary has no users yet`
     : `Switching the selector of Service ${service} to the canary. Open connections stay on stable`;
 };
 
-const isPaused = ({ target }: Plan): boolean => target.autoscaler?.ref.kind === 'ScaledObject';
+const usesKedaScaledObject = ({ target }: Plan): boolean => target.autoscaler?.ref.kind === 'ScaledObject';
 
-const autoscalerText = ({ target }: Plan): string =>
+const describeAutoscaler = ({ target }: Plan): string =>
   target.autoscaler === null ? 'the autoscaler' : refText(target.autoscaler.ref);
 
-const copiesText = (companions: Plan['target']['companions']): string =>
+const formatCopiedResources = (companions: Plan['target']['companions']): string =>
   companions.map(({ ref }) => refText(ref)).join(', ');
 
-/** Logged when a stage begins. */
-const stageText = (rollout: Rollout): string | null => STAGE_TEXT[rollout.stage.name]?.(rollout) ?? null;
+/** Returns the log line for the start of the current stage, or null if the stage has none. */
+const describeStageStart = (rollout: Rollout): string | null => STAGE_TEXT[rollout.stage.name]?.(rollout) ?? null;

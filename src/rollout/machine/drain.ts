@@ -4,35 +4,45 @@ import type { Rollout } from '../model/rollout.ts';
 import { emptyScrapes, readsArrivals } from './arrivals.ts';
 
 /**
- * Whether the canary's path is empty (V4): null when it is, else what is waited for. Seen in a counted metric, two
- * scrapes without a request; where nothing counts, the path is left alone for `drain`, at least the settle time.
+ * Returns null once the canary is drained, and otherwise a phrase for the pending wait. A metric that counts requests
+ * confirms the drain with one or two scrapes that show none. Without that, the rollout waits for the `drain` period,
+ * and at least for the router's settle time.
  */
 export const isDrained = (rollout: Rollout, now: Ms): string | null => {
   if (now >= drainedAt(rollout)) return null;
   if (rollout.plan.abilities.unit === 'pods')
     return rollout.observation?.canary?.ready === 0 ? null : 'the canary pods to terminate';
   const { counterMs, minWindowMs } = rollout.plan.timings;
-  const arrived = emptyScrapes(minWindowMs / 4);
-  if (readsArrivals(rollout) && rollout.metrics.some(({ quietScrapes }) => quietScrapes >= arrived)) return null;
-  const seen = rollout.metrics.find((metric) => isCounted(rollout, metric.name) && metric.sampledAt !== null);
-  const isQuiet = seen !== undefined && seen.noDataSince === null && seen.quietScrapes >= emptyScrapes(counterMs);
-  // Pods that were started for the next weight have users at once, and are found some scrapes later: their failures count too.
-  return isQuiet && knownPart(rollout, seen, 'canary') === 1 ? null : 'the canary to drain';
+  const neededScrapes = emptyScrapes(minWindowMs / 4);
+  if (readsArrivals(rollout) && rollout.metrics.some(({ quietScrapes }) => quietScrapes >= neededScrapes)) return null;
+  const countedMetric = rollout.metrics.find(
+    (metric) => isRequestCountMetric(rollout, metric.name) && metric.sampledAt !== null,
+  );
+  const isQuiet =
+    countedMetric !== undefined &&
+    countedMetric.noDataSince === null &&
+    countedMetric.quietScrapes >= emptyScrapes(counterMs);
+  // Every canary pod must appear in the metric. Pods started for the next weight get users at once, but are discovered
+  // some scrapes later, and their failures count too.
+  return isQuiet && knownPart(rollout, countedMetric, 'canary') === 1 ? null : 'the canary to drain';
 };
 
-/** When the drain period ends, whether or not metrics confirm it. The updated stable is analysed during that time too. */
+/**
+ * Returns when the drain period ends, whether or not metrics confirm the drain. The time spent analysing the updated
+ * stable counts towards the period.
+ */
 export const drainedAt = ({ stage, traffic, plan: { timings } }: Rollout): Ms => {
-  const leftAt = traffic.wanted.canary === 0 ? stage.verifiedAt : null;
-  return (leftAt ?? stage.since) + Math.max(timings.drainMs, timings.settleMs);
+  const trafficRemovedAt = traffic.wanted.canary === 0 ? stage.verifiedAt : null;
+  return (trafficRemovedAt ?? stage.since) + Math.max(timings.drainMs, timings.settleMs);
 };
 
-/** Whether the drain was seen rather than waited for. */
+/** True if metrics or the pod status confirmed the drain before the drain period ran out. */
 export const drainWasSeen = (rollout: Rollout, now: Ms): boolean =>
-  now < drainedAt(rollout) && isDrained(rollout, now) === null && !leavesPods(rollout);
+  now < drainedAt(rollout) && isDrained(rollout, now) === null && !hasLingeringPodsInRollback(rollout);
 
-/** A rollback by pods stopped waiting for them to terminate. */
-const leavesPods = ({ phase, plan, observation }: Rollout): boolean =>
+/** True if a rollback with `route: replicas` stopped waiting while canary pods were still terminating. */
+const hasLingeringPodsInRollback = ({ phase, plan, observation }: Rollout): boolean =>
   phase === 'rolling-back' && plan.abilities.unit === 'pods' && (observation?.canaryPods ?? 0) > 0;
 
-const isCounted = (rollout: Rollout, name: string): boolean =>
+const isRequestCountMetric = (rollout: Rollout, name: string): boolean =>
   rollout.plan.metrics.some((spec) => spec.name === name && spec.kind !== 'measured');

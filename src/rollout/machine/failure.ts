@@ -1,4 +1,4 @@
-// The reasons for which a rollout is rolled back or halted.
+// Detects the failures for which a rollout is rolled back or halted.
 
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { formatDuration } from '../../util/format.ts';
@@ -20,141 +20,172 @@ import { badVerdict } from './step-gate.ts';
 import { movedCanary, movedImage } from './tag-drift.ts';
 import { approvalOver, holdOver } from './waiting.ts';
 
-const reason = (code: ReasonCode, text: string, metric: string | null = null): Reason => ({ code, text, metric });
+const createReason = (code: ReasonCode, text: string, metric: string | null = null): Reason => ({ code, text, metric });
 
-/** What speaks against going on, now; null while nothing does. First the world, then the verdict, then the stage itself. */
+/**
+ * Returns why the rollout cannot continue, or null. Timeouts and changes by other clients are checked first, then
+ * health and analysis, and finally the current stage's own errors.
+ */
 export const failureOf = (rollout: Rollout, now: Ms): Reason | null => {
-  const rule = ruleOf(rollout);
-  if (rule === null) return null;
+  const definition = ruleOf(rollout);
+  if (definition === null) return null;
   const isForward = rollout.phase !== 'rolling-back' && rollout.committedAt === null;
   return (
     (isForward
-      ? (tooLong(rollout, now) ?? holdOver(rollout, now) ?? approvalOver(rollout, now) ?? worldChanged(rollout))
+      ? (checkRolloutTimeout(rollout, now) ??
+        holdOver(rollout, now) ??
+        approvalOver(rollout, now) ??
+        checkExternalChanges(rollout))
       : null) ??
     (rollout.phase === 'rolling-back'
       ? null
-      : (badArm(rollout) ??
-        badAnswer(rollout) ??
+      : (checkVersionHealth(rollout) ??
+        checkSmokeTestResult(rollout) ??
         badLoad(rollout, now) ??
-        judged(rollout, now) ??
+        checkAnalysisVerdict(rollout, now) ??
         badWorkflow(rollout, now))) ??
-    stageFailed(rollout, rule, now)
+    checkStageFailure(rollout, definition, now)
   );
 };
 
-const tooLong = (rollout: Rollout, now: Ms): Reason | null => {
+const checkRolloutTimeout = (rollout: Rollout, now: Ms): Reason | null => {
   const { timeoutMs } = rollout.plan.timings;
-  // Time in which no job was meant to run is bounded by `hold`.
+  // Time spent paused between jobs does not count, because `hold` limits it.
   return now - rollout.startedAt - rollout.leftMs < timeoutMs
     ? null
-    : reason('timeout', `The rollout exceeded its timeout of ${formatDuration(timeoutMs)}`);
+    : createReason('timeout', `The rollout exceeded its timeout of ${formatDuration(timeoutMs)}`);
 };
 
-/** Its autoscaler could scale stable down until it is held, and brings it back then. */
-const isToBeHeld = ({ plan, phase, stage }: Rollout): boolean =>
+/**
+ * True until stable's autoscaler is pinned. Before that, it may scale stable down, and pinning it restores the
+ * replicas.
+ */
+const isAutoscalerPinPending = ({ plan, phase, stage }: Rollout): boolean =>
   plan.target.autoscaler !== null && phase === 'preparing' && ['claim', 'hold-autoscaler'].includes(stage.name);
 
-/** The user's own canary Deployment with another image than the released one. */
-const isForeign = ({ plan }: Rollout, canary: ArmStatus): boolean =>
+/** True if the user's own canary Deployment has a different image than the one being released. */
+const hasUnexpectedCanaryImage = ({ plan }: Rollout, canary: ArmStatus): boolean =>
   kindOf(plan.target).canary === 'borrowed' &&
   plan.target.images.some(
-    ({ container, image }) => !isSameImage(canary.images.find((one) => one.container === container)?.image, image),
+    ({ container, image }) =>
+      !isSameImage(canary.images.find((candidate) => candidate.container === container)?.image, image),
   );
 
 export const routeChanged = (by: string | null, problem: string | null): string =>
   `The route was changed by ${by ?? 'another client'} during the rollout: ${problem ?? 'its weights differ from the ones this rollout set'}`;
 
-/** Changes by others that the rollout must not work against. */
-const worldChanged = (rollout: Rollout): Reason | null => {
-  const observed = rollout.observation;
-  if (observed === null) return null;
+/**
+ * Returns a failure if another client changed stable, the canary or the route. The rollout must not work against such
+ * changes.
+ */
+const checkExternalChanges = (rollout: Rollout): Reason | null => {
+  const observation = rollout.observation;
+  if (observation === null) return null;
   const { target } = rollout.plan;
-  if (observed.stable === null) return reason('stable-changed', `${stableText(target)} was deleted during the rollout`);
-  if (!isOldVersion(rollout.plan, observed.stable)) {
-    const early =
-      observed.stable.isReleased === true && kindOf(target).updatesStable
+  if (observation.stable === null)
+    return createReason('stable-changed', `${stableText(target)} was deleted during the rollout`);
+  if (!isOldVersion(rollout.plan, observation.stable)) {
+    const earlyUpdateHint =
+      observation.stable.isReleased === true && kindOf(target).updatesStable
         ? '. Stable now runs the new version, and keeps it. To update stable from a deploy step, use `until: promotion`'
         : '';
-    return reason('stable-changed', `The pod template of ${stableText(target)} was changed during the rollout${early}`);
+    return createReason(
+      'stable-changed',
+      `The pod template of ${stableText(target)} was changed during the rollout${earlyUpdateHint}`,
+    );
   }
   const { stableReplicas } = rollout.plan;
-  if (observed.stable.replicas < stableReplicas && !isToBeHeld(rollout)) {
-    const scaled = `from ${stableReplicas} to ${observed.stable.replicas} pods`;
-    return reason('stable-changed', `${stableText(target)} was scaled down ${scaled} during the rollout`);
+  if (observation.stable.replicas < stableReplicas && !isAutoscalerPinPending(rollout)) {
+    const scaleText = `from ${stableReplicas} to ${observation.stable.replicas} pods`;
+    return createReason('stable-changed', `${stableText(target)} was scaled down ${scaleText} during the rollout`);
   }
   const hasCanary = rollout.phase !== 'preparing' || ['settle', 'load', 'workflows'].includes(rollout.stage.name);
-  if (hasCanary && observed.canary === null)
-    return reason('canary-not-ready', `${canaryText(target)} was deleted during the rollout`);
-  if (hasCanary && observed.canary !== null && isForeign(rollout, observed.canary))
-    return reason('canary-not-ready', `The image of ${canaryText(target)} was changed during the rollout`);
-  const moved = movedCanary(rollout, observed);
-  if (moved !== null) return reason('image-moved', `A canary pod runs ${moved}, which is not the analysed image`);
-  const standing: readonly StageName[] = ['settle', 'bake'];
-  if (standing.includes(rollout.stage.name) && freshObservation(rollout)?.asWanted === false) {
-    return reason('route-changed', routeChanged(observed.changedBy, observed.trafficProblem));
+  if (hasCanary && observation.canary === null)
+    return createReason('canary-not-ready', `${canaryText(target)} was deleted during the rollout`);
+  if (hasCanary && observation.canary !== null && hasUnexpectedCanaryImage(rollout, observation.canary))
+    return createReason('canary-not-ready', `The image of ${canaryText(target)} was changed during the rollout`);
+  const driftedImage = movedCanary(rollout, observation);
+  if (driftedImage !== null)
+    return createReason('image-moved', `A canary pod runs ${driftedImage}, which is not the analysed image`);
+  const stagesWithFixedRoute: readonly StageName[] = ['settle', 'bake'];
+  if (stagesWithFixedRoute.includes(rollout.stage.name) && freshObservation(rollout)?.asWanted === false) {
+    return createReason('route-changed', routeChanged(observation.changedBy, observation.trafficProblem));
   }
   return null;
 };
 
-const badAnswer = (rollout: Rollout): Reason | null => {
-  const why = answered(rollout)?.why ?? null;
-  return why === null ? null : reason('check-failed', `Check failed: ${why}`);
+const checkSmokeTestResult = (rollout: Rollout): Reason | null => {
+  const failureText = answered(rollout)?.why ?? null;
+  return failureText === null ? null : createReason('check-failed', `Check failed: ${failureText}`);
 };
 
-const SERVING: readonly StageName[] = ['scale', 'shift', 'smoke', 'bake', 'capacity', 'all-traffic'];
+const STAGES_WITH_CANARY_TRAFFIC: readonly StageName[] = ['scale', 'shift', 'smoke', 'bake', 'capacity', 'all-traffic'];
 
-/** The canary has had pods and gets requests. Where pods are the weight, they only come up while it is shifted. */
-const isServing = ({ committedAt, plan, stage, traffic }: Rollout): boolean =>
+/**
+ * True if the canary has had ready pods and gets user requests. With `route: replicas`, that holds only in the `bake`
+ * stage, because its pods start during the shift.
+ */
+const isCanaryServingUsers = ({ committedAt, plan, stage, traffic }: Rollout): boolean =>
   committedAt === null &&
   hasUsers({ plan }, traffic.wanted) &&
-  (stage.name === 'bake' || (plan.abilities.unit === 'requests' && SERVING.includes(stage.name)));
+  (stage.name === 'bake' || (plan.abilities.unit === 'requests' && STAGES_WITH_CANARY_TRAFFIC.includes(stage.name)));
 
-/** An arm that gets traffic and has nobody left to answer, or an adapter that says it will not come up. */
-const badArm = (rollout: Rollout): Reason | null => {
-  const observed = freshObservation(rollout);
-  if (observed === null) return null;
-  if (observed.progress?.kind === 'failed') return reason(observed.progress.code, observed.progress.reason);
-  if (observed.verification?.kind === 'refused')
-    return reason(observed.verification.code, observed.verification.reason);
-  if (isServing(rollout) && observed.canary?.ready === 0) {
-    return reason(
+/**
+ * Returns a failure if a version has traffic but no ready pods, if an adapter reports a permanent error, or if stable
+ * runs an image that was not analysed.
+ */
+const checkVersionHealth = (rollout: Rollout): Reason | null => {
+  const observation = freshObservation(rollout);
+  if (observation === null) return null;
+  if (observation.progress?.kind === 'failed')
+    return createReason(observation.progress.code, observation.progress.reason);
+  if (observation.verification?.kind === 'refused')
+    return createReason(observation.verification.code, observation.verification.reason);
+  if (isCanaryServingUsers(rollout) && observation.canary?.ready === 0) {
+    return createReason(
       'canary-not-ready',
-      `The canary has no ready pods${observed.canary.problem === null ? '' : `: ${observed.canary.problem}`}`,
+      `The canary has no ready pods${observation.canary.problem === null ? '' : `: ${observation.canary.problem}`}`,
     );
   }
-  const unreachable = isServing(rollout) ? nobodyReached(rollout, observed) : null;
-  if (unreachable !== null) return unreachable;
-  if (isReturning(rollout.stage.name) && observed.stable?.ready === 0) {
-    return reason('promote-failed', 'The updated stable has no ready pods');
+  const endpointsFailure = isCanaryServingUsers(rollout) ? checkServiceEndpoints(rollout, observation) : null;
+  if (endpointsFailure !== null) return endpointsFailure;
+  if (isReturning(rollout.stage.name) && observation.stable?.ready === 0) {
+    return createReason('promote-failed', 'The updated stable has no ready pods');
   }
   if (rollout.stage.name === 'stable-ready') {
     if (isInPlace(rollout.plan) && stableGone(rollout))
-      return reason('promote-failed', 'Stable lost all ready pods during its update');
-    const moved = movedImage(observed, rollout.analysed);
-    if (moved !== null && observed.progress?.kind === 'done') {
-      return reason('image-moved', `Stable runs ${moved}, which is not the analysed image`);
+      return createReason('promote-failed', 'Stable lost all ready pods during its update');
+    const driftedImage = movedImage(observation, rollout.analysed);
+    if (driftedImage !== null && observation.progress?.kind === 'done') {
+      return createReason('image-moved', `Stable runs ${driftedImage}, which is not the analysed image`);
     }
   }
   return null;
 };
 
-/** Pods that are ready and get no request: their Service is gone, so that their share of users is answered with errors. */
-const nobodyReached = ({ stage, plan }: Rollout, { canary, stable, verification }: Observation): Reason | null => {
+/**
+ * Returns a failure if ready pods cannot be reached, for example because their Service is gone. Their share of the
+ * users would get errors.
+ */
+const checkServiceEndpoints = (
+  { stage, plan }: Rollout,
+  { canary, stable, verification }: Observation,
+): Reason | null => {
   const { canaryService, service } = plan.target;
   if (canaryService === null) return null;
-  if (canary?.endpoints === 0) return reason('canary-not-ready', `Service ${canaryService} has no endpoints`);
+  if (canary?.endpoints === 0) return createReason('canary-not-ready', `Service ${canaryService} has no endpoints`);
   if (stage.name !== 'bake' || verification?.kind !== 'pending' || verification.taken !== true) return null;
-  // A light look does not tell which Service is missing; a full one follows at once.
+  // A light poll does not show which Service is missing. A full poll follows at once.
   if (canary?.endpoints === null) return null;
   return stable?.endpoints === 0
-    ? reason('stable-changed', `Service ${service ?? ''} no longer selects any stable pod`)
-    : reason(
+    ? createReason('stable-changed', `Service ${service ?? ''} no longer selects any stable pod`)
+    : createReason(
         'weight-not-confirmed',
         `The router has not applied the route. Still waiting for ${verification.waitingFor}`,
       );
 };
 
-const ANALYSED: readonly StageName[] = [
+const STAGES_WITH_ANALYSIS: readonly StageName[] = [
   'end-cohort',
   'shift',
   'bake',
@@ -165,8 +196,8 @@ const ANALYSED: readonly StageName[] = [
   'all-traffic',
 ];
 
-const judged = (rollout: Rollout, now: Ms): Reason | null => {
-  if (!ANALYSED.includes(rollout.stage.name) || rollout.undoes) return null;
+const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
+  if (!STAGES_WITH_ANALYSIS.includes(rollout.stage.name) || rollout.undoes) return null;
   if (rollout.committedAt !== null && canaryGone(rollout)) return null;
   const verdict = badVerdict(rollout, now) ?? badPods(rollout);
   if (verdict === null || rollout.committedAt === null) return verdict;
@@ -177,45 +208,59 @@ const judged = (rollout: Rollout, now: Ms): Reason | null => {
   };
 };
 
-/** Where pods are the weight, one that is not in force is a canary that is not ready. */
-const lateCode = ({ plan, stage }: Rollout, rule: StageRule): ReasonCode =>
-  plan.abilities.unit === 'pods' && stage.name === 'shift' ? 'canary-not-ready' : rule.code;
+/**
+ * Returns the reason code for a stage that timed out. With `route: replicas`, a weight that does not take effect means
+ * that the canary is not ready.
+ */
+const getStageTimeoutReasonCode = ({ plan, stage }: Rollout, definition: StageRule): ReasonCode =>
+  plan.abilities.unit === 'pods' && stage.name === 'shift' ? 'canary-not-ready' : definition.code;
 
-/** A control plane that is replaced is away for minutes. Going forward is given up then; going back and finishing are not. */
-const AWAY_MS: Ms = 10 * 60_000;
+/**
+ * How long a rollback or a committed promotion waits for an unreachable API server. Replacing a control plane takes
+ * minutes. Earlier stages give up sooner.
+ */
+const MAX_API_OUTAGE_MS: Ms = 10 * 60_000;
 
-/** The stages of a whole application may take as long as `timeout`, but only while their tasks get answers. */
-const STALLED_MS: Ms = 60_000;
+/**
+ * The stages of a whole application may take as long as `timeout`, but they fail if their tasks get no response for
+ * this long.
+ */
+const MAX_TASK_STALL_MS: Ms = 60_000;
 
-const isPatient = ({ phase, committedAt }: Rollout): boolean => phase === 'rolling-back' || committedAt !== null;
+const shouldWaitOutApiOutage = ({ phase, committedAt }: Rollout): boolean =>
+  phase === 'rolling-back' || committedAt !== null;
 
-const patience = (rollout: Rollout, rule: StageRule): Ms => {
-  const deadline = rule.deadlineMs(rollout.plan);
-  const isAway = rollout.stage.troubleCode === 'cluster-unreachable';
-  return isAway && isPatient(rollout) ? Math.max(deadline, AWAY_MS) : deadline;
+const getStageTimeoutMs = (rollout: Rollout, definition: StageRule): Ms => {
+  const timeoutMs = definition.deadlineMs(rollout.plan);
+  const isClusterUnreachable = rollout.stage.troubleCode === 'cluster-unreachable';
+  return isClusterUnreachable && shouldWaitOutApiOutage(rollout) ? Math.max(timeoutMs, MAX_API_OUTAGE_MS) : timeoutMs;
 };
 
-/** A write that got through after such a time has its whole deadline to take effect. */
-const startOf = (rollout: Rollout): Ms => {
+/**
+ * Returns when the stage's timeout starts. During a rollback or past the point of no return, a write that succeeds late
+ * gets the full timeout to take effect.
+ */
+const getStageTimeoutStart = (rollout: Rollout): Ms => {
   const { since, write } = rollout.stage;
-  return isPatient(rollout) && write.kind === 'done' ? Math.max(since, write.at) : since;
+  return shouldWaitOutApiOutage(rollout) && write.kind === 'done' ? Math.max(since, write.at) : since;
 };
 
-const stageFailed = (rollout: Rollout, rule: StageRule, now: Ms): Reason | null => {
+const checkStageFailure = (rollout: Rollout, definition: StageRule, now: Ms): Reason | null => {
   const { stage } = rollout;
   if (stage.retryAt === NEVER)
-    return reason(stage.troubleCode ?? rule.code, stage.trouble ?? `Stage ${rule.name} was rejected`);
-  const limit = isPatient(rollout) ? AWAY_MS : STALLED_MS;
-  if (stalledMs(rollout, rule.intent(rollout), now) >= limit)
-    return reason(
+    return createReason(stage.troubleCode ?? definition.code, stage.trouble ?? `Stage ${definition.name} was rejected`);
+  const stallLimitMs = shouldWaitOutApiOutage(rollout) ? MAX_API_OUTAGE_MS : MAX_TASK_STALL_MS;
+  if (stalledMs(rollout, definition.intent(rollout), now) >= stallLimitMs)
+    return createReason(
       stage.troubleCode ?? 'cluster-unreachable',
-      `No progress for ${formatDuration(limit)}: ${stage.trouble ?? stage.name}`,
+      `No progress for ${formatDuration(stallLimitMs)}: ${stage.trouble ?? stage.name}`,
     );
-  const deadline = patience(rollout, rule);
-  if (now - startOf(rollout) < deadline) return null;
-  const waitingFor = rule.waitingFor(rollout, now);
-  const code = stage.troubleCode === 'cluster-unreachable' ? stage.troubleCode : lateCode(rollout, rule);
+  const timeoutMs = getStageTimeoutMs(rollout, definition);
+  if (now - getStageTimeoutStart(rollout) < timeoutMs) return null;
+  const waitingFor = definition.waitingFor(rollout, now);
+  const code =
+    stage.troubleCode === 'cluster-unreachable' ? stage.troubleCode : getStageTimeoutReasonCode(rollout, definition);
   return waitingFor === null
     ? null
-    : reason(code, `Timed out after ${formatDuration(deadline)} waiting for ${waitingFor}`);
+    : createReason(code, `Timed out after ${formatDuration(timeoutMs)} waiting for ${waitingFor}`);
 };

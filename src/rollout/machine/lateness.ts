@@ -1,4 +1,4 @@
-// Metrics providers whose data arrives late, in time buckets.
+// Handles metrics providers whose data arrives late, in time buckets.
 import type { Folded } from '../../analysis/counted.ts';
 import { evidenceSince } from '../../analysis/counted.ts';
 import { type Answers, noData, subjectOf } from '../../analysis/metric-state.ts';
@@ -10,38 +10,47 @@ import type { MetricState, Rollout } from '../model/rollout.ts';
 import type { Sample, Series } from '../model/sample.ts';
 import type { MetricSpec } from '../model/spec.ts';
 
-// A store of buckets tells of a time only when it is well past. What it cannot have yet is not missing, and no weight rises
-// before it has told the end of the step.
+// A provider with time buckets reports a period only well after it has ended. Data that cannot have arrived yet does
+// not count as missing, and the weight does not rise until the provider has reported the end of the step.
 
-/** A store whose newest count is so much older than it should be has stopped. */
-const staleAfter = ({ bucketMs }: Buckets): Ms => Math.max(60_000, 3 * bucketMs);
+/**
+ * Returns how far a provider's newest data may lag beyond its usual delay before the provider counts as having stopped.
+ */
+const getStaleDataThresholdMs = ({ bucketMs }: Buckets): Ms => Math.max(60_000, 3 * bucketMs);
 
-/** The end of the first bucket that is of this weight alone. */
-const firstOfWeight = ({ stage }: Rollout, store: Buckets): Ms => firstWhole(store, stage.verifiedAt ?? stage.since);
+/** Returns the end of the first time bucket that contains only traffic at the current weight. */
+const getFirstBucketEndAtWeight = ({ stage }: Rollout, provider: Buckets): Ms =>
+  firstWhole(provider, stage.verifiedAt ?? stage.since);
 
-/** The time up to which the metrics provider must have data before the stage may end. */
-const neededUntil = (rollout: Rollout, store: Buckets): Ms =>
+/** Returns the time up to which the metrics provider must have data before the stage may end. */
+const getRequiredDataEnd = (rollout: Rollout, provider: Buckets): Ms =>
   Math.max(
-    firstOfWeight(rollout, store),
-    rollout.stage.name === 'bake' ? nextBorder(store, rollout.stage.countedUntil) : 0,
+    getFirstBucketEndAtWeight(rollout, provider),
+    rollout.stage.name === 'bake' ? nextBorder(provider, rollout.stage.countedUntil) : 0,
   );
 
-const reportedOf = (rollout: Rollout, { toldUntil }: MetricState): Ms => toldUntil?.[subjectOf(rollout)] ?? 0;
+const getReportedDataEnd = (rollout: Rollout, { toldUntil }: MetricState): Ms => toldUntil?.[subjectOf(rollout)] ?? 0;
 
-/** When the store should have the end of the step; 0: there is none. */
+/**
+ * Returns when the metrics provider should have the data for the end of the step, or 0 if no provider with time buckets
+ * is awaited.
+ */
 export const settledAt = (rollout: Rollout): Ms => {
-  const store = awaitedProvider(rollout.plan);
-  return store === null ? 0 : neededUntil(rollout, store) + store.delayMs;
+  const provider = awaitedProvider(rollout.plan);
+  return provider === null ? 0 : getRequiredDataEnd(rollout, provider) + provider.delayMs;
 };
 
-/** The store was not asked for the end of the step yet. */
+/** True if a provider with time buckets has not been queried for the end of the step yet. */
 export const isSettlingStill = (rollout: Rollout, { store }: MetricSpec, { nextAt }: MetricState): boolean =>
   store !== undefined && nextAt <= settledAt(rollout);
 
-/** The data that the metrics provider still lacks, as text; null: none, or the metric does not need it. */
+/**
+ * Describes the data that the metrics provider still lacks. Returns null if nothing is missing, or if the metric does
+ * not need it.
+ */
 export const unreported = (rollout: Rollout, spec: MetricSpec, state: MetricState): string | null => {
   const { store, name, onNoData } = spec;
-  if (store === undefined || reportedOf(rollout, state) >= neededUntil(rollout, store)) return null;
+  if (store === undefined || getReportedDataEnd(rollout, state) >= getRequiredDataEnd(rollout, store)) return null;
   if (isSettlingStill(rollout, spec, state))
     return `${name}: the metrics provider lags by ${formatDuration(store.delayMs)}, so data for this step is complete at ${formatTime(settledAt(rollout))}`;
   return onNoData === 'ignore'
@@ -49,81 +58,115 @@ export const unreported = (rollout: Rollout, spec: MetricSpec, state: MetricStat
     : `${name}: the metrics provider has no ${subjectOf(rollout)} data for the end of this step`;
 };
 
-/** Whether any data for this weight can have been analysed. */
+/**
+ * True if the metric can have data for the current weight. A provider with time buckets must have reported one full
+ * bucket for that.
+ */
 export const hasDataOfWeight = (rollout: Rollout, { store }: MetricSpec, state: MetricState): boolean =>
-  store === undefined || reportedOf(rollout, state) >= firstOfWeight(rollout, store);
+  store === undefined || getReportedDataEnd(rollout, state) >= getFirstBucketEndAtWeight(rollout, store);
 
-const endOf = (sample: Sample | undefined): Ms => {
+const getNewestSampleTime = (sample: Sample | undefined): Ms => {
   if (sample?.kind === 'value') return sample.at;
   return sample?.kind === 'counters' ? Math.max(0, ...sample.requests.map(({ points }) => points.at(-1)?.[0] ?? 0)) : 0;
 };
 
-/** Whether the bucket that begins at a border may hold failures of an earlier canary: one failed in the bucket before. */
-const followsFailures = (
+/**
+ * True if the time bucket that starts at `boundary` may contain failures of an earlier canary. That is assumed if it
+ * starts before this rollout and the previous bucket had failures.
+ */
+const mayHoldEarlierCanaryFailures = (
   { startedAt }: Rollout,
   { bucketMs }: Buckets,
   canary: Sample | undefined,
-  border: Ms,
+  boundary: Ms,
 ): boolean => {
-  if (canary?.kind !== 'counters' || border >= startedAt) return false;
-  const totalAt = ({ points }: Series, end: Ms): number => points.findLast(([at]) => at <= end)?.[1] ?? 0;
-  return canary.failures.some((series) => totalAt(series, border) > totalAt(series, border - bucketMs));
+  if (canary?.kind !== 'counters' || boundary >= startedAt) return false;
+  const readCounterValue = ({ points }: Series, end: Ms): number => points.findLast(([at]) => at <= end)?.[1] ?? 0;
+  return canary.failures.some(
+    (series) => readCounterValue(series, boundary) > readCounterValue(series, boundary - bucketMs),
+  );
 };
 
-/** Failures of mirrored requests, or of an earlier canary with the same name, are not this canary's impact, however late they arrive. */
-const ownPart = (rollout: Rollout, store: Buckets, of: Answers, arm: Arm): Sample | undefined => {
-  const sample = of(arm);
+/**
+ * Drops the points from before this canary got users. Failures of mirrored requests, or of an earlier canary with the
+ * same name, must not count against it, however late they arrive.
+ */
+const dropDataBeforeCanaryStart = (
+  rollout: Rollout,
+  provider: Buckets,
+  getSample: Answers,
+  version: Arm,
+): Sample | undefined => {
+  const sample = getSample(version);
   if (sample?.kind !== 'counters' || subjectOf(rollout) === 'stable') return sample;
   const { plan, steps, startedAt } = rollout;
-  const border = bucketStart(
-    store,
-    plan.target.mirrors ? evidenceSince(rollout, store) : (steps[0]?.startedAt ?? startedAt),
+  const boundary = bucketStart(
+    provider,
+    plan.target.mirrors ? evidenceSince(rollout, provider) : (steps[0]?.startedAt ?? startedAt),
   );
-  const since = followsFailures(rollout, store, of('canary'), border) ? border + store.bucketMs : border;
-  const cut = (series: Series): Series => ({ ...series, points: series.points.filter(([at]) => at >= since) });
-  return { ...sample, requests: sample.requests.map(cut), failures: sample.failures.map(cut) };
+  const since = mayHoldEarlierCanaryFailures(rollout, provider, getSample('canary'), boundary)
+    ? boundary + provider.bucketMs
+    : boundary;
+  const trimSeries = (series: Series): Series => ({ ...series, points: series.points.filter(([at]) => at >= since) });
+  return { ...sample, requests: sample.requests.map(trimSeries), failures: sample.failures.map(trimSeries) };
 };
 
-interface Tick {
+interface DelayedPoll {
   readonly of: Answers;
   readonly askedAt: Ms;
   readonly now: Ms;
-  /** As the answers of any other source are. */
+  /** Records the samples in the same way as for any other metrics provider. */
   readonly fold: (of: Answers) => Folded;
 }
 
-/** One tick of a metric that a store of buckets answers. */
+/** Records one poll of a metric whose provider reports in time buckets. */
 export const foldLate = (
   rollout: Rollout,
   before: MetricState,
-  store: Buckets,
-  { of, askedAt, now, fold }: Tick,
+  provider: Buckets,
+  { of, askedAt, now, fold }: DelayedPoll,
 ): Folded => {
-  const [own, first, trusted] = [of(subjectOf(rollout)), firstOfWeight(rollout, store), trustedUntil(store, askedAt)];
-  const withData = { noDataSince: null, noDataWhy: null };
-  // A bucket is one measurement, however often it is the newest.
-  const isOld = own?.kind === 'value' && (own.at < first || own.at <= reportedOf(rollout, before));
-  const { metric, dropped } = isOld ? { metric: before, dropped: [] } : fold((arm) => ownPart(rollout, store, of, arm));
-  const until = (arm: Arm): Ms => Math.max(before.toldUntil?.[arm] ?? 0, endOf(of(arm)));
-  const toldUntil = { stable: until('stable'), canary: until('canary') };
-  const isEarly = trusted < first && of('stable')?.kind !== 'error' && of('canary')?.kind !== 'error';
-  const newest = own?.kind === 'value' ? own.at : Math.max(toldUntil.stable, toldUntil.canary);
-  const isStale = metric.noDataSince === null && trusted - newest >= staleAfter(store);
-  const stale = (): MetricState =>
+  const [subjectSample, firstBucketEnd, completeUntil] = [
+    of(subjectOf(rollout)),
+    getFirstBucketEndAtWeight(rollout, provider),
+    trustedUntil(provider, askedAt),
+  ];
+  const clearedNoData = { noDataSince: null, noDataWhy: null };
+  // Each time bucket counts as one measurement, even if several polls return it.
+  const isOld =
+    subjectSample?.kind === 'value' &&
+    (subjectSample.at < firstBucketEnd || subjectSample.at <= getReportedDataEnd(rollout, before));
+  const { metric, dropped } = isOld
+    ? { metric: before, dropped: [] }
+    : fold((version) => dropDataBeforeCanaryStart(rollout, provider, of, version));
+  const getDataEnd = (version: Arm): Ms => Math.max(before.toldUntil?.[version] ?? 0, getNewestSampleTime(of(version)));
+  const toldUntil = { stable: getDataEnd('stable'), canary: getDataEnd('canary') };
+  const isEarly = completeUntil < firstBucketEnd && of('stable')?.kind !== 'error' && of('canary')?.kind !== 'error';
+  const newestDataAt =
+    subjectSample?.kind === 'value' ? subjectSample.at : Math.max(toldUntil.stable, toldUntil.canary);
+  const isStale = metric.noDataSince === null && completeUntil - newestDataAt >= getStaleDataThresholdMs(provider);
+  const markMetricStale = (): MetricState =>
     noData(
       rollout,
       { ...metric, noDataSince: before.noDataSince },
-      `the metrics provider has no data after ${formatTime(newest)}`,
+      `the metrics provider has no data after ${formatTime(newestDataAt)}`,
       now,
     );
-  const analysed = isEarly ? { ...metric, ...withData, sampledAt: now } : isStale ? stale() : metric;
-  return { metric: { ...analysed, toldUntil, nextAt: nextTrustedAt(store, askedAt) }, dropped };
+  const analysedMetric = isEarly
+    ? { ...metric, ...clearedNoData, sampledAt: now }
+    : isStale
+      ? markMetricStale()
+      : metric;
+  return { metric: { ...analysedMetric, toldUntil, nextAt: nextTrustedAt(provider, askedAt) }, dropped };
 };
 
-/** Nobody waits for the store after a rollback, so its numbers of harm are too low. */
+/**
+ * Warns that the counts of failed requests are too low, because a rollback does not wait for a delayed metrics
+ * provider.
+ */
 export const withUnreportedHarm = (rollout: Rollout): Rollout => {
-  const store = lateCounter(rollout.plan);
-  if (store === null || rollout.phase !== 'rolling-back') return rollout;
-  const text = `The metrics provider lags by ${formatDuration(store.delayMs)}, so these numbers do not include the canary's last requests and errors`;
+  const provider = lateCounter(rollout.plan);
+  if (provider === null || rollout.phase !== 'rolling-back') return rollout;
+  const text = `The metrics provider lags by ${formatDuration(provider.delayMs)}, so these numbers do not include the canary's last requests and errors`;
   return rollout.warnings.includes(text) ? rollout : { ...rollout, warnings: [...rollout.warnings, text] };
 };

@@ -21,7 +21,7 @@ import { type AnalysisSpec, isRelative, type MetricSpec, type Spec, type Step } 
 import type { Capabilities } from '../model/traffic.ts';
 import { loadStageMs } from './phases/load.ts';
 
-/** What was seen of the cluster before the first write, as far as the plan needs it. */
+/** The facts that pre-flight gathered before the first write, from which the plan is built. */
 export interface Facts {
   readonly target: Target;
   readonly run: Run;
@@ -29,37 +29,45 @@ export interface Facts {
   /** True if Helm will overwrite the route or the autoscaler. */
   readonly yieldsToHelm?: boolean;
   readonly settleMs: Ms;
-  /** How long somebody who owns a route may need to revert it; 0: nobody is known to. */
+  /** How long a controller that owns the route may take to revert a change. It is 0 if no such controller is known. */
   readonly revertMs: Ms;
   readonly stableReplicas: number;
   readonly stableTemplate: string;
   readonly fromImages: Plan['fromImages'];
   readonly uids: Plan['uids'];
   readonly original: Json;
-  /** null: no metrics, or it could not be seen. */
+  /**
+   * The scrape interval of the metrics provider. It is null if there are no metrics, or if it could not be determined.
+   */
   readonly scrapeIntervalMs: Ms | null;
-  /** That of counters alone, where they come from a quicker source. */
+  /** The scrape interval for counters alone, if they come from a faster source. */
   readonly counterIntervalMs: Ms | null;
-  /** How often the source may be asked for counters. */
+  /** The minimum time between two counter queries to the metrics provider. */
   readonly paceMs: Ms;
   readonly ahead?: Plan['ahead'] | undefined;
-  /** Those asked for, with presets resolved. */
+  /** The configured metrics, with presets expanded. */
   readonly metrics: readonly MetricSpec[];
-  /** Stable's history, for each metric that uses the sequential test. */
+  /** The calibration from stable's history, for each metric that uses the sequential test. */
   readonly calibrations: Readonly<Record<string, Omit<Calibration, 'part'>>>;
-  /** Objects that a light look reads. */
+  /** The number of objects that one light poll of the cluster reads. */
   readonly readsPerLook: number;
-  /** The user's own checks, with the ports that they ask. */
+  /** The user's smoke tests, with their ports resolved. */
   readonly smoke: readonly PlannedCheck[];
   readonly load?: Plan['load'] | undefined;
 }
 
-/** Prometheus' own default, where no sample tells (prometheus.io, `global.scrape_interval` is usually set to this). */
-const USUAL_SCRAPE_MS: Ms = 15_000;
-/** Of the 60 requests a minute that a held weight may cost, what is left beside lease renewals and saves. */
-const POLL_BUDGET = 36;
-const POLL_MS: Ms = 5_000;
-/** The weights of a spec that named none. */
+/**
+ * The scrape interval to assume if the samples do not reveal it. Prometheus's `global.scrape_interval` is usually set
+ * to this value.
+ */
+const DEFAULT_SCRAPE_INTERVAL_MS: Ms = 15_000;
+/**
+ * The API requests per minute that polls may use during a step. The total budget is 60, and Lease renewals and saves
+ * take the rest.
+ */
+const MAX_POLL_REQUESTS_PER_MINUTE = 36;
+const MIN_POLL_INTERVAL_MS: Ms = 5_000;
+/** The weights that apply if the user configures none. */
 export const DEFAULT_WEIGHTS = [500, 1_000, 2_000, 5_000, 8_000] as const;
 
 export interface Planned {
@@ -67,214 +75,244 @@ export interface Planned {
   readonly findings: readonly Finding[];
 }
 
-/** The whole rollout as a value. The problem is a finding: pods that cannot express the weights asked for. */
-export const makePlan = (spec: Spec, facts: Facts): Result<Planned, Finding> => {
+/**
+ * Builds the plan for the whole rollout. Returns a finding instead if the weights or the timeout cannot work, for
+ * example because there are too few pods.
+ */
+export const makePlan = (spec: Spec, inputs: Facts): Result<Planned, Finding> => {
   const steps =
-    facts.abilities.unit === 'pods'
-      ? podSteps(spec, facts)
-      : ok({ steps: requestSteps(spec, facts).map((step) => resized(step, spec)), findings: [] });
+    inputs.abilities.unit === 'pods'
+      ? planReplicaSteps(spec, inputs)
+      : ok({
+          steps: planWeightedSteps(spec, inputs).map((step) => withConfiguredCanarySize(step, spec)),
+          findings: [],
+        });
   if (!steps.ok) return steps;
-  const uncompared = comparedWithNobody(spec.steps, facts.metrics, facts.target.selectors !== undefined);
-  if (uncompared !== null) return problem(uncompared);
+  const comparisonFinding = checkStableHasTrafficToCompare(
+    spec.steps,
+    inputs.metrics,
+    inputs.target.selectors !== undefined,
+  );
+  if (comparisonFinding !== null) return problem(comparisonFinding);
   const plan: Plan = {
-    target: facts.target,
-    run: facts.run,
-    abilities: facts.abilities,
+    target: inputs.target,
+    run: inputs.run,
+    abilities: inputs.abilities,
     steps: steps.value.steps,
-    metrics: facts.metrics,
-    fromImages: facts.fromImages,
-    stableReplicas: facts.stableReplicas,
-    stableTemplate: facts.stableTemplate,
-    uids: facts.uids,
-    original: facts.original,
-    timings: timingsOf(spec, facts),
-    judgement: analysisOf(spec.judgement, facts),
+    metrics: inputs.metrics,
+    fromImages: inputs.fromImages,
+    stableReplicas: inputs.stableReplicas,
+    stableTemplate: inputs.stableTemplate,
+    uids: inputs.uids,
+    original: inputs.original,
+    timings: computePlanTimings(spec, inputs),
+    judgement: buildPlannedAnalysis(spec.judgement, inputs),
     conduct: spec.conduct,
     watchdog: spec.watchdog,
     promoteAt: spec.surroundings.promoteAt,
     beside: [],
-    ...(facts.yieldsToHelm === true && { yieldsToHelm: true }),
-    ...(facts.ahead === undefined ? {} : { ahead: facts.ahead }),
-    ...(facts.load === undefined ? {} : { load: facts.load }),
-    ...(facts.smoke.length === 0 ? {} : { smoke: facts.smoke }),
+    ...(inputs.yieldsToHelm === true && { yieldsToHelm: true }),
+    ...(inputs.ahead === undefined ? {} : { ahead: inputs.ahead }),
+    ...(inputs.load === undefined ? {} : { load: inputs.load }),
+    ...(inputs.smoke.length === 0 ? {} : { smoke: inputs.smoke }),
   };
-  const late = tooLate(plan);
-  if (late !== null) return problem(late);
-  return ok({ plan, findings: [...steps.value.findings, ...undersized(plan), ...slowScrape(facts)] });
+  const timeoutFinding = checkTimeoutCoversProviderDelay(plan);
+  if (timeoutFinding !== null) return problem(timeoutFinding);
+  return ok({
+    plan,
+    findings: [...steps.value.findings, ...checkFixedCanarySize(plan), ...checkScrapeInterval(inputs)],
+  });
 };
 
-/** The intervals fit into `timeout`, and with the store's delay a good release might not. */
-const tooLate = (plan: Plan): Finding | null => {
-  const slack = bucketSlack(plan);
-  const needed = plan.steps.reduce((total, _, index) => total + heldAtLeast(plan, index) + slack, 0);
-  if (slack === 0 || needed < plan.timings.timeoutMs) return null;
-  const message = `Each step waits for the metrics provider, so the steps can take ${formatDuration(needed)}. \`timeout\` is ${formatDuration(plan.timings.timeoutMs)}`;
+/**
+ * Returns a finding if a good release could exceed `timeout` because each step waits for a delayed metrics provider.
+ */
+const checkTimeoutCoversProviderDelay = (plan: Plan): Finding | null => {
+  const slackMs = bucketSlack(plan);
+  const neededMs = plan.steps.reduce((total, _, index) => total + heldAtLeast(plan, index) + slackMs, 0);
+  if (slackMs === 0 || neededMs < plan.timings.timeoutMs) return null;
+  const message = `Each step waits for the metrics provider, so the steps can take ${formatDuration(neededMs)}. \`timeout\` is ${formatDuration(plan.timings.timeoutMs)}`;
   return finding('timeout-too-short-for-provider', 'timeout', message, 'Raise `timeout`, or use fewer weights');
 };
 
-/** At 100% stable gets no traffic, so neither a relative threshold nor counts that start there can be analysed. */
-const comparedWithNobody = (
+/**
+ * Returns a finding if a metric needs stable traffic that the steps do not provide. At 100%, stable gets none, so
+ * neither a relative threshold nor counts that start there can be analysed.
+ */
+const checkStableHasTrafficToCompare = (
   steps: readonly Step[],
   metrics: readonly MetricSpec[],
   hasBaseline: boolean,
 ): Finding | null => {
-  const uncompared = (message: string, advice: string): Finding =>
+  const buildNoBaselineFinding = (message: string, advice: string): Finding =>
     finding('weights-without-baseline', 'weights', message, advice);
-  const relative = metrics.find((one) => one.kind === 'measured' && isRelative(one) && !one.dryRun);
-  if (relative !== undefined && steps.some(({ weight }) => weight === ALL_TRAFFIC)) {
-    return uncompared(
-      `Metric ${relative.name} has a threshold relative to stable, but stable gets no traffic at 100%`,
+  const relativeMetric = metrics.find((metric) => metric.kind === 'measured' && isRelative(metric) && !metric.dryRun);
+  if (relativeMetric !== undefined && steps.some(({ weight }) => weight === ALL_TRAFFIC)) {
+    return buildNoBaselineFinding(
+      `Metric ${relativeMetric.name} has a threshold relative to stable, but stable gets no traffic at 100%`,
       hasBaseline ? 'Use an absolute threshold (`min` or `max`)' : 'Keep the weights below 100, or use `max`',
     );
   }
-  const counted = metrics.find((one) => one.kind !== 'measured' && !one.dryRun);
+  const countedMetric = metrics.find((metric) => metric.kind !== 'measured' && !metric.dryRun);
   // With `route: selector`, the step at weight 0 measures stable's baseline.
-  if (counted !== undefined && !hasBaseline && steps.find(({ weight }) => weight > 0)?.weight === ALL_TRAFFIC) {
-    return uncompared(
-      `The first weight is 100%, so metric ${counted.name} has no stable traffic to compare with`,
+  if (countedMetric !== undefined && !hasBaseline && steps.find(({ weight }) => weight > 0)?.weight === ALL_TRAFFIC) {
+    return buildNoBaselineFinding(
+      `The first weight is 100%, so metric ${countedMetric.name} has no stable traffic to compare with`,
       'Start with a small weight',
     );
   }
   return null;
 };
 
-/** The nearest weight that can be written: neither nothing nor all traffic where that was not asked for. */
-export const writableWeight = (asked: BasisPoints, granularity: BasisPoints): BasisPoints => {
-  if (asked === 0) return 0;
-  const nearest = Math.round(asked / granularity) * granularity;
-  return asked >= ALL_TRAFFIC ? ALL_TRAFFIC : Math.min(Math.max(nearest, granularity), ALL_TRAFFIC - granularity);
+/** Rounds a weight to the nearest one that the router supports. It never rounds to 0% or 100%. */
+export const writableWeight = (weight: BasisPoints, granularity: BasisPoints): BasisPoints => {
+  if (weight === 0) return 0;
+  const nearest = Math.round(weight / granularity) * granularity;
+  return weight >= ALL_TRAFFIC ? ALL_TRAFFIC : Math.min(Math.max(nearest, granularity), ALL_TRAFFIC - granularity);
 };
 
-const requestSteps = (spec: Spec, { stableReplicas, abilities }: Facts): readonly PlannedStep[] => {
-  const podsFor = (share: BasisPoints): number => Math.max(1, Math.ceil((share / ALL_TRAFFIC) * stableReplicas));
+const planWeightedSteps = (spec: Spec, { stableReplicas, abilities }: Facts): readonly PlannedStep[] => {
+  const countPodsForShare = (share: BasisPoints): number =>
+    Math.max(1, Math.ceil((share / ALL_TRAFFIC) * stableReplicas));
   const hasCohort = spec.match !== undefined;
-  // Nobody knows how large a cohort is: it gets all pods that the rollout needs room for anyway.
-  const most = spec.surroundings.promoteAt === 'last-step' ? (spec.steps.at(-1)?.weight ?? 0) : ALL_TRAFFIC;
-  const steps = spec.steps.map(({ weight: asked, intervalMs, approval }): PlannedStep => {
-    const weight = writableWeight(asked, abilities.granularity);
+  // The size of a `match` cohort is unknown, so the canary starts with as many pods as the rollout will need anyway.
+  const maxWeight = spec.surroundings.promoteAt === 'last-step' ? (spec.steps.at(-1)?.weight ?? 0) : ALL_TRAFFIC;
+  const steps = spec.steps.map(({ weight: configuredWeight, intervalMs, approval }): PlannedStep => {
+    const weight = writableWeight(configuredWeight, abilities.granularity);
     const step = {
-      asked,
+      asked: configuredWeight,
       weight,
       intervalMs,
-      canaryReplicas: podsFor(hasCohort ? Math.max(most, weight) : weight),
+      canaryReplicas: countPodsForShare(hasCohort ? Math.max(maxWeight, weight) : weight),
       approval,
     };
     return hasCohort && weight === 0 ? { ...step, match: true } : step;
   });
   const { mirror } = spec;
-  const first = steps.findIndex(({ weight }) => weight > 0);
-  const { intervalMs } = steps[first] ?? { intervalMs: POLL_MS };
+  const firstWeightedIndex = steps.findIndex(({ weight }) => weight > 0);
+  const { intervalMs } = steps[firstWeightedIndex] ?? { intervalMs: MIN_POLL_INTERVAL_MS };
   return mirror === undefined
     ? steps
-    : steps.toSpliced(hasCohort ? 0 : first, 0, {
+    : steps.toSpliced(hasCohort ? 0 : firstWeightedIndex, 0, {
         asked: 0,
         weight: 0,
         intervalMs,
-        canaryReplicas: podsFor(mirror),
+        canaryReplicas: countPodsForShare(mirror),
         approval: false,
         mirror,
       });
 };
 
-/** A canary with all traffic needs stable's size, whatever was fixed for the steps before. */
-const resized = (step: PlannedStep, { canarySize }: Spec): PlannedStep => {
+/**
+ * Applies the configured canary size to a step. A fixed size does not apply at 100%, where the canary needs as many
+ * pods as stable.
+ */
+const withConfiguredCanarySize = (step: PlannedStep, { canarySize }: Spec): PlannedStep => {
   if (canarySize === undefined) return step;
   return canarySize.isFixed && step.weight < ALL_TRAFFIC
     ? { ...step, canaryReplicas: canarySize.replicas, isFixedSize: true }
     : { ...step, canaryReplicas: Math.max(step.canaryReplicas, canarySize.replicas) };
 };
 
-const undersized = ({ steps, stableReplicas }: Plan): readonly Finding[] => {
-  const last = steps.findLast(({ isFixedSize }) => isFixedSize);
-  const needed = Math.ceil(((last?.weight ?? 0) / ALL_TRAFFIC) * stableReplicas);
-  if (last === undefined || needed <= last.canaryReplicas) return [];
-  const message = `At ${formatWeight(last.weight)} the canary needs ${needed} pods to match the load on stable's pods, and \`canary-replicas\` is ${last.canaryReplicas}`;
+const checkFixedCanarySize = ({ steps, stableReplicas }: Plan): readonly Finding[] => {
+  const lastFixedStep = steps.findLast(({ isFixedSize }) => isFixedSize);
+  const neededPods = Math.ceil(((lastFixedStep?.weight ?? 0) / ALL_TRAFFIC) * stableReplicas);
+  if (lastFixedStep === undefined || neededPods <= lastFixedStep.canaryReplicas) return [];
+  const message = `At ${formatWeight(lastFixedStep.weight)} the canary needs ${neededPods} pods to match the load on stable's pods, and \`canary-replicas\` is ${lastFixedStep.canaryReplicas}`;
   return [finding('canary-undersized', 'canary-replicas', message, 'Raise it, or use `min-canary-replicas`')];
 };
 
-type PodPlan = { readonly steps: readonly PlannedStep[]; readonly findings: readonly Finding[] };
+type ReplicaPlan = { readonly steps: readonly PlannedStep[]; readonly findings: readonly Finding[] };
 
-/** Steps that ask for as many pods are one; what the default plan cannot reach is left out of it. */
-const podSteps = (spec: Spec, { stableReplicas }: Facts): Result<PodPlan, Finding> => {
+/**
+ * Plans the steps for `route: replicas`. Steps that need the same number of pods are merged, and default weights above
+ * 50% are left out.
+ */
+const planReplicaSteps = (spec: Spec, { stableReplicas }: Facts): Result<ReplicaPlan, Finding> => {
   const isDefault = JSON.stringify(spec.steps.map(({ weight }) => weight)) === JSON.stringify(DEFAULT_WEIGHTS);
-  const asked: readonly Step[] = isDefault
+  const configuredSteps: readonly Step[] = isDefault
     ? spec.steps.filter(({ weight }) => POD_WEIGHTS.includes(weight))
     : spec.steps;
-  const expressed = expressibleSteps(
-    asked.map(({ weight }) => weight),
+  const replicaSteps = expressibleSteps(
+    configuredSteps.map(({ weight }) => weight),
     stableReplicas,
   );
-  if (!expressed.ok) {
+  if (!replicaSteps.ok) {
     const advice =
       'Choose weights that fit the stable replica count, run more stable pods, or use a router that splits requests';
-    return problem(finding('weights-need-more-replicas', 'weights', expressed.problem, advice));
+    return problem(finding('weights-need-more-replicas', 'weights', replicaSteps.problem, advice));
   }
-  const steps = expressed.value.map(({ asked: wanted, weight, canaryReplicas, merged }) => {
-    const step = asked.find((one) => one.weight === wanted);
+  const steps = replicaSteps.value.map(({ asked: configuredWeight, weight, canaryReplicas, merged }) => {
+    const step = configuredSteps.find((candidate) => candidate.weight === configuredWeight);
     const intervalMs = step?.intervalMs ?? 60_000;
-    // A step that others were merged into asks for whatever any of them did.
-    const approval = asked.some((one) => one.approval && [wanted, ...merged].includes(one.weight));
-    return { asked: wanted, weight, intervalMs, canaryReplicas, approval };
+    // A merged step needs approval if any of its original steps did.
+    const approval = configuredSteps.some(
+      (candidate) => candidate.approval && [configuredWeight, ...merged].includes(candidate.weight),
+    );
+    return { asked: configuredWeight, weight, intervalMs, canaryReplicas, approval };
   });
-  const joined = expressed.value
+  const mergeFindings = replicaSteps.value
     .filter(({ merged }) => merged.length > 0)
     .map((step) => {
       const message = `Weights ${[...step.merged, step.asked].map(formatWeight).join(' and ')} need the same number of canary pods (${step.canaryReplicas}), so they are merged into one step of ${formatWeight(step.weight)}`;
       return finding('weights-merged', 'weights', message);
     });
-  return ok({ steps, findings: joined });
+  return ok({ steps, findings: mergeFindings });
 };
 
-const slowScrape = ({ scrapeIntervalMs, ahead, metrics }: Facts): readonly Finding[] => {
-  // Scrapes come a few milliseconds late.
+const checkScrapeInterval = ({ scrapeIntervalMs, ahead, metrics }: Facts): readonly Finding[] => {
+  // The interval is rounded, because scrapes come a few milliseconds late.
   const seconds = Math.round((scrapeIntervalMs ?? 0) / 1000);
-  if (ahead?.metrics.length === metrics.length || seconds <= USUAL_SCRAPE_MS / 1000) return [];
+  if (ahead?.metrics.length === metrics.length || seconds <= DEFAULT_SCRAPE_INTERVAL_MS / 1000) return [];
   const message = `The scrape interval is ${seconds}s, which delays the detection of a bad release by as much`;
   return [finding('scrape-interval-slow', 'metrics', message, 'Use a scrape interval of 15s or less')];
 };
 
-const analysisOf = (asked: AnalysisSpec, { metrics, calibrations }: Facts): PlannedAnalysis => {
-  const { odds, requireEvidence, ignoreFirstMs, minRequests, mode } = asked;
+const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: Facts): PlannedAnalysis => {
+  const { odds, requireEvidence, ignoreFirstMs, minRequests, mode } = spec;
   const parts = partsOf(metrics);
-  const byName = Object.entries(calibrations).map(([name, found]) => [name, { ...found, part: parts[name] ?? 0 }]);
+  const byName = Object.entries(calibrations).map(([name, calibration]) => [
+    name,
+    { ...calibration, part: parts[name] ?? 0 },
+  ]);
   return {
     ...ODDS[odds],
     minFailures: MIN_FAILURES,
     minRequests,
-    ...(asked.isPerStep !== true && { carriesOver: true }),
+    ...(spec.isPerStep !== true && { carriesOver: true }),
     requireEvidence,
     ignoreFirstMs,
     mode,
-    pods: asked.pods === 'dry-run' ? 'dry-run' : mode,
+    pods: spec.pods === 'dry-run' ? 'dry-run' : mode,
     metrics: Object.fromEntries(byName),
   };
 };
 
-const timingsOf = (spec: Spec, facts: Facts): Timings => {
-  const scrape = facts.scrapeIntervalMs ?? (spec.metrics.length === 0 ? 1_000 : USUAL_SCRAPE_MS);
-  const counterMs = facts.counterIntervalMs ?? scrape;
-  const shortest = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
-  const counts = facts.metrics.some(({ kind, store }) => kind !== 'measured' && store === undefined);
+const computePlanTimings = (spec: Spec, inputs: Facts): Timings => {
+  const scrapeMs = inputs.scrapeIntervalMs ?? (spec.metrics.length === 0 ? 1_000 : DEFAULT_SCRAPE_INTERVAL_MS);
+  const counterMs = inputs.counterIntervalMs ?? scrapeMs;
+  const shortestIntervalMs = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
+  const hasCountedMetric = inputs.metrics.some(({ kind, store }) => kind !== 'measured' && store === undefined);
   return {
     timeoutMs: spec.timeoutMs,
     readyMs: spec.readyTimeoutMs,
     drainMs: spec.drainMs,
     noDataMs: spec.noDataTimeoutMs,
-    verifyMs: Math.max(60_000, 4 * facts.settleMs),
-    settleMs: facts.settleMs,
-    standMs: Math.max(facts.settleMs, facts.revertMs),
-    observeMs: Math.max(POLL_MS, Math.ceil((facts.readsPerLook * 60_000) / POLL_BUDGET)),
+    verifyMs: Math.max(60_000, 4 * inputs.settleMs),
+    settleMs: inputs.settleMs,
+    standMs: Math.max(inputs.settleMs, inputs.revertMs),
+    observeMs: Math.max(MIN_POLL_INTERVAL_MS, Math.ceil((inputs.readsPerLook * 60_000) / MAX_POLL_REQUESTS_PER_MINUTE)),
     counterMs,
-    sampleMs: Math.max(facts.paceMs, Math.min(counterMs, USUAL_SCRAPE_MS)),
-    minWindowMs: 4 * scrape,
-    // A measured metric is waited for until it has a value.
-    returnMs: Math.max(2_000, counts ? 2 * counterMs : 0, Math.min(shortest / 4, 15_000)),
+    sampleMs: Math.max(inputs.paceMs, Math.min(counterMs, DEFAULT_SCRAPE_INTERVAL_MS)),
+    minWindowMs: 4 * scrapeMs,
+    // `query` metrics need no minimum here, because the stage waits until they have a value.
+    returnMs: Math.max(2_000, hasCountedMetric ? 2 * counterMs : 0, Math.min(shortestIntervalMs / 4, 15_000)),
   };
 };
 
-/** Shortest time a plan takes when all is well: what is held, and what is known to be waited for. */
+/** Returns the shortest time that a successful rollout takes: the steps' intervals plus the known waits. */
 export const shortestDuration = (plan: Plan): Ms => {
-  const held = plan.steps.reduce((total, _, index) => total + heldAtLeast(plan, index), loadStageMs(plan));
+  const stepsMs = plan.steps.reduce((total, _, index) => total + heldAtLeast(plan, index), loadStageMs(plan));
   const returnsTraffic = plan.abilities.allTraffic && !helmOwnsRoute(plan);
-  return held + plan.timings.standMs + (returnsTraffic ? 2 * heldAtLeast(plan, 'return') : 0);
+  return stepsMs + plan.timings.standMs + (returnsTraffic ? 2 * heldAtLeast(plan, 'return') : 0);
 };

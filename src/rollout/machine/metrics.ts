@@ -22,158 +22,198 @@ import type { Sample } from '../model/sample.ts';
 import type { MeasuredSpec, MetricSpec } from '../model/spec.ts';
 import { foldLate, withUnreportedHarm } from './lateness.ts';
 
-/** Folds one query's samples into its metrics, and analyses them. */
+/** Records the samples of one query in the state of their metrics, and updates the verdicts. */
 export const foldSamples = (
   rollout: Rollout,
   names: readonly string[],
   samples: readonly Sample[],
   now: Ms,
-  askedAt: Ms = now,
+  queriedAt: Ms = now,
 ): Rollout => {
-  const own = samples.map((sample) => ofOwnPods(sample, rollout.plan.target));
-  const folded = rollout.metrics.map((metric): Folded => {
+  const ownPodSamples = samples.map((sample) => ofOwnPods(sample, rollout.plan.target));
+  const results = rollout.metrics.map((metric): Folded => {
     const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
     if (spec === undefined || !names.includes(metric.name)) return { metric, dropped: [] };
-    const { metric: current, answers: of } = excludeEarlierCanary(rollout, metric, spec, (arm) =>
-      own.find((sample) => sample.metric === metric.name && sample.arm === arm),
+    const { metric: current, answers: getSample } = excludeEarlierCanary(rollout, metric, spec, (version) =>
+      ownPodSamples.find((sample) => sample.metric === metric.name && sample.arm === version),
     );
-    const asked: MetricState = { ...current, nextAt: nextAt(pace(rollout, spec, now), askedAt, now) };
-    const fold = (of: Answers): Folded =>
+    const rescheduledMetric: MetricState = {
+      ...current,
+      nextAt: computeNextQueryTime(getQueryIntervalMs(rollout, spec, now), queriedAt, now),
+    };
+    const fold = (getSample: Answers): Folded =>
       spec.kind === 'measured'
-        ? { metric: foldMeasured(rollout, asked, spec, of, now), dropped: [] }
-        : foldCounted(rollout, asked, spec, of, now);
-    if (spec.store !== undefined) return foldLate(rollout, asked, spec.store, { of, askedAt, now, fold });
-    const { metric: next, dropped } = fold(of);
+        ? { metric: recordQueryMeasurement(rollout, rescheduledMetric, spec, getSample, now), dropped: [] }
+        : foldCounted(rollout, rescheduledMetric, spec, getSample, now);
+    if (spec.store !== undefined)
+      return foldLate(rollout, rescheduledMetric, spec.store, { of: getSample, askedAt: queriedAt, now, fold });
+    const { metric: next, dropped } = fold(getSample);
     return {
-      metric: { ...withUncounted(rollout, next, spec, of), nextAt: Math.max(next.nextAt, now + askedToWait(samples)) },
+      metric: {
+        ...withUncounted(rollout, next, spec, getSample),
+        nextAt: Math.max(next.nextAt, now + getRetryAfterMs(samples)),
+      },
       dropped,
     };
   });
-  const counted = withWarning(
-    sooner(
-      { ...withAssumed(withUnreportedHarm(rollout), samples, now), metrics: folded.map(({ metric }) => metric) },
+  const updatedRollout = withCounterDecreaseWarning(
+    withFasterDirectScrapes(
+      {
+        ...withAssumptionWarnings(withUnreportedHarm(rollout), samples, now),
+        metrics: results.map(({ metric }) => metric),
+      },
       samples,
-      askedAt,
+      queriedAt,
       now,
     ),
-    folded.flatMap(({ dropped }) => dropped),
+    results.flatMap(({ dropped }) => dropped),
   );
-  const metrics = withVerdicts(counted).map((metric) => remembered(counted, metric, now));
-  return warnOfLargeBursts({ ...counted, metrics });
+  const metrics = computeMetricVerdicts(updatedRollout).map((metric) =>
+    recordDryRunFailure(updatedRollout, metric, now),
+  );
+  return warnOfLargeBursts({ ...updatedRollout, metrics });
 };
 
 /** From this burst size on, a regression needs ten times as many failures to be detected. */
-const MIN_LARGE_BURST = 10;
+const MIN_LARGE_BURST_SIZE = 10;
 
-/** Warns once for each metric. The burst size may come from stable's history or be learnt during the steps. */
+/**
+ * Warns once for each metric whose failures come in large bursts. The burst size comes from stable's history, or is
+ * learnt during the steps.
+ */
 const warnOfLargeBursts = (rollout: Rollout): Rollout => {
-  const added: string[] = [];
+  const newWarnings: string[] = [];
   for (const { name, streams } of rollout.metrics) {
     const errors = streams.find(({ bound }) => bound === null);
     if (errors === undefined) continue;
     const { phi } = inForce(calibrationOf(rollout.plan.judgement, name), errors);
     const subject = `Metric "${name}": stable's failures come in bursts`;
-    if (phi < MIN_LARGE_BURST || rollout.warnings.some((text) => text.startsWith(subject))) continue;
-    added.push(
+    if (phi < MIN_LARGE_BURST_SIZE || rollout.warnings.some((text) => text.startsWith(subject))) continue;
+    newWarnings.push(
       `${subject} of about ${formatCount(phi)}, so a small regression needs that many times more failures to be detected. An obvious failure is still rolled back. Lengthen \`interval\` to detect smaller regressions`,
     );
   }
-  return added.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...added] };
+  return newWarnings.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...newWarnings] };
 };
 
-const CUT = 'its range overlaps an earlier canary, so only data since the start of this rollout is used';
+const SHORTENED_RANGE_NOTE =
+  'its range overlaps an earlier canary, so only data since the start of this rollout is used';
 
-const assumedIn = (sample: Sample): readonly string[] => {
-  const read = sample.arm === 'canary' ? withoutEarlier(sample) : sample;
-  if (read?.kind !== 'value') return [];
-  return [...(read === sample ? [] : [CUT]), ...(read.assumed === undefined ? [] : [read.assumed])];
+const listSampleAssumptions = (sample: Sample): readonly string[] => {
+  const usedSample = sample.arm === 'canary' ? withoutEarlier(sample) : sample;
+  if (usedSample?.kind !== 'value') return [];
+  return [
+    ...(usedSample === sample ? [] : [SHORTENED_RANGE_NOTE]),
+    ...(usedSample.assumed === undefined ? [] : [usedSample.assumed]),
+  ];
 };
 
-const PRORATED = 'the canary has had traffic for only part of the `rate` range, so `min` is prorated';
+const PRORATED_MIN_NOTE = 'the canary has had traffic for only part of the `rate` range, so `min` is prorated';
 
-const prorated = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] => {
+const describeProratedMin = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] => {
   const spec = rollout.plan.metrics.find(({ name }) => name === sample.metric);
-  const read = withoutEarlier(sample);
-  if (sample.arm !== 'canary' || spec?.kind !== 'measured' || read?.kind !== 'value') return [];
-  return makesUpMin(rollout, spec, read.value, read !== sample, now) ? [PRORATED] : [];
+  const usedSample = withoutEarlier(sample);
+  if (sample.arm !== 'canary' || spec?.kind !== 'measured' || usedSample?.kind !== 'value') return [];
+  return makesUpMin(rollout, spec, usedSample.value, usedSample !== sample, now) ? [PRORATED_MIN_NOTE] : [];
 };
 
-/** What a verdict rests on beside its number, once for each metric. */
-const withAssumed = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
+/**
+ * Adds a warning for each assumption that a `query` metric's value depends on. Each warning appears once per metric.
+ */
+const withAssumptionWarnings = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
   const texts = samples
     .filter(({ arm }) => arm === subjectOf(rollout))
     .flatMap((sample) =>
-      [...assumedIn(sample), ...prorated(rollout, sample, now)].map((text) => `Metric "${sample.metric}": ${text}`),
+      [...listSampleAssumptions(sample), ...describeProratedMin(rollout, sample, now)].map(
+        (text) => `Metric "${sample.metric}": ${text}`,
+      ),
     );
-  const fresh = texts.filter((text) => !rollout.warnings.includes(text));
-  return fresh.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...fresh] };
+  const newWarnings = texts.filter((text) => !rollout.warnings.includes(text));
+  return newWarnings.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...newWarnings] };
 };
 
-/** Once: the next pods would say the same. */
-const withWarning = (rollout: Rollout, [pod]: readonly string[]): Rollout => {
+/**
+ * Warns that a pod's counters decreased without a restart. The warning appears only once, because other pods would
+ * repeat it.
+ */
+const withCounterDecreaseWarning = (rollout: Rollout, [pod]: readonly string[]): Rollout => {
   if (pod === undefined || rollout.countersFell) return rollout;
-  const whose = POD_NAME.test(pod) ? `pod ${pod}` : 'series without a known pod';
-  const text = `Counters decreased without a container restart (${whose}). Several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. Only increases above the highest value are analysed, so the counts are too low`;
+  const sourceText = POD_NAME.test(pod) ? `pod ${pod}` : 'series without a known pod';
+  const text = `Counters decreased without a container restart (${sourceText}). Several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. Only increases above the highest value are analysed, so the counts are too low`;
   return { ...rollout, countersFell: true, warnings: [...rollout.warnings, text] };
 };
 
-/** Uses a poll of the pods to detect whose counters were reset. */
+/** Uses a poll of the pods to detect which of them restarted and so reset their counters. */
 export const foldLives = (metrics: readonly MetricState[], { stable, canary }: Observation): readonly MetricState[] =>
   metrics.map((metric) =>
     withLives(withLives(metric, 'stable', stable?.lives ?? null), 'canary', canary?.lives ?? null),
   );
 
-/** The pace is that of the questions, however long answers take; who answers slowly is left half of it in peace. */
-const nextAt = (every: Ms, askedAt: Ms, now: Ms): Ms => Math.max(askedAt + every, now + every / 2);
+/**
+ * Returns when to query next. The interval is counted from the previous request, but a slow provider gets a break of at
+ * least half the interval after its response.
+ */
+const computeNextQueryTime = (intervalMs: Ms, queriedAt: Ms, now: Ms): Ms =>
+  Math.max(queriedAt + intervalMs, now + intervalMs / 2);
 
-/** A weight that is new harms most while it is not yet seen: for so long it is looked at with each scrape. */
-const EAGER_MS: Ms = 10_000;
-/** Where scrapes are seldom, what one brought must not lie there until the next. */
-const THROTTLE_MS: Ms = 5_000;
+/**
+ * For this long after a weight change, every scrape is queried. A bad release does most harm before its first data is
+ * analysed.
+ */
+const NEW_WEIGHT_PERIOD_MS: Ms = 10_000;
+/**
+ * The longest regular interval between two counter queries, so that a scrape is analysed soon even if scrapes are rare.
+ */
+const MAX_QUERY_INTERVAL_MS: Ms = 5_000;
 
-/** Few seconds in all, which end with what a scrape brings. */
-const WAITED_FOR: readonly StageName[] = ['end-cohort', 'return-some', 'return-all', 'drain'];
+/** The short stages that end as soon as a scrape brings the data they wait for. */
+const STAGES_AWAITING_SCRAPE: readonly StageName[] = ['end-cohort', 'return-some', 'return-all', 'drain'];
 
-const pace = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => {
+const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => {
   if (spec.kind === 'measured') return spec.everyMs;
   const { counterMs } = rollout.plan.timings;
-  const sampleMs = Math.min(rollout.plan.timings.sampleMs, THROTTLE_MS);
-  const isNew = isNewWeight(rollout, now);
-  if (WAITED_FOR.includes(rollout.stage.name)) return Math.min(sampleMs, Math.max(500, counterMs / 2));
+  const sampleMs = Math.min(rollout.plan.timings.sampleMs, MAX_QUERY_INTERVAL_MS);
+  const isNew = isWeightRecentlySet(rollout, now);
+  if (STAGES_AWAITING_SCRAPE.includes(rollout.stage.name)) return Math.min(sampleMs, Math.max(500, counterMs / 2));
   return rollout.phase === 'progressing' && !isNew ? sampleMs : Math.min(sampleMs, Math.max(1_000, counterMs));
 };
 
-/** Not taken from the plan: pods may stop responding, and another job may have other RBAC permissions. */
-const sooner = (rollout: Rollout, samples: readonly Sample[], askedAt: Ms, now: Ms): Rollout => {
+/**
+ * Brings the next query forward for metrics whose pods were scraped directly. This depends on the samples and not on
+ * the plan, because pods may stop responding and another job may have other RBAC permissions.
+ */
+const withFasterDirectScrapes = (rollout: Rollout, samples: readonly Sample[], queriedAt: Ms, now: Ms): Rollout => {
   const names = samples.flatMap(({ metric, isAhead }) => (isAhead === true ? [metric] : []));
-  if (names.length === 0 || askedToWait(samples) > 0) return rollout;
-  const next = nextAt(aheadPace(rollout, isNewWeight(rollout, now)), askedAt, now);
-  const metrics = rollout.metrics.map((one) =>
-    names.includes(one.name) ? { ...one, nextAt: Math.min(one.nextAt, next) } : one,
+  if (names.length === 0 || getRetryAfterMs(samples) > 0) return rollout;
+  const nextQueryAt = computeNextQueryTime(aheadPace(rollout, isWeightRecentlySet(rollout, now)), queriedAt, now);
+  const metrics = rollout.metrics.map((metric) =>
+    names.includes(metric.name) ? { ...metric, nextAt: Math.min(metric.nextAt, nextQueryAt) } : metric,
   );
   return { ...rollout, metrics };
 };
 
-const isNewWeight = ({ steps }: Rollout, now: Ms): boolean => now - (steps.at(-1)?.startedAt ?? 0) < EAGER_MS;
+const isWeightRecentlySet = ({ steps }: Rollout, now: Ms): boolean =>
+  now - (steps.at(-1)?.startedAt ?? 0) < NEW_WEIGHT_PERIOD_MS;
 
-/** A store that is asked too often says when to come back. */
-const askedToWait = (samples: readonly Sample[]): Ms =>
+/** Returns the longest delay that a rate-limited metrics provider requested in these samples, or 0. */
+const getRetryAfterMs = (samples: readonly Sample[]): Ms =>
   Math.max(0, ...samples.map((sample) => (sample.kind === 'error' ? (sample.retryAfterMs ?? 0) : 0)));
 
-/** All metrics are analysed again, because new data for one changes their combined evidence. */
-const withVerdicts = (rollout: Rollout): readonly MetricState[] => {
+/** Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. */
+const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const { plan, metrics, suspectedMs, step } = rollout;
-  const specOf = (state: MetricState): MetricSpec | undefined => plan.metrics.find(({ name }) => name === state.name);
-  if (countsCohort(rollout)) return metrics.map((state) => analyseCohort(specOf(state), state));
+  const findMetricSpec = (state: MetricState): MetricSpec | undefined =>
+    plan.metrics.find(({ name }) => name === state.name);
+  if (countsCohort(rollout)) return metrics.map((state) => analyseCohort(findMetricSpec(state), state));
   if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
   const subject = subjectOf(rollout);
-  const cases = metrics.flatMap((state): readonly Case[] => {
-    const spec = specOf(state);
+  const inputs = metrics.flatMap((state): readonly Case[] => {
+    const spec = findMetricSpec(state);
     return spec === undefined || spec.kind === 'measured' || state.subject !== subject
       ? []
       : [{ spec, state, isQuiet: isQuietStep(rollout, state) }];
   });
-  const verdicts = judge(cases, {
+  const verdicts = judge(inputs, {
     judgement: plan.judgement,
     subject,
     steps: stepsOf(rollout, subject),
@@ -182,44 +222,56 @@ const withVerdicts = (rollout: Rollout): readonly MetricState[] => {
     isLast: step === plan.steps.length - 1,
     canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countedPods))),
   });
-  const byName = new Map(cases.map(({ spec }, index) => [spec.name, verdicts[index]]));
+  const byName = new Map(inputs.map(({ spec }, index) => [spec.name, verdicts[index]]));
   return metrics.map((metric) => {
-    const [spec, verdict] = [specOf(metric), byName.get(metric.name)];
+    const [spec, verdict] = [findMetricSpec(metric), byName.get(metric.name)];
     if (spec === undefined || spec.kind === 'measured' || verdict === undefined) return metric;
     const withErrors = withUncountedVerdict(rollout, spec, metric, verdict);
     return { ...metric, verdict: withSignals(rollout, spec, metric, withErrors) };
   });
 };
 
-/** What a metric that may not decide would have done, the first time. */
-const remembered = (rollout: Rollout, metric: MetricState, now: Ms): MetricState => {
+/** Records the first time that a dry-run metric would have rolled the release back. */
+const recordDryRunFailure = (rollout: Rollout, metric: MetricState, now: Ms): MetricState => {
   const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
-  const onlyReports = spec?.dryRun === true || rollout.plan.judgement.mode === 'dry-run';
-  if (!onlyReports || metric.wouldHave !== null || metric.verdict.kind !== 'failed') return metric;
+  const isDryRun = spec?.dryRun === true || rollout.plan.judgement.mode === 'dry-run';
+  if (!isDryRun || metric.wouldHave !== null || metric.verdict.kind !== 'failed') return metric;
   return { ...metric, wouldHave: { at: now, step: rollout.step, explanation: metric.verdict.explanation } };
 };
 
 /**
- * The updated stable has had its users for seconds, in which a good version may miss a limit that is meant for minutes: they
- * count alone only where the whole range, with the old version in it, is beyond the limit.
+ * Selects between a query's full range and its shortened range. The updated stable has had traffic for only seconds, in
+ * which a good version may miss a threshold that is meant for minutes. Its shortened range is therefore used only if
+ * the full range, which includes the old version, also fails.
  */
-const toAnalyse = (spec: MeasuredSpec, answer: Sample | undefined, reference: number | null): Sample | undefined =>
-  answer?.arm === 'stable' && answer.kind === 'value' && measure(spec, answer.value, reference).kind !== 'failed'
-    ? answer
-    : withoutEarlier(answer);
+const selectSampleToAnalyse = (
+  spec: MeasuredSpec,
+  sample: Sample | undefined,
+  reference: number | null,
+): Sample | undefined =>
+  sample?.arm === 'stable' && sample.kind === 'value' && measure(spec, sample.value, reference).kind !== 'failed'
+    ? sample
+    : withoutEarlier(sample);
 
-const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec, of: Answers, now: Ms): MetricState => {
+const recordQueryMeasurement = (
+  rollout: Rollout,
+  metric: MetricState,
+  spec: MeasuredSpec,
+  getSample: Answers,
+  now: Ms,
+): MetricState => {
   const subject = subjectOf(rollout);
-  const reference = withoutEarlier(of(other(subject)));
+  const reference = withoutEarlier(getSample(other(subject)));
   const referenceValue = reference?.kind === 'value' ? reference.value : null;
-  const answer = toAnalyse(spec, of(subject), referenceValue);
-  const why = unusable(answer, subject);
-  if (why !== null || answer?.kind !== 'value') return noData(rollout, metric, why ?? `no value for ${subject}`, now);
-  const isCut = answer !== of(subject);
-  const limits = makesUpMin(rollout, spec, answer.value, isCut, now) ? { ...spec, min: null } : spec;
-  const result = measure(limits, answer.value, referenceValue, subject);
-  const value = { [subject]: answer.value, [other(subject)]: referenceValue } as Record<Arm, number | null>;
-  // With all traffic back on stable there is no canary left to compare with; its other limits still hold.
+  const sample = selectSampleToAnalyse(spec, getSample(subject), referenceValue);
+  const noDataReason = unusable(sample, subject);
+  if (noDataReason !== null || sample?.kind !== 'value')
+    return noData(rollout, metric, noDataReason ?? `no value for ${subject}`, now);
+  const isRangeShortened = sample !== getSample(subject);
+  const limits = makesUpMin(rollout, spec, sample.value, isRangeShortened, now) ? { ...spec, min: null } : spec;
+  const result = measure(limits, sample.value, referenceValue, subject);
+  const value = { [subject]: sample.value, [other(subject)]: referenceValue } as Record<Arm, number | null>;
+  // Once stable has all traffic back, there is no canary to compare it with. Only its absolute thresholds apply then.
   if (result.kind === 'unknown' && subject === 'canary')
     return noData(
       rollout,
@@ -230,13 +282,13 @@ const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec,
       now,
     );
   const isFailed = result.kind === 'failed';
-  const excuse = isFailed && subject === 'stable' && !isCut ? inherited(rollout, spec, now) : null;
-  if (excuse !== null) return noData(rollout, { ...metric, value }, excuse, now);
-  const more = Number(isFailed);
+  const inheritedFailure = isFailed && subject === 'stable' && !isRangeShortened ? inherited(rollout, spec, now) : null;
+  if (inheritedFailure !== null) return noData(rollout, { ...metric, value }, inheritedFailure, now);
+  const newFailures = Number(isFailed);
   const [measurements, failed, failedInAll] = [
     metric.measurements + 1,
-    metric.failed + more,
-    metric.failedInAll + more,
+    metric.failed + newFailures,
+    metric.failedInAll + newFailures,
   ];
   const verdict = analyseMeasured(spec, {
     measurements,

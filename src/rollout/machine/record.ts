@@ -1,4 +1,4 @@
-// Records events in the state, without deciding anything.
+// Records events in the rollout's state, without making any decisions.
 
 import type { Ms } from '../../util/units.ts';
 import type { SmokeOutcome } from '../model/checks.ts';
@@ -28,33 +28,36 @@ import { recordResize, withLoad } from './sizing.ts';
 import { ruleOf, supersede } from './stage.ts';
 import { withAnalysed } from './tag-drift.ts';
 
-/** Waits before a refused or failed write is sent again. */
-const RETRY_MS: readonly Ms[] = [200, 500, 1_000, 2_000, 5_000];
+/** The delays between attempts of a rejected or failed write. */
+const WRITE_RETRY_DELAYS_MS: readonly Ms[] = [200, 500, 1_000, 2_000, 5_000];
 
-/** Wait before a failed save is tried again. */
+/** The delay before a failed save of the state is retried. */
 export const SAVE_RETRY_MS: Ms = 1_000;
 
-/** Where nobody could ask the canary. */
+/** The delay before smoke tests that could not be sent are retried. */
 const SMOKE_RETRY_MS: Ms = 1_000;
 
-type Answer = Extract<Event, { effect: number }>;
+type EffectResultEvent = Extract<Event, { effect: number }>;
 
-/** Folds what happened into facts. An answer to an effect that is not open changes nothing. */
+/** Records an event in the rollout's state. The result of an effect that is not open any more is ignored. */
 export const record = (rollout: Rollout, event: Event): Rollout => {
-  if (event.kind === 'cancel-requested') return event.wayBackSent ? wayBackSent(rollout, event.now) : rollout;
-  if (event.kind === 'pods-lost') return pollAgain(withPodsDue(rollout));
+  if (event.kind === 'cancel-requested') return event.wayBackSent ? recordRollbackSent(rollout, event.now) : rollout;
+  if (event.kind === 'pods-lost') return forceImmediatePoll(withPodsDue(rollout));
   if (!('effect' in event)) return rollout;
   const effect = rollout.open.find(({ id }) => id === event.effect);
   if (effect === undefined) return rollout;
-  const closed = { ...rollout, open: rollout.open.filter(({ id }) => id !== effect.id) };
-  return held(recordAnswer(closed, effect, event), event.now);
+  const withoutEffect = { ...rollout, open: rollout.open.filter(({ id }) => id !== effect.id) };
+  return recordTrafficVerified(recordEffectResult(withoutEffect, effect, event), event.now);
 };
 
-const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout => {
+const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResultEvent): Rollout => {
   switch (event.kind) {
     case 'observed':
-      return withOutlastingPods(
-        repaired(answered(withLoad(polled(rollout, event.observation, event.now), event.now)), event.now),
+      return withLingeringPodsWarning(
+        repeatWriteIfUndone(
+          clearPollError(withLoad(recordClusterPoll(rollout, event.observation, event.now), event.now)),
+          event.now,
+        ),
       );
     case 'observe-failed':
       return {
@@ -64,9 +67,11 @@ const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout 
       };
     case 'written':
       if (effect.kind === 'resize') return recordResize(rollout, effect.replicas, event.outcome, event.now);
-      return effect.kind === 'write' ? recordWrite(rollout, effect, event.outcome, event.now) : rollout;
+      return effect.kind === 'write' ? recordWriteOutcome(rollout, effect, event.outcome, event.now) : rollout;
     case 'acknowledged':
-      return effect.kind === 'acknowledge' && event.done ? acknowledged(rollout, effect.command.raw) : rollout;
+      return effect.kind === 'acknowledge' && event.done
+        ? markCommandAcknowledged(rollout, effect.command.raw)
+        : rollout;
     case 'saved':
       return { ...rollout, savedRevision: Math.max(rollout.savedRevision, event.revision), savedAt: event.now };
     case 'save-failed':
@@ -77,7 +82,7 @@ const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout 
           ...rollout.stage,
           trouble: `could not save the rollout state: ${event.reason}`,
           troubleCode: event.code ?? null,
-          // A rollback does not wait for a save.
+          // A failed save must not delay the rollback's write.
           retryAt: rollout.stage.name === 'way-back' ? rollout.stage.retryAt : event.now + SAVE_RETRY_MS,
         },
       };
@@ -89,7 +94,7 @@ const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout 
         ? foldArrivals(rollout, effect.metrics, event.samples, event.now)
         : foldSamples(rollout, effect.metrics, event.samples, event.now, effect.since);
     case 'smoked':
-      return recordSmoke(rollout, event.outcome, event.now);
+      return recordSmokeTestOutcome(rollout, event.outcome, event.now);
     case 'loaded':
       return recordLoad(rollout, event.rounds);
     case 'workflow-seen':
@@ -99,7 +104,7 @@ const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout 
   }
 };
 
-const recordSmoke = (rollout: Rollout, outcome: SmokeOutcome, now: Ms): Rollout => {
+const recordSmokeTestOutcome = (rollout: Rollout, outcome: SmokeOutcome, now: Ms): Rollout => {
   const { stage } = rollout;
   if (outcome.kind !== 'unasked')
     return { ...rollout, smoked: { at: now, why: outcome.kind === 'failed' ? outcome.why : null } };
@@ -107,72 +112,84 @@ const recordSmoke = (rollout: Rollout, outcome: SmokeOutcome, now: Ms): Rollout 
   return { ...rollout, stage: { ...stage, trouble: why, troubleCode: code, retryAt: now + SMOKE_RETRY_MS } };
 };
 
-/** Only when those pods have traffic. A poll in flight may have started before the change. */
-const pollAgain = (rollout: Rollout): Rollout =>
+/**
+ * Makes the next poll happen at once if the canary has users. A poll in flight is dropped, because it may have started
+ * before the canary's pods changed.
+ */
+const forceImmediatePoll = (rollout: Rollout): Rollout =>
   !hasUsers(rollout, rollout.traffic.wanted)
     ? rollout
     : { ...rollout, lookedAt: 0, open: rollout.open.filter(({ kind }) => kind !== 'observe') };
 
-const polled = (rollout: Rollout, observation: NonNullable<Rollout['observation']>, now: Ms): Rollout => ({
+const recordClusterPoll = (rollout: Rollout, observation: NonNullable<Rollout['observation']>, now: Ms): Rollout => ({
   ...withObservation(withAnalysed(rollout, observation), observation),
   stage: { ...rollout.stage, isSeen: true },
   lookedAt: now,
   metrics: foldLives(rollout.metrics, observation),
 });
 
-const withOutlastingPods = (rollout: Rollout): Rollout => {
+const withLingeringPodsWarning = (rollout: Rollout): Rollout => {
   const text = outlastingPods(rollout);
   return text === null || rollout.warnings.includes(text)
     ? rollout
     : { ...rollout, warnings: [...rollout.warnings, text] };
 };
 
-const acknowledged = (rollout: Rollout, raw: string): Rollout => ({
+const markCommandAcknowledged = (rollout: Rollout, raw: string): Rollout => ({
   ...rollout,
-  asked: rollout.asked.map((asked) => (asked.raw === raw ? { ...asked, acknowledged: true } : asked)),
+  asked: rollout.asked.map((command) => (command.raw === raw ? { ...command, acknowledged: true } : command)),
 });
 
-type Write = Extract<Effect, { kind: 'write' }>;
+type WriteEffect = Extract<Effect, { kind: 'write' }>;
 
-const recordWrite = (rollout: Rollout, effect: Write, outcome: WriteOutcome, now: Ms): Rollout => {
+const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: WriteOutcome, now: Ms): Rollout => {
   // A forward write was in flight when the rollback started. Whatever its result, the rollback must be sent again.
-  if (effect.superseded) return sendAgain(rollout, now);
+  if (effect.superseded) return repeatRollbackWrite(rollout, now);
   if (outcome.kind === 'done' && outcome.advanced !== undefined)
     return recordAdvance(rollout, outcome.advanced, outcome.notes, now);
   const { stage } = rollout;
   if (outcome.kind === 'done') {
     const write = { kind: 'done', at: now } as const;
-    const done: Stage = { ...stage, write, isSeen: false, trouble: null, troubleCode: null };
-    // A poll in flight started before this write.
+    const updatedStage: Stage = { ...stage, write, isSeen: false, trouble: null, troubleCode: null };
+    // A poll that is in flight started before this write, so it is dropped.
     const open = rollout.open.filter(({ kind }) => kind !== 'observe');
-    const written = { ...rollout, stage: done, open, warnings: [...rollout.warnings, ...outcome.notes] };
-    return effect.lane === 'way-back' ? { ...written, traffic: { ...written.traffic, wayBackDoneAt: now } } : written;
+    const updatedRollout = { ...rollout, stage: updatedStage, open, warnings: [...rollout.warnings, ...outcome.notes] };
+    return effect.lane === 'way-back'
+      ? { ...updatedRollout, traffic: { ...updatedRollout.traffic, wayBackDoneAt: now } }
+      : updatedRollout;
   }
   const refusals = effect.intent.kind === 'way-back' && outcome.kind === 'refused' ? 1 : 0;
-  // Stable cannot be updated, so nothing of the commit was sent: the rollout can still go back.
-  const isWithheld = effect.intent.kind === 'commit' && outcome.code === 'stable-changed';
+  // If stable cannot be updated, no part of the commit was sent, so the rollout can still roll back.
+  const wasCommitAborted = effect.intent.kind === 'commit' && outcome.code === 'stable-changed';
   return {
     ...rollout,
-    committedAt: isWithheld ? null : rollout.committedAt,
+    committedAt: wasCommitAborted ? null : rollout.committedAt,
     stage: {
       ...stage,
       trouble: outcome.reason,
       troubleCode: outcome.code,
       attempts: stage.attempts + 1,
-      retryAt: isFinal(rollout, outcome) ? NEVER : now + retryAfter(stage),
+      retryAt: isPermanentRejection(rollout, outcome) ? NEVER : now + getWriteRetryDelayMs(stage),
     },
     traffic: { ...rollout.traffic, wayBackRefusals: rollout.traffic.wayBackRefusals + refusals },
   };
 };
 
-/** A rollback gives up immediately only when the lock is lost. Any other rejection may be temporary. */
-const isFinal = ({ phase }: Rollout, outcome: Exclude<WriteOutcome, { kind: 'done' }>): boolean =>
+/**
+ * True if a rejected write must not be retried. A rollback gives up at once only if the lock is lost, because any other
+ * rejection may be temporary.
+ */
+const isPermanentRejection = ({ phase }: Rollout, outcome: Exclude<WriteOutcome, { kind: 'done' }>): boolean =>
   outcome.kind === 'refused' && outcome.final && (phase !== 'rolling-back' || outcome.code === 'lock-lost');
 
-const retryAfter = ({ attempts }: Stage): Ms => RETRY_MS[Math.min(attempts, RETRY_MS.length - 1)] ?? 0;
+const getWriteRetryDelayMs = ({ attempts }: Stage): Ms =>
+  WRITE_RETRY_DELAYS_MS[Math.min(attempts, WRITE_RETRY_DELAYS_MS.length - 1)] ?? 0;
 
-/** A rollback in flight may have been applied before the write that it must undo, so it is sent again afterwards. */
-const sendAgain = (rollout: Rollout, now: Ms): Rollout =>
+/**
+ * Schedules the rollback patch again. A rollback in flight may have been applied before the forward write that it must
+ * undo.
+ */
+const repeatRollbackWrite = (rollout: Rollout, now: Ms): Rollout =>
   rollout.stage.name === 'way-back'
     ? {
         ...rollout,
@@ -181,60 +198,60 @@ const sendAgain = (rollout: Rollout, now: Ms): Rollout =>
       }
     : rollout;
 
-/** A successful poll clears a read error. The error of a write that is still to be sent stays. */
-const answered = (rollout: Rollout): Rollout => {
+/** Clears a read error after a successful poll. The error of a write that is still pending stays. */
+const clearPollError = (rollout: Rollout): Rollout => {
   const { stage } = rollout;
-  const isWaiting = stage.write.kind === 'none' && ruleOf(rollout)?.intent(rollout) !== null;
-  return isWaiting ? rollout : { ...rollout, stage: { ...stage, trouble: null, troubleCode: null } };
+  const isWritePending = stage.write.kind === 'none' && ruleOf(rollout)?.intent(rollout) !== null;
+  return isWritePending ? rollout : { ...rollout, stage: { ...stage, trouble: null, troubleCode: null } };
 };
 
-const REPAIRED: readonly StageName[] = ['way-back', 'keep-canary'];
+const STAGES_REAPPLYING_TRAFFIC: readonly StageName[] = ['way-back', 'keep-canary'];
 
 /**
- * Traffic is shifted to the healthy version again when a poll after the write shows that it is not there: a
- * late write or somebody else undid it. The last resort leaves the weights as they are. So is capacity, when stable was
- * scaled up meanwhile.
+ * Repeats the stage's write if a later poll shows that it is not in effect. A late write or another client may have
+ * undone the traffic shift or the route's restore, or the canary may need more pods because stable was scaled up. The
+ * last resort is exempt, because it leaves the weights unchanged.
  */
-const repaired = (rollout: Rollout, now: Ms): Rollout => {
+const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
   const { stage } = rollout;
-  const observed = freshObservation(rollout);
-  if (stage.write.kind === 'none' || observed === null || usesLastResort(rollout)) return rollout;
-  const isHealthy = stage.name === 'way-back' || (observed.canary?.ready ?? 0) > 0;
-  const isUndone = REPAIRED.includes(stage.name) && !observed.asWanted && isHealthy;
-  const isKept = stage.name === 'restore-route' && !observed.restored;
-  const isOutgrown = (observed.canary?.replicas ?? 0) < neededReplicas(rollout);
-  if (!isUndone && !isKept && !isOutgrown) return rollout;
-  const again: Stage = {
+  const observation = freshObservation(rollout);
+  if (stage.write.kind === 'none' || observation === null || usesLastResort(rollout)) return rollout;
+  const isHealthy = stage.name === 'way-back' || (observation.canary?.ready ?? 0) > 0;
+  const isUndone = STAGES_REAPPLYING_TRAFFIC.includes(stage.name) && !observation.asWanted && isHealthy;
+  const isRouteUnrestored = stage.name === 'restore-route' && !observation.restored;
+  const isCanaryUndersized = (observation.canary?.replicas ?? 0) < getStageCanaryReplicas(rollout);
+  if (!isUndone && !isRouteUnrestored && !isCanaryUndersized) return rollout;
+  const retryStage: Stage = {
     ...stage,
     write: { kind: 'none' },
     verifiedAt: null,
     attempts: stage.attempts + 1,
-    retryAt: now + retryAfter(stage),
+    retryAt: now + getWriteRetryDelayMs(stage),
   };
-  return { ...rollout, stage: again };
+  return { ...rollout, stage: retryStage };
 };
 
-const neededReplicas = (rollout: Rollout): number => {
+const getStageCanaryReplicas = (rollout: Rollout): number => {
   const { name } = rollout.stage;
   const isFull = name === 'capacity' || name === 'keep-capacity';
   return isFull ? fullReplicas(rollout) : name === 'scale' ? stepReplicas(rollout) : 0;
 };
 
-const wayBackSent = (rollout: Rollout, now: Ms): Rollout => ({
+const recordRollbackSent = (rollout: Rollout, now: Ms): Rollout => ({
   ...rollout,
   traffic: { ...rollout.traffic, wayBackSentAt: rollout.traffic.wayBackSentAt ?? now },
 });
 
-/** Marks the traffic as verified the first time it is seen to be. */
-const held = (rollout: Rollout, now: Ms): Rollout => {
-  const rule = ruleOf(rollout);
-  const shifts = rule !== null && rule.wants(rollout) !== null;
-  if (!shifts || rollout.stage.verifiedAt !== null || unverified(rollout, now) !== null) return rollout;
+/** Marks the desired traffic split as verified, the first time that it is confirmed. */
+const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
+  const definition = ruleOf(rollout);
+  const shiftsTraffic = definition !== null && definition.wants(rollout) !== null;
+  if (!shiftsTraffic || rollout.stage.verifiedAt !== null || unverified(rollout, now) !== null) return rollout;
   const verification = rollout.observation?.verification;
   const rung = verification?.kind === 'reached' ? verification.rung : rollout.traffic.rung;
-  // Where pods are the weight, traffic is back when they are gone, not when the write was accepted.
-  const isBackNow = rollout.stage.name === 'way-back' && !splitsRequests(rollout);
-  const wayBackDoneAt = isBackNow ? now : rollout.traffic.wayBackDoneAt;
+  // With `route: replicas`, traffic is back on stable when the canary's pods are gone, not when the write was accepted.
+  const isRollbackDone = rollout.stage.name === 'way-back' && !splitsRequests(rollout);
+  const wayBackDoneAt = isRollbackDone ? now : rollout.traffic.wayBackDoneAt;
   return {
     ...rollout,
     stage: { ...rollout.stage, verifiedAt: now },

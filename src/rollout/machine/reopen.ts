@@ -14,26 +14,28 @@ import { enterNamed, enterPhase, isTerminal, newStage } from './stage.ts';
 import { savedDigests } from './tag-drift.ts';
 
 /**
- * A rollout that was loaded, ready to be driven again: nothing is under way, the stage begins anew and asks the cluster
- * how things are; evidence and the step's clock are kept. `why` is given when it must not go on: before the point of no
- * return it then goes back; after it, it is finished, or undone where it had halted. One that ended stays as it is.
+ * Prepares a saved rollout to run again. No effects are open, and the stage restarts with a new poll of the cluster.
+ * The evidence and the step's clock are kept. A rollout that has ended is returned unchanged.
+ *
+ * `stopReason` is set if the rollout must not continue. Before the point of no return, it is then rolled back. After
+ * that point it is finished, or undone if it had halted.
  */
-export const reopen = (saved: Rollout, why: Reason | null, now: Ms): Rollout => {
-  const phase = openPhaseOf(saved);
+export const reopen = (saved: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
+  const phase = findPhaseToResume(saved);
   if (phase === null) return saved;
-  const idle: Rollout = {
-    ...withHalt(saved),
+  const rollout: Rollout = {
+    ...withHaltReason(saved),
     ...savedDigests(saved),
     ...(phase === 'rolling-back' && withoutHold(saved)),
     phase,
-    reason: isStillSo(saved, phase) ? saved.reason : null,
+    reason: shouldKeepSavedReason(saved, phase) ? saved.reason : null,
     reopensAs: null,
     finishedAt: null,
     leftMs: saved.leftMs + (saved.phase === 'left' ? Math.max(0, now - (saved.finishedAt ?? now)) : 0),
-    unwatched: [...saved.unwatched, ...gap(saved, now)],
+    unwatched: [...saved.unwatched, ...findUnanalysedPeriod(saved, now)],
     stage: newStage(saved.stage.name, now),
     metrics: saved.metrics.map((metric) => ({ ...withoutReadings(metric), cursors: {}, nextAt: now })),
-    // What was saved before a weight was written does not know yet that the canary had traffic by it.
+    // The state is saved before a weight is written, so it may not record yet that the canary has had traffic.
     traffic: {
       ...saved.traffic,
       firstAt: saved.traffic.firstAt ?? (hasUsers(saved, saved.traffic.wanted) ? now : null),
@@ -47,40 +49,47 @@ export const reopen = (saved: Rollout, why: Reason | null, now: Ms): Rollout => 
     savedAt: now,
   };
   const isForward = phase !== 'rolling-back' && saved.committedAt === null && saved.stage.name !== 'commit';
-  if (isForward && why !== null) return enterPhase({ ...idle, reason: why, paused: null }, 'rolling-back', now);
-  return isForward ? goOn(idle, now) : finishOn(idle, why, now);
+  if (isForward && stopReason !== null)
+    return enterPhase({ ...rollout, reason: stopReason, paused: null }, 'rolling-back', now);
+  return isForward ? resumeBeforeCommit(rollout, now) : resumePromotionOrRollback(rollout, stopReason, now);
 };
 
-const withHalt = ({ haltedBy: _earlier, ...saved }: Rollout): Rollout =>
+const withHaltReason = ({ haltedBy: _earlier, ...saved }: Rollout): Rollout =>
   saved.phase === 'halted' && saved.committedAt !== null && saved.reason !== null
     ? { ...saved, haltedBy: saved.reason }
     : saved;
 
-/** Why it turned back or stopped stays said while that is what it does; what goes forward again begins without. */
-const isStillSo = ({ undoes, stage }: Rollout, phase: OpenPhase): boolean =>
+/**
+ * True if the rollout is still rolling back, being undone or falling back to the canary, so that its saved reason still
+ * applies. A rollout that moves forward again starts without a reason.
+ */
+const shouldKeepSavedReason = ({ undoes, stage }: Rollout, phase: OpenPhase): boolean =>
   phase === 'rolling-back' || undoes || isKeeping(stage.name);
 
-const openPhaseOf = ({ phase, reopensAs }: Rollout): OpenPhase | null => (isTerminal(phase) ? reopensAs : phase);
+const findPhaseToResume = ({ phase, reopensAs }: Rollout): OpenPhase | null => (isTerminal(phase) ? reopensAs : phase);
 
-/** The time since the last save: nobody looked at the metrics, and the report says so. */
-const gap = ({ savedAt, finishedAt, steps, held }: Rollout, now: Ms): readonly Unwatched[] => {
+/** Returns the period since the last save, in which no job analysed the metrics, so that the report can show it. */
+const findUnanalysedPeriod = ({ savedAt, finishedAt, steps, held }: Rollout, now: Ms): readonly Unwatched[] => {
   if (held != null) return [];
   const from = Math.max(savedAt, finishedAt ?? 0);
-  return steps.length > 0 && now - from > LONGEST_UNNOTICED_MS ? [{ from, to: now }] : [];
+  return steps.length > 0 && now - from > MAX_IGNORED_GAP_MS ? [{ from, to: now }] : [];
 };
 
-/** Tallies are saved every ten seconds; what is shorter than two of them is no gap. */
-const LONGEST_UNNOTICED_MS: Ms = 20_000;
+/** The state is saved every ten seconds, so a gap of up to two save intervals is not reported as unanalysed. */
+const MAX_IGNORED_GAP_MS: Ms = 20_000;
 
-/** Pods may be gone and weights changed meanwhile: capacity is seen first, then the weight, then the clock goes on. */
-const goOn = (idle: Rollout, now: Ms): Rollout => {
-  const first = idle.phase === 'preparing' ? undefined : FIRST_AGAIN[idle.stage.name];
-  if (first === undefined) return idle;
-  const name = first === 'scale' && !splitsRequests(idle) ? 'shift' : first;
-  return { ...idle, stage: newStage(name, now) };
+/**
+ * Resumes a rollout from an earlier stage, because pods and weights may have changed in the meantime. Capacity is
+ * verified first, then the weight, and then the step's clock continues.
+ */
+const resumeBeforeCommit = (rollout: Rollout, now: Ms): Rollout => {
+  const resumeStage = rollout.phase === 'preparing' ? undefined : RESUME_FROM_STAGE[rollout.stage.name];
+  if (resumeStage === undefined) return rollout;
+  const name = resumeStage === 'scale' && !splitsRequests(rollout) ? 'shift' : resumeStage;
+  return { ...rollout, stage: newStage(name, now) };
 };
 
-const FIRST_AGAIN: Readonly<Partial<Record<StageName, StageName>>> = {
+const RESUME_FROM_STAGE: Readonly<Partial<Record<StageName, StageName>>> = {
   'end-cohort': 'scale',
   shift: 'scale',
   smoke: 'scale',
@@ -88,26 +97,30 @@ const FIRST_AGAIN: Readonly<Partial<Record<StageName, StageName>>> = {
   'all-traffic': 'capacity',
 };
 
-/** Stable was left to the user's own deploy step: only what it runs tells what an end can mean. */
-const isLeftToDeploy = (idle: Rollout): boolean =>
-  isDeployedByUser(idle) && ['commit', 'read-stable', 'await-stable'].includes(idle.stage.name);
+/**
+ * True if updating stable was left to the user's deploy step. How the rollout can end then depends on the version that
+ * stable runs.
+ */
+const isAwaitingUserDeploy = (rollout: Rollout): boolean =>
+  isDeployedByUser(rollout) && ['commit', 'read-stable', 'await-stable'].includes(rollout.stage.name);
 
-const finishOn = (idle: Rollout, why: Reason | null, now: Ms): Rollout => {
-  if (idle.phase === 'rolling-back') return idle;
-  // The weight that was saved may not have been written yet.
-  if (isFailover(idle.stage.name)) {
-    const reads = isDeployedByUser(idle) || idle.haltedBy !== undefined;
-    return { ...idle, reason: idle.reason ?? (reads ? why : null) };
+const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
+  if (rollout.phase === 'rolling-back') return rollout;
+  // The failover stage runs again, because its saved weight may not have been written yet.
+  if (isFailover(rollout.stage.name)) {
+    const willReadStable = isDeployedByUser(rollout) || rollout.haltedBy !== undefined;
+    return { ...rollout, reason: rollout.reason ?? (willReadStable ? stopReason : null) };
   }
-  if (idle.undoes && canBeUndone(idle)) return enterNamed(idle, 'revert-stable', now);
-  const mayUndo = idle.haltedBy !== undefined && why !== null && canBeUndone(idle);
-  if (mayUndo || (idle.committedAt !== null && isLeftToDeploy(idle)))
-    return enterNamed({ ...idle, reason: why }, 'read-stable', now);
-  // Whether stable is still up has to be seen before it gets traffic again.
-  if (idle.committedAt !== null && isReturning(idle.stage.name)) return enterNamed(idle, 'stable-ready', now);
-  // A cancel or a refused write stopped the return where it was safe: no metric speaks against the updated stable.
-  if (isKeeping(idle.stage.name) && idle.reason !== null && idle.reason.metric === null)
-    return enterNamed({ ...idle, reason: null }, 'stable-ready', now);
-  // The point of no return may have been passed when the run died right at it.
-  return idle.stage.name === 'commit' ? { ...idle, committedAt: idle.committedAt ?? now } : idle;
+  if (rollout.undoes && canBeUndone(rollout)) return enterNamed(rollout, 'revert-stable', now);
+  const mayUndo = rollout.haltedBy !== undefined && stopReason !== null && canBeUndone(rollout);
+  if (mayUndo || (rollout.committedAt !== null && isAwaitingUserDeploy(rollout)))
+    return enterNamed({ ...rollout, reason: stopReason }, 'read-stable', now);
+  // Stable's readiness is checked again before it gets more traffic.
+  if (rollout.committedAt !== null && isReturning(rollout.stage.name)) return enterNamed(rollout, 'stable-ready', now);
+  // No metric failed, so the return of traffic was stopped only by a cancellation or a rejected write, and can be tried
+  // again.
+  if (isKeeping(rollout.stage.name) && rollout.reason !== null && rollout.reason.metric === null)
+    return enterNamed({ ...rollout, reason: null }, 'stable-ready', now);
+  // A run that died during the `commit` stage may already have passed the point of no return.
+  return rollout.stage.name === 'commit' ? { ...rollout, committedAt: rollout.committedAt ?? now } : rollout;
 };

@@ -8,47 +8,52 @@ import type { MeasuredSpec, MetricSpec } from '../model/spec.ts';
 import { currentStep, stepReplicas } from './phases/progressing.ts';
 import { isReturning } from './phases/promoting.ts';
 
-// A query tells something of a new weight when each pod was scraped under it. By the clock alone that is sure only after a whole
-// interval between scrapes and more; the points that the store has tell it as soon as it is so.
+// A query reflects a new weight only once every pod has been scraped under it. By the clock alone, that is certain only
+// after more than one scrape interval. The timestamps of the provider's samples show it as soon as it happens.
 
-/** From the moment of a scrape until the store can be asked for it, as a rule. */
-const STORED_MS: Ms = 300;
-/** Between two questions for a scrape that is due, and for pods that the store has not found yet. */
-const AGAIN_MS: Ms = 1_000;
-const FIND_MS: Ms = 3_000;
+/** The usual time from a scrape until the metrics provider returns its data. */
+const INGESTION_DELAY_MS: Ms = 300;
+/**
+ * The time between two queries for a scrape that is due. The next constant applies to pods that the provider has not
+ * discovered yet.
+ */
+const SCRAPE_RETRY_MS: Ms = 1_000;
+const DISCOVERY_RETRY_MS: Ms = 3_000;
 
-const scrapeMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timings.minWindowMs / 4);
+const getScrapeIntervalMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timings.minWindowMs / 4);
 
-const holdOf = ({ stage, step }: Rollout): Hold => (isReturning(stage.name) ? 'return' : step);
+const getCurrentStepOrReturn = ({ stage, step }: Rollout): Hold => (isReturning(stage.name) ? 'return' : step);
 
-/** The two newest points of each pod, the newest first. Of a measured metric `cursors` has nothing else. */
-type Read = readonly [last: Ms, before: Ms];
+/** The timestamps of a pod's two newest samples, newest first. A `query` metric stores them in its `cursors`. */
+type ScrapeTimes = readonly [last: Ms, before: Ms];
 
-const PREFIX = 'read|';
-const ASKED = 'asked';
+const SCRAPE_CURSOR_PREFIX = 'read|';
+const LAST_QUERY_CURSOR = 'asked';
 
-const readOf = ({ cursors }: MetricState, arm: Arm): readonly Read[] =>
-  Object.entries(cursors).flatMap(([key, read]) => (key.startsWith(`${PREFIX}${arm}|`) ? [read] : []));
+const listPodScrapeTimes = ({ cursors }: MetricState, version: Arm): readonly ScrapeTimes[] =>
+  Object.entries(cursors).flatMap(([key, scrapeTimes]) =>
+    key.startsWith(`${SCRAPE_CURSOR_PREFIX}${version}|`) ? [scrapeTimes] : [],
+  );
 
 /**
- * Of several series of a pod the one that is behind counts, because a query may read each. One that has ended is not behind, nor
- * is one that has just begun.
+ * Returns the two newest scrape times of each pod. If a pod has several series, the one that lags most counts, because
+ * a query may read any of them. A series that has ended or has only just begun does not count as lagging.
  */
-const readIn = (sample: Sample | undefined, everyMs: Ms): ReadonlyMap<string, Read> => {
+const readScrapeTimesByPod = (sample: Sample | undefined, scrapeIntervalMs: Ms): ReadonlyMap<string, ScrapeTimes> => {
   const series = sample?.kind === 'counters' ? sample.requests : [];
   const newest = Math.max(0, ...series.map(({ points }) => points.at(-1)?.[0] ?? 0));
-  const found = new Map<string, Read>();
+  const timesByPod = new Map<string, ScrapeTimes>();
   for (const { pod, points } of series) {
     const [last = 0, before = 0] = [points.at(-1)?.[0], points.at(-2)?.[0]];
-    if (pod === null || last < newest - 1.5 * everyMs) continue;
-    const known = found.get(pod);
-    const isBehind = known === undefined || last < known[0] || (last === known[0] && before > known[1]);
-    if (isBehind) found.set(pod, [last, before]);
+    if (pod === null || last < newest - 1.5 * scrapeIntervalMs) continue;
+    const existing = timesByPod.get(pod);
+    const isBehind = existing === undefined || last < existing[0] || (last === existing[0] && before > existing[1]);
+    if (isBehind) timesByPod.set(pod, [last, before]);
   }
-  return found;
+  return timesByPod;
 };
 
-/** An answer to when the pods were scraped. */
+/** Records when the pods were last scraped, from the response to a scrape time query. */
 export const foldPoints = (
   rollout: Rollout,
   names: readonly string[],
@@ -58,88 +63,110 @@ export const foldPoints = (
   ...rollout,
   metrics: rollout.metrics.map((metric) => {
     if (!names.includes(metric.name)) return metric;
-    const read = (['stable', 'canary'] as const).flatMap((arm) => {
-      const sample = samples.find((one) => one.metric === metric.name && one.arm === arm);
-      return [...readIn(sample, scrapeMs(rollout))].map(([pod, points]) => [`${PREFIX}${arm}|${pod}`, points] as const);
+    const entries = (['stable', 'canary'] as const).flatMap((version) => {
+      const sample = samples.find((candidate) => candidate.metric === metric.name && candidate.arm === version);
+      return [...readScrapeTimesByPod(sample, getScrapeIntervalMs(rollout))].map(
+        ([pod, points]) => [`${SCRAPE_CURSOR_PREFIX}${version}|${pod}`, points] as const,
+      );
     });
-    return { ...metric, cursors: { ...Object.fromEntries(read), [ASKED]: [now, 0] } };
+    return { ...metric, cursors: { ...Object.fromEntries(entries), [LAST_QUERY_CURSOR]: [now, 0] } };
   }),
 });
 
-/** How many pods of an arm have to be known: those that had users when the weight was new. */
-const podsOf = (rollout: Rollout, arm: Arm): number => {
+/** Returns how many pods of a version must have been scraped: those that had traffic when the weight was set. */
+const countPodsToAwait = (rollout: Rollout, version: Arm): number => {
   const { observation, phase } = rollout;
-  if (arm === 'stable') return Math.max(1, observation?.stable?.ready ?? 1);
+  if (version === 'stable') return Math.max(1, observation?.stable?.ready ?? 1);
   return phase === 'progressing' ? stepReplicas(rollout) : Math.max(1, observation?.canary?.ready ?? 1);
 };
 
-const hasTraffic = ({ traffic }: Rollout, arm: Arm): boolean =>
-  arm === 'canary' ? traffic.wanted.canary > 0 : traffic.wanted.canary < ALL_TRAFFIC;
+const hasNonZeroWeight = ({ traffic }: Rollout, version: Arm): boolean =>
+  version === 'canary' ? traffic.wanted.canary > 0 : traffic.wanted.canary < ALL_TRAFFIC;
 
-interface Wanted {
+interface ScrapeRequirement {
   readonly needed: Needed;
   readonly since: Ms;
   readonly arms: readonly Arm[];
 }
 
-/** A point shows nothing of a weight that is as new as it is; of two the first only has to be younger. */
-const marginMs = ({ points }: Needed): Ms => (points === 1 ? 1_000 : 200);
+/**
+ * Returns how long after a weight change a scrape must be to count. A single sample needs time to reflect the weight.
+ * Of two samples, the first only has to be later than the change.
+ */
+const getScrapeMarginMs = ({ points }: Needed): Ms => (points === 1 ? 1_000 : 200);
 
-/** What is still awaited at the weight applied since `verifiedAt`; null: scrape times are unknown, or the time is up sooner anyway. */
-const wantedOf = (rollout: Rollout, spec: MeasuredSpec, verifiedAt: Ms): Wanted | null => {
+/**
+ * Returns the scrapes that a `query` metric needs at the weight set at `verifiedAt`. Returns null if scrape times
+ * cannot decide that, or if the interval is long enough anyway.
+ */
+const findScrapeRequirement = (rollout: Rollout, spec: MeasuredSpec, verifiedAt: Ms): ScrapeRequirement | null => {
   const { plan } = rollout;
-  const standing = holdOf(rollout);
-  const held = standing === 'return' ? plan.timings.returnMs : currentStep(rollout).intervalMs;
-  const needed = firstAsked(plan, standing, spec.query) > held ? neededOf(plan, standing, spec.query) : null;
+  const hold = getCurrentStepOrReturn(rollout);
+  const intervalMs = hold === 'return' ? plan.timings.returnMs : currentStep(rollout).intervalMs;
+  const needed = firstAsked(plan, hold, spec.query) > intervalMs ? neededOf(plan, hold, spec.query) : null;
   if (needed === null) return null;
   const subject = subjectOf(rollout);
-  const compared = needed.isAlone && hasTraffic(rollout, other(subject)) ? [other(subject)] : [];
-  return { needed, since: verifiedAt + marginMs(needed), arms: [subject, ...compared] };
+  const comparedVersions = needed.isAlone && hasNonZeroWeight(rollout, other(subject)) ? [other(subject)] : [];
+  return { needed, since: verifiedAt + getScrapeMarginMs(needed), arms: [subject, ...comparedVersions] };
 };
 
-const isRead = ([last, before]: Read, { needed, since }: Wanted): boolean =>
+const wasPodScrapedEnough = ([last, before]: ScrapeTimes, { needed, since }: ScrapeRequirement): boolean =>
   (needed.points === 1 ? last : before) >= since;
 
-const areRead = (rollout: Rollout, metric: MetricState, wanted: Wanted): boolean =>
-  wanted.arms.every((arm) => readOf(metric, arm).filter((read) => isRead(read, wanted)).length >= podsOf(rollout, arm));
+const wereAllPodsScraped = (rollout: Rollout, metric: MetricState, requirement: ScrapeRequirement): boolean =>
+  requirement.arms.every(
+    (version) =>
+      listPodScrapeTimes(metric, version).filter((scrapeTimes) => wasPodScrapedEnough(scrapeTimes, requirement))
+        .length >= countPodsToAwait(rollout, version),
+  );
 
-/** When the last pod that is waited for will have been scraped, as its scrapes came so far; null: not all are known. */
-const readBy = (rollout: Rollout, metric: MetricState, { needed, since, arms }: Wanted): Ms | null => {
-  const every = scrapeMs(rollout);
-  const times = arms.map((arm) => {
-    const due = readOf(metric, arm).map(([last, before]) => {
-      const first = [before, last].find((at) => at >= since) ?? last + Math.ceil((since - last) / every) * every;
-      return first + (needed.points - 1) * every;
+/**
+ * Estimates from past scrapes when the last awaited pod will have been scraped. Returns null if some pods have not been
+ * discovered yet.
+ */
+const estimateLastScrapeTime = (
+  rollout: Rollout,
+  metric: MetricState,
+  { needed, since, arms }: ScrapeRequirement,
+): Ms | null => {
+  const scrapeIntervalMs = getScrapeIntervalMs(rollout);
+  const times = arms.map((version) => {
+    const dueTimes = listPodScrapeTimes(metric, version).map(([last, before]) => {
+      const first =
+        [before, last].find((at) => at >= since) ??
+        last + Math.ceil((since - last) / scrapeIntervalMs) * scrapeIntervalMs;
+      return first + (needed.points - 1) * scrapeIntervalMs;
     });
-    return due.toSorted((a, b) => a - b)[podsOf(rollout, arm) - 1] ?? Number.NaN;
+    return dueTimes.toSorted((a, b) => a - b)[countPodsToAwait(rollout, version) - 1] ?? Number.NaN;
   });
   const latest = Math.max(...times);
   return Number.isNaN(latest) ? null : latest;
 };
 
-/** Where a question for the scrapes has to begin: two of each pod. */
-export const pointsFrom = (rollout: Rollout, now: Ms): Ms => now - 2 * scrapeMs(rollout) - AGAIN_MS;
+/** Returns the start of the time range for the scrape time query. The range covers two scrapes of each pod. */
+export const pointsFrom = (rollout: Rollout, now: Ms): Ms => now - 2 * getScrapeIntervalMs(rollout) - SCRAPE_RETRY_MS;
 
-/** When a measured metric may be queried at the weight applied since `verifiedAt`. */
+/** Returns when a `query` metric may first be measured at the weight that was set at `verifiedAt`. */
 export const valueDue = (rollout: Rollout, spec: MeasuredSpec, metric: MetricState, verifiedAt: Ms): Ms => {
   if (spec.store !== undefined) return firstWhole(spec.store, verifiedAt) + spec.store.delayMs;
   if (metric.measurements > 0) return verifiedAt;
-  const latest = verifiedAt + firstAsked(rollout.plan, holdOf(rollout), spec.query);
-  const wanted = wantedOf(rollout, spec, verifiedAt);
-  if (wanted === null || !areRead(rollout, metric, wanted)) return latest;
-  return Math.min(latest, verifiedAt + wanted.needed.leastMs);
+  const latest = verifiedAt + firstAsked(rollout.plan, getCurrentStepOrReturn(rollout), spec.query);
+  const requirement = findScrapeRequirement(rollout, spec, verifiedAt);
+  if (requirement === null || !wereAllPodsScraped(rollout, metric, requirement)) return latest;
+  return Math.min(latest, verifiedAt + requirement.needed.leastMs);
 };
 
-/** When the store is asked what it has scraped; Infinity: nobody waits for that. */
+/** Returns when to query the provider for the pods' scrape times, or Infinity if the metric is not waiting for them. */
 export const pointsDue = (rollout: Rollout, spec: MeasuredSpec, metric: MetricState, verifiedAt: Ms): Ms => {
-  const wanted = metric.measurements > 0 || spec.store !== undefined ? null : wantedOf(rollout, spec, verifiedAt);
-  if (wanted === null || areRead(rollout, metric, wanted)) return Number.POSITIVE_INFINITY;
-  const by = readBy(rollout, metric, wanted);
-  const askedAt = metric.cursors[ASKED]?.[0] ?? 0;
-  const again = by === null ? Math.min(FIND_MS, scrapeMs(rollout)) : AGAIN_MS;
-  return Math.max(verifiedAt, askedAt + again, by === null ? 0 : by + STORED_MS);
+  const requirement =
+    metric.measurements > 0 || spec.store !== undefined ? null : findScrapeRequirement(rollout, spec, verifiedAt);
+  if (requirement === null || wereAllPodsScraped(rollout, metric, requirement)) return Number.POSITIVE_INFINITY;
+  const expectedAt = estimateLastScrapeTime(rollout, metric, requirement);
+  const queriedAt = metric.cursors[LAST_QUERY_CURSOR]?.[0] ?? 0;
+  const retryMs = expectedAt === null ? Math.min(DISCOVERY_RETRY_MS, getScrapeIntervalMs(rollout)) : SCRAPE_RETRY_MS;
+  return Math.max(verifiedAt, queriedAt + retryMs, expectedAt === null ? 0 : expectedAt + INGESTION_DELAY_MS);
 };
 
-/** Whether a metric is asked for a window that holds nothing older than the weight. */
+/** True if the metric's query window must contain no data from before the current weight. */
 export const isAlone = (rollout: Rollout, spec: MetricSpec): boolean =>
-  spec.kind === 'measured' && neededOf(rollout.plan, holdOf(rollout), spec.query)?.isAlone === true;
+  spec.kind === 'measured' && neededOf(rollout.plan, getCurrentStepOrReturn(rollout), spec.query)?.isAlone === true;

@@ -1,5 +1,6 @@
-// Autoscalers size each side for its own share. Before a side gets all traffic it needs the pods for the whole load, so
-// stable's HorizontalPodAutoscaler is held at that size, and the canary's full size follows it.
+// Autoscalers size each version for its own share of the traffic. Before a version gets all traffic, it needs enough
+// pods for the whole load. Stable's HorizontalPodAutoscaler is therefore pinned at that size, and the canary's full
+// size follows it.
 import { refText } from '../../kube/objects/objects.ts';
 import { countOf, type Fields, fieldsOf, listOf } from '../../util/shape.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
@@ -9,37 +10,43 @@ import { isCleaning } from './phases/cleaning.ts';
 
 export const MIN_REPLICAS = '/spec/minReplicas';
 
-/** The spec of the canary's copy of the autoscaler; null when the canary does not scale by itself. */
-const copiedSpec = ({ companions }: Target): Fields | null => {
+/** Returns the spec of the canary's copy of the HorizontalPodAutoscaler, or null if the canary has none. */
+const findCanaryAutoscalerSpec = ({ companions }: Target): Fields | null => {
   const copy = companions.find(({ ref }) => ref.kind === 'HorizontalPodAutoscaler');
   return copy === undefined ? null : fieldsOf(fieldsOf(copy.body)['spec']);
 };
 
-/** `Object` and `External` metrics show everybody's load to both sides, so that their pods must not be added up. */
-const scalesByOwnShare = (spec: Fields): boolean =>
+/**
+ * False if the autoscaler uses `Object` or `External` metrics. These show the total load to both versions, so their pod
+ * counts must not be added up.
+ */
+const isScaledByOwnLoad = (spec: Fields): boolean =>
   listOf(spec['metrics']).every((metric) => !['Object', 'External'].includes(String(fieldsOf(metric)['type'])));
 
-const heldMinimum = ({ autoscaler }: Target): Autoscaler['fields'][number] | undefined =>
+const findPinnedMinReplicas = ({ autoscaler }: Target): Autoscaler['fields'][number] | undefined =>
   autoscaler?.fields.find(({ path }) => path === MIN_REPLICAS);
 
-/** Pods that the whole load was seen to need. */
+/** Returns the most pods that the whole load has needed during this rollout. */
 export const loadReplicas = ({ target, stableReplicas }: Plan): number =>
-  Math.max(stableReplicas, countOf(heldMinimum(target)?.held) ?? 0);
+  Math.max(stableReplicas, countOf(findPinnedMinReplicas(target)?.held) ?? 0);
 
-/** By the last poll. Stable's pods only say something about the load once its autoscaler has added some. */
-const replicasNeeded = ({ plan, observation, traffic }: Rollout, spec: Fields): number => {
+/**
+ * Estimates from the last poll how many pods the whole load needs. Stable's pod count reflects the load only once its
+ * autoscaler has added pods.
+ */
+const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout, spec: Fields): number => {
   const [stable, canary] = [observation?.stable?.replicas ?? 0, observation?.canary?.replicas ?? 0];
   const weight = traffic.wanted.canary;
   const hasGrown = stable > Math.max(loadReplicas(plan), plan.target.hpa?.minimum ?? 0);
-  if (!hasGrown || weight === ALL_TRAFFIC || !scalesByOwnShare(spec)) return canary;
+  if (!hasGrown || weight === ALL_TRAFFIC || !isScaledByOwnLoad(spec)) return canary;
   return stable + Math.min(canary, Math.ceil((stable * weight) / (ALL_TRAFFIC - weight)));
 };
 
-const isSized = ({ phase, stage }: Rollout): boolean =>
+const canRaiseMinReplicas = ({ phase, stage }: Rollout): boolean =>
   (phase === 'progressing' || phase === 'promoting') && !isCleaning(stage.name);
 
-const heldAt = (target: Target, replicas: number): Autoscaler | null => {
-  const field = heldMinimum(target);
+const pinAutoscalerMinimum = (target: Target, replicas: number): Autoscaler | null => {
+  const field = findPinnedMinReplicas(target);
   if (target.autoscaler !== null && field !== undefined) {
     const earlier = [...(field.earlier ?? []), Number(field.held)];
     return { ref: target.autoscaler.ref, fields: [{ ...field, held: replicas, earlier }] };
@@ -48,44 +55,61 @@ const heldAt = (target: Target, replicas: number): Autoscaler | null => {
   return { ref: target.hpa.ref, fields: [{ path: MIN_REPLICAS, was: target.hpa.minimum, held: replicas }] };
 };
 
-/** Raises the minimum that the plan holds when the load has grown. It never falls: a rollback has no time to scale. */
+/**
+ * Raises the planned `minReplicas` of stable's autoscaler if the load has grown. It is never lowered, because a
+ * rollback has no time to scale up.
+ */
 export const withLoad = (rollout: Rollout, now: Ms): Rollout => {
   const { plan } = rollout;
-  const spec = copiedSpec(plan.target);
-  if (spec === null || !isSized(rollout)) return rollout;
-  const needed = Math.min(replicasNeeded(rollout, spec), countOf(spec['maxReplicas']) ?? 0);
-  const autoscaler = needed > loadReplicas(plan) ? heldAt(plan.target, needed) : null;
+  const spec = findCanaryAutoscalerSpec(plan.target);
+  if (spec === null || !canRaiseMinReplicas(rollout)) return rollout;
+  const neededReplicas = Math.min(estimateReplicasForCurrentLoad(rollout, spec), countOf(spec['maxReplicas']) ?? 0);
+  const autoscaler = neededReplicas > loadReplicas(plan) ? pinAutoscalerMinimum(plan.target, neededReplicas) : null;
   if (autoscaler === null) return rollout;
   const target = { ...plan.target, autoscaler };
   return { ...rollout, plan: { ...plan, target }, resizeAt: now, revision: rollout.revision + 1 };
 };
 
-/** When the raised minimum is to be written: after it was saved, so that any run can restore the old one. */
+/**
+ * Returns when to write the raised `minReplicas`. That happens only after the state is saved, so that any run can
+ * restore the original value.
+ */
 export const resizeDue = (rollout: Rollout): Ms =>
-  rollout.resizeAt !== undefined && isSized(rollout) && rollout.savedRevision >= rollout.revision
+  rollout.resizeAt !== undefined && canRaiseMinReplicas(rollout) && rollout.savedRevision >= rollout.revision
     ? rollout.resizeAt
     : Number.POSITIVE_INFINITY;
 
-const RETRY_MS: Ms = 5_000;
+const RESIZE_RETRY_MS: Ms = 5_000;
 
-/** A minimum that cannot be raised is a warning: the release is no less safe than without it. */
+/**
+ * Records the result of raising `minReplicas`. A permanent failure is only a warning, because the release is no less
+ * safe than before.
+ */
 export const recordResize = (rollout: Rollout, replicas: number, outcome: WriteOutcome, now: Ms): Rollout => {
   if (replicas < loadReplicas(rollout.plan)) return rollout;
-  const { resizeAt: _due, ...resized } = rollout;
-  if (outcome.kind === 'done') return resized;
-  if (outcome.kind === 'failed' || !outcome.final) return { ...rollout, resizeAt: now + RETRY_MS };
+  const { resizeAt: _due, ...updatedRollout } = rollout;
+  if (outcome.kind === 'done') return updatedRollout;
+  if (outcome.kind === 'failed' || !outcome.final) return { ...rollout, resizeAt: now + RESIZE_RETRY_MS };
   const ref = rollout.plan.target.autoscaler?.ref;
   const warning = `The load needs ${replicas} pods, but minReplicas of ${ref === undefined ? 'the autoscaler' : refText(ref)} could not be raised: ${outcome.reason}`;
-  return { ...resized, warnings: [...rollout.warnings, warning] };
+  return { ...updatedRollout, warnings: [...rollout.warnings, warning] };
 };
 
-/** The controller syncs every 15 s (kube-controller-manager, `--horizontal-pod-autoscaler-sync-period`). */
-const AUTOSCALER_MS: Ms = 60_000;
+/**
+ * How long to wait for the autoscaler to scale stable up. Its controller syncs every 15 s (kube-controller-manager,
+ * `--horizontal-pod-autoscaler-sync-period`).
+ */
+const MAX_AUTOSCALER_WAIT_MS: Ms = 60_000;
 
-/** What stable lacks for the whole load; null when it has the pods, or its autoscaler does not add them. */
+/**
+ * Describes the wait for the autoscaler to scale stable up for the whole load. Returns null once stable has enough
+ * pods, or once the wait has timed out.
+ */
 export const stableTooSmall = ({ plan, observation, stage }: Rollout, now: Ms): string | null => {
-  const [replicas, needed] = [observation?.stable?.replicas ?? 0, loadReplicas(plan)];
-  const isWaitedFor = now - stage.since < Math.min(AUTOSCALER_MS, plan.timings.readyMs / 2);
-  const isRaised = needed > plan.stableReplicas;
-  return isRaised && replicas < needed && isWaitedFor ? `the autoscaler to scale stable to ${needed} pods` : null;
+  const [replicas, neededReplicas] = [observation?.stable?.replicas ?? 0, loadReplicas(plan)];
+  const isWithinTimeout = now - stage.since < Math.min(MAX_AUTOSCALER_WAIT_MS, plan.timings.readyMs / 2);
+  const isRaised = neededReplicas > plan.stableReplicas;
+  return isRaised && replicas < neededReplicas && isWithinTimeout
+    ? `the autoscaler to scale stable to ${neededReplicas} pods`
+    : null;
 };

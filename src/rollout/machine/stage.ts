@@ -9,27 +9,27 @@ import { keeping, promoting } from './phases/promoting.ts';
 import { rollingBack } from './phases/rolling-back.ts';
 import type { StageRule } from './phases/rule.ts';
 
-const NO_RULES: readonly StageRule[] = [];
+const NO_STAGES: readonly StageRule[] = [];
 
 /** The stages of each phase, in order. */
-const STAGES: Readonly<Record<Phase, readonly StageRule[]>> = {
+const STAGES_BY_PHASE: Readonly<Record<Phase, readonly StageRule[]>> = {
   preparing: preparing,
   progressing: progressing,
   promoting: [...promoting, ...keeping],
   'rolling-back': rollingBack,
-  promoted: NO_RULES,
-  'rolled-back': NO_RULES,
-  halted: NO_RULES,
-  left: NO_RULES,
+  promoted: NO_STAGES,
+  'rolled-back': NO_STAGES,
+  halted: NO_STAGES,
+  left: NO_STAGES,
 };
 
-export const isTerminal = (phase: Phase): phase is TerminalPhase => STAGES[phase] === NO_RULES;
+export const isTerminal = (phase: Phase): phase is TerminalPhase => STAGES_BY_PHASE[phase] === NO_STAGES;
 
 export const ruleOf = (rollout: Rollout): StageRule | null =>
-  STAGES[rollout.phase].find(({ name }) => name === rollout.stage.name) ?? null;
+  STAGES_BY_PHASE[rollout.phase].find(({ name }) => name === rollout.stage.name) ?? null;
 
-/** Stages whose weight is new: what was tallied for the one before does not count for them. */
-const NEW_WEIGHT: readonly StageName[] = [
+/** The stages that set a new weight. The counts from the previous weight do not carry over to them. */
+const STAGES_WITH_NEW_WEIGHT: readonly StageName[] = [
   'end-cohort',
   'shift',
   'yield-traffic',
@@ -54,60 +54,67 @@ export const newStage = (name: StageName, now: Ms, verifiedAt: Ms | null = null)
 });
 
 /**
- * A write cannot be called back. One that is under way when its stage is over stays open as superseded: its answer is not
- * the answer of the next stage's write, and that one waits for it.
+ * Marks an open write as superseded, because a write that was sent cannot be cancelled. Its response is then not
+ * mistaken for that of the next stage's write, which waits for it.
  */
 export const supersede = (effect: Effect): Effect =>
   effect.kind === 'write' && !effect.superseded ? { ...effect, superseded: true } : effect;
 
-/** Begins a stage: its traffic becomes the wanted one, and what it will write has to be saved first. */
-export const enterStage = (rollout: Rollout, rule: StageRule, now: Ms): Rollout => {
-  const wanted = rule.wants(rollout) ?? rollout.traffic.wanted;
-  const keepsVerified = ['drain', 'smoke', 'bake'].includes(rule.name);
-  const running = rule.name === 'shift' || rule.name === 'bake' ? runningRecord(rollout) : null;
-  const stage = newStage(rule.name, now, keepsVerified ? (rollout.stage.verifiedAt ?? now) : null);
-  const forgets = NEW_WEIGHT.includes(rule.name) && running === null;
-  const entered: Rollout = {
+/**
+ * Starts a stage and makes its traffic split the desired one. The revision increases, so that the state is saved before
+ * the stage writes.
+ */
+export const enterStage = (rollout: Rollout, definition: StageRule, now: Ms): Rollout => {
+  const desiredTraffic = definition.wants(rollout) ?? rollout.traffic.wanted;
+  const keepsVerified = ['drain', 'smoke', 'bake'].includes(definition.name);
+  const runningRecord =
+    definition.name === 'shift' || definition.name === 'bake' ? findRunningStepRecord(rollout) : null;
+  const stage = newStage(definition.name, now, keepsVerified ? (rollout.stage.verifiedAt ?? now) : null);
+  const resetsMetrics = STAGES_WITH_NEW_WEIGHT.includes(definition.name) && runningRecord === null;
+  const updatedRollout: Rollout = {
     ...rollout,
-    // A resumed step continues where its clock stopped, with its counts so far.
-    stage: rule.name === 'bake' ? { ...stage, heldMs: running?.heldMs ?? 0 } : stage,
-    traffic: { ...rollout.traffic, wanted },
-    metrics: forgets ? forgotten(rollout, now) : rollout.metrics,
+    // A resumed step continues where its clock stopped, and keeps its counts.
+    stage: definition.name === 'bake' ? { ...stage, heldMs: runningRecord?.heldMs ?? 0 } : stage,
+    traffic: { ...rollout.traffic, wanted: desiredTraffic },
+    metrics: resetsMetrics ? resetMetricsForNewWeight(rollout, now) : rollout.metrics,
     revision: rollout.revision + 1,
-    // A poll that started earlier says nothing about this stage, and would delay the next one.
+    // A poll that started before this stage is dropped, because its result would be stale and it would delay the next
+    // poll.
     open: rollout.open.filter(({ kind }) => kind !== 'observe').map(supersede),
   };
-  if (readsArrivals(entered)) return { ...entered, metrics: entered.metrics.map((one) => ({ ...one, nextAt: now })) };
-  return rule.name === 'shift' && running === null
-    ? { ...entered, steps: [...entered.steps, newRecord(entered, now)] }
-    : entered;
+  if (readsArrivals(updatedRollout))
+    return { ...updatedRollout, metrics: updatedRollout.metrics.map((metric) => ({ ...metric, nextAt: now })) };
+  return definition.name === 'shift' && runningRecord === null
+    ? { ...updatedRollout, steps: [...updatedRollout.steps, createStepRecord(updatedRollout, now)] }
+    : updatedRollout;
 };
 
-const forgotten = (rollout: Rollout, now: Ms): Rollout['metrics'] => {
+const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics'] => {
   const { plan, metrics, traffic } = rollout;
-  // What copies were answered is neither evidence about users nor harm to them: they may fail for having come twice.
+  // Responses to mirrored requests are neither evidence nor harm to users. Such requests may fail just because they are
+  // duplicates.
   if (traffic.wanted.mirror > 0)
     return plan.metrics.map((spec) => ({ ...newMetric(spec.name, boundsOf(spec, plan.judgement)), nextAt: now }));
-  const next = metrics.map((metric) => newStep(metric, now));
-  // What a cohort met is harm, but no evidence.
+  const resetMetrics = metrics.map((metric) => newStep(metric, now));
+  // The cohort's failed requests count as harm to users, but not as evidence.
   return countsCohort(rollout)
-    ? next.map((metric) => ({
+    ? resetMetrics.map((metric) => ({
         ...metric,
         ...NOT_COMPARED,
         failedInAll: 0,
         failuresByPod: {},
         streams: metric.streams.map(({ bound }) => newStream(bound)),
       }))
-    : next;
+    : resetMetrics;
 };
 
-/** The record of the current step, when it was begun before and did not end. */
-const runningRecord = ({ steps, step }: Rollout): StepRecord | null => {
+/** Returns the current step's record if the step has started and not ended, and otherwise null. */
+const findRunningStepRecord = ({ steps, step }: Rollout): StepRecord | null => {
   const record = steps[step];
   return record?.endedAt === null ? record : null;
 };
 
-const newRecord = (rollout: Rollout, now: Ms): StepRecord => ({
+const createStepRecord = (rollout: Rollout, now: Ms): StepRecord => ({
   weight: currentStep(rollout).weight,
   intervalMs: currentStep(rollout).intervalMs,
   startedAt: now,
@@ -120,15 +127,17 @@ const newRecord = (rollout: Rollout, now: Ms): StepRecord => ({
   metrics: [],
 });
 
-/** The first stage of a phase that applies. */
+/** Enters a phase at its first stage that applies. */
 export const enterPhase = (rollout: Rollout, phase: Phase, now: Ms): Rollout => {
   const inPhase = { ...rollout, phase };
-  const first = STAGES[phase].find((rule) => rule.applies(inPhase));
-  return first === undefined ? inPhase : enterStage(inPhase, first, now);
+  const firstStage = STAGES_BY_PHASE[phase].find((definition) => definition.applies(inPhase));
+  return firstStage === undefined ? inPhase : enterStage(inPhase, firstStage, now);
 };
 
-/** Entered by name only: what a failure, and a promotion that somebody else finishes, need. */
-const BY_NAME: readonly StageName[] = [
+/**
+ * The stages that are entered only by name. They handle failures, and promotions that the user's deploy step finishes.
+ */
+const OUT_OF_SEQUENCE_STAGES: readonly StageName[] = [
   'keep-canary',
   'keep-capacity',
   'read-stable',
@@ -138,15 +147,19 @@ const BY_NAME: readonly StageName[] = [
   'revert-stable',
 ];
 
-/** The next stage of the same phase that applies; null when this was the last. */
+/** Returns the next stage of the current phase that applies, or null if there is none. */
 export const nextRule = (rollout: Rollout): StageRule | null => {
-  const rules = STAGES[rollout.phase];
-  const index = rules.findIndex(({ name }) => name === rollout.stage.name);
-  return rules.slice(index + 1).find((rule) => !BY_NAME.includes(rule.name) && rule.applies(rollout)) ?? null;
+  const definitions = STAGES_BY_PHASE[rollout.phase];
+  const index = definitions.findIndex(({ name }) => name === rollout.stage.name);
+  return (
+    definitions
+      .slice(index + 1)
+      .find((definition) => !OUT_OF_SEQUENCE_STAGES.includes(definition.name) && definition.applies(rollout)) ?? null
+  );
 };
 
 export const enterNamed = (rollout: Rollout, name: StageName, now: Ms): Rollout => {
-  const rule = STAGES[rollout.phase].find((candidate) => candidate.name === name);
-  if (rule === undefined) throw new Error(`${rollout.phase} has no stage ${name}`);
-  return enterStage(rollout, rule, now);
+  const definition = STAGES_BY_PHASE[rollout.phase].find((candidate) => candidate.name === name);
+  if (definition === undefined) throw new Error(`${rollout.phase} has no stage ${name}`);
+  return enterStage(rollout, definition, now);
 };

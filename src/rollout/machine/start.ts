@@ -6,9 +6,9 @@ import { weightOnly } from '../model/traffic.ts';
 import { preparing } from './phases/preparing.ts';
 import { enterStage, newStage } from './stage.ts';
 
-/** A rollout that has not done anything yet; its first event is `started`. */
+/** Creates the state of a rollout that has not done anything yet. Its first event is `started`. */
 export const startRollout = (plan: Plan, now: Ms): Rollout => {
-  const first = preparing[0];
+  const firstStage = preparing[0];
   const rollout: Rollout = {
     schemaVersion: 1,
     plan,
@@ -53,5 +53,5 @@ export const startRollout = (plan: Plan, now: Ms): Rollout => {
     savedRevision: 0,
     savedAt: now,
   };
-  return first === undefined ? rollout : enterStage(rollout, first, now);
+  return firstStage === undefined ? rollout : enterStage(rollout, firstStage, now);
 };

@@ -1,50 +1,59 @@
-// `route: selector` exposes all users at once. So missing data stops it before the switch, and is not waited out after it.
+// `route: selector` exposes all users to the canary at once. Missing data therefore blocks the switch, and after the
+// switch it fails the rollout without a long wait.
 import { isBaselineStep, usesBaseline } from '../../analysis/baseline.ts';
 import { formatCount, formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Reason } from '../model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../model/rollout.ts';
 
-/** The metrics that decide by the baseline, and may not do without data. */
-const needingData = (rollout: Rollout): readonly MetricState[] =>
+/** Returns the deciding metrics that compare the canary with stable's baseline, and that do not ignore missing data. */
+const listMetricsNeedingBaseline = (rollout: Rollout): readonly MetricState[] =>
   rollout.plan.judgement.mode === 'dry-run'
     ? []
     : rollout.plan.metrics
         .filter((spec) => usesBaseline(rollout, spec) && !spec.dryRun && spec.onNoData !== 'ignore')
         .flatMap((spec) => rollout.metrics.filter(({ name, streams }) => name === spec.name && streams.length > 0));
 
-/** The metrics whose baseline is still too small to compare with. */
+/** Returns a wait for each metric whose baseline still has too few stable requests. */
 export const baselineWaits = (rollout: Rollout): readonly Extract<Wait, { kind: 'evidence' }>[] => {
   if (!isBaselineStep(rollout)) return [];
   const { minRequests } = rollout.plan.judgement;
-  return needingData(rollout).flatMap(({ name, streams, noDataWhy }) => {
-    const had = streams[0]?.total.stable.requests ?? 0;
-    const lack = `stable had ${formatCount(had)} of the ${formatCount(minRequests)} requests that the baseline needs`;
-    return had >= minRequests
+  return listMetricsNeedingBaseline(rollout).flatMap(({ name, streams, noDataWhy }) => {
+    const stableRequests = streams[0]?.total.stable.requests ?? 0;
+    const shortfallText = `stable had ${formatCount(stableRequests)} of the ${formatCount(minRequests)} requests that the baseline needs`;
+    return stableRequests >= minRequests
       ? []
-      : [{ kind: 'evidence', metric: name, why: `${name}: ${noDataWhy ?? lack}` } as const];
+      : [{ kind: 'evidence', metric: name, why: `${name}: ${noDataWhy ?? shortfallText}` } as const];
   });
 };
 
-/** New pods may take this long to be discovered and scraped twice. */
-const SILENCE_MS: Ms = 60_000;
-const LEAST_EXPECTED = 100;
-/** Of the expected requests. Probes that were not subtracted do not end a silence. */
-const STRAY = 0.03;
+/** New pods may take this long to be discovered and scraped twice, so the canary does not count as idle any earlier. */
+const MIN_IDLE_PERIOD_MS: Ms = 60_000;
+const MIN_EXPECTED_REQUESTS = 100;
+/**
+ * The canary still counts as idle with up to this fraction of the expected requests, because its counters may include
+ * probes.
+ */
+const MAX_STRAY_REQUEST_RATIO = 0.03;
 
-/** A canary that hangs counts no requests, and would keep all users for `keep-stable` and `no-data-timeout`. */
+/**
+ * Returns a failure if the canary has served almost no requests since the selector switch. A canary that hangs counts
+ * no requests, and would otherwise keep all users for `keep-stable` plus `no-data-timeout`.
+ */
 export const silentCanary = (rollout: Rollout): Reason | null => {
   const { plan, steps, stage } = rollout;
-  const [before] = steps;
-  if (before?.weight !== 0 || before.endedAt === null || stage.verifiedAt === null) return null;
-  for (const { name, streams, step, sampledAt } of needingData(rollout)) {
-    // Providers with time buckets report minutes late.
+  const [baselineStep] = steps;
+  if (baselineStep?.weight !== 0 || baselineStep.endedAt === null || stage.verifiedAt === null) return null;
+  for (const { name, streams, step, sampledAt } of listMetricsNeedingBaseline(rollout)) {
+    // Providers with time buckets are skipped, because they report minutes late.
     if (plan.metrics.some((spec) => spec.name === name && spec.store !== undefined)) continue;
-    const ms = (sampledAt ?? 0) - stage.verifiedAt;
-    const expected = ((streams[0]?.total.stable.requests ?? 0) * ms) / (before.endedAt - before.startedAt);
-    const isDue = ms >= Math.max(SILENCE_MS, plan.timings.minWindowMs) && expected >= LEAST_EXPECTED;
-    if (!isDue || step.canary.requests > STRAY * expected) continue;
-    const state = `The canary served ${formatCount(step.canary.requests)} requests in the ${formatDuration(ms)} after the switch, although about ${formatCount(expected)} were expected`;
+    const elapsedMs = (sampledAt ?? 0) - stage.verifiedAt;
+    const expectedRequests =
+      ((streams[0]?.total.stable.requests ?? 0) * elapsedMs) / (baselineStep.endedAt - baselineStep.startedAt);
+    const isDue =
+      elapsedMs >= Math.max(MIN_IDLE_PERIOD_MS, plan.timings.minWindowMs) && expectedRequests >= MIN_EXPECTED_REQUESTS;
+    if (!isDue || step.canary.requests > MAX_STRAY_REQUEST_RATIO * expectedRequests) continue;
+    const state = `The canary served ${formatCount(step.canary.requests)} requests in the ${formatDuration(elapsedMs)} after the switch, although about ${formatCount(expectedRequests)} were expected`;
     const text = `${name}: ${state}. Either it hangs, is not scraped, or keep-alive connections stay on stable`;
     return { code: 'metric-no-data', metric: name, text, cause: 'no-users' };
   }

@@ -1,39 +1,42 @@
-// A tag may be pushed again during a rollout. The digests that the analysis began with are pinned, and every later pod of
-// either side is compared with them.
+// Detects an image tag that is pushed again during a rollout. The digests that the analysis began with are pinned, and
+// every later pod of either version is compared with them.
 import { isSameId, isSameKindOfId } from '../../kube/objects/image-id.ts';
 import type { ArmStatus, Digests, Observation } from '../model/observation.ts';
 import type { Rollout } from '../model/rollout.ts';
 
-/** Where an image ran; empty when that is not known. */
-const platformsOf = ({ platforms = [] }: Digests, id: string): readonly string[] =>
-  platforms.filter((one) => one.id === id).map(({ platform }) => platform);
+/** Returns the platforms on which an image ran. The list is empty if they are unknown. */
+const listImagePlatforms = ({ platforms = [] }: Digests, id: string): readonly string[] =>
+  platforms.filter((entry) => entry.id === id).map(({ platform }) => platform);
 
-type Drift = 'platform' | 'kind';
+type IncomparableReason = 'platform' | 'kind';
 
 /**
- * Why an id that the canary does not have says nothing; null: it is another image. A runtime may report the digest of the
- * platform's own image instead of the whole name's: then only ids from the same platform are alike. An unknown platform may
- * be any.
+ * Returns why an image id cannot be compared with the canary's, or null if it can, and so is a different image. A
+ * container runtime may report a platform's own digest instead of the multi-platform one, so only ids from the same
+ * platform are comparable. An unknown platform matches any.
  */
-const driftOf = (stable: Digests, canary: Digests, id: string): Drift | null => {
-  const alike = canary.imageIds.filter((one) => isSameKindOfId(one, id));
-  if (alike.length === 0) return 'kind';
-  const platforms = platformsOf(stable, id);
-  const ofCanary = alike.map((one) => platformsOf(canary, one));
+const findWhyDigestIsIncomparable = (stable: Digests, canary: Digests, id: string): IncomparableReason | null => {
+  const sameKindIds = canary.imageIds.filter((imageId) => isSameKindOfId(imageId, id));
+  if (sameKindIds.length === 0) return 'kind';
+  const platforms = listImagePlatforms(stable, id);
+  const canaryPlatforms = sameKindIds.map((imageId) => listImagePlatforms(canary, imageId));
   const isComparable =
     platforms.length === 0 ||
-    ofCanary.some((known) => known.length === 0 || known.some((one) => platforms.includes(one)));
+    canaryPlatforms.some(
+      (imagePlatforms) =>
+        imagePlatforms.length === 0 || imagePlatforms.some((platform) => platforms.includes(platform)),
+    );
   return isComparable ? null : 'platform';
 };
 
-interface Stranger {
+interface UnanalysedImage {
   readonly id: string;
-  readonly doubt: Drift | null;
+  readonly doubt: IncomparableReason | null;
 }
 
-/** The pinned digests, with what the nodes tell of them by now: their other digests, and their platforms. */
-const known = (pinned: Digests, { stable, canary }: Observation): Digests => {
-  const isPinned = (id: string): boolean => pinned.imageIds.some((one) => isSameId(one, id));
+/** Extends the pinned digests with the aliases and platforms that the nodes currently report for them. */
+const withDigestAliases = (pinned: Digests, { stable, canary }: Observation): Digests => {
+  const isPinned = (id: string): boolean => pinned.imageIds.some((imageId) => isSameId(imageId, id));
   const aliases = [...(stable?.aliases ?? []), ...(canary?.aliases ?? [])].filter((ids) => ids.some(isPinned)).flat();
   return {
     imageIds: [...new Set([...pinned.imageIds, ...aliases])],
@@ -41,79 +44,99 @@ const known = (pinned: Digests, { stable, canary }: Observation): Digests => {
   };
 };
 
-/** Images of a side that were not analysed: digests decide, whatever names the nodes have for them. */
-const strangers = (arm: ArmStatus | null, observed: Observation, pinned: Digests | undefined): readonly Stranger[] => {
-  const analysed = pinned === undefined ? observed.canary : known(pinned, observed);
-  if (arm === null || analysed === null || analysed.imageIds.length === 0) return [];
-  return arm.imageIds
-    .filter((id) => !analysed.imageIds.some((one) => isSameId(one, id)))
-    .map((id) => ({ id, doubt: driftOf(arm, analysed, id) }));
+/**
+ * Returns the images that a version runs and that were not analysed. Images are compared by digest, whatever names the
+ * nodes use.
+ */
+const listUnanalysedImages = (
+  version: ArmStatus | null,
+  observation: Observation,
+  pinned: Digests | undefined,
+): readonly UnanalysedImage[] => {
+  const analysed = pinned === undefined ? observation.canary : withDigestAliases(pinned, observation);
+  if (version === null || analysed === null || analysed.imageIds.length === 0) return [];
+  return version.imageIds
+    .filter((id) => !analysed.imageIds.some((imageId) => isSameId(imageId, id)))
+    .map((id) => ({ id, doubt: findWhyDigestIsIncomparable(version, analysed, id) }));
 };
 
-const firstMoved = (all: readonly Stranger[]): string | null => all.find(({ doubt }) => doubt === null)?.id ?? null;
+const findFirstDriftedImage = (images: readonly UnanalysedImage[]): string | null =>
+  images.find(({ doubt }) => doubt === null)?.id ?? null;
 
-/** An image that stable runs and that was not analysed, as a node names it; null when they agree or the nodes do not tell. */
-export const movedImage = (observed: Observation, pinned?: Digests): string | null =>
-  firstMoved(strangers(observed.stable, observed, pinned));
+/**
+ * Returns the id of an image that stable runs and that was not analysed. Returns null if the digests match or cannot be
+ * compared.
+ */
+export const movedImage = (observation: Observation, pinned?: Digests): string | null =>
+  findFirstDriftedImage(listUnanalysedImages(observation.stable, observation, pinned));
 
-/** The same for a canary pod that started after the first ones. */
-export const movedCanary = ({ analysed }: Pick<Rollout, 'analysed'>, observed: Observation): string | null =>
-  analysed === undefined ? null : firstMoved(strangers(observed.canary, observed, analysed));
+/** Returns the id of an image that a later canary pod runs and that differs from the pinned digests, or null. */
+export const movedCanary = ({ analysed }: Pick<Rollout, 'analysed'>, observation: Observation): string | null =>
+  analysed === undefined
+    ? null
+    : findFirstDriftedImage(listUnanalysedImages(observation.canary, observation, analysed));
 
-const digestsOf = ({ imageIds, platforms }: Digests): Digests => ({ imageIds, ...(platforms && { platforms }) });
+const pickImageDigests = ({ imageIds, platforms }: Digests): Digests => ({ imageIds, ...(platforms && { platforms }) });
 
-/** A state that 8f64e29 saved has no pin, but its last poll has the canary's digests. */
+/**
+ * Returns the pinned digests of a saved rollout. A state saved by the action at commit 8f64e29 has none, so the
+ * canary's digests from its last poll are used.
+ */
 export const savedDigests = ({ analysed, observation, phase }: Rollout): Pick<Rollout, 'analysed'> => {
   const canary = phase === 'preparing' || (observation?.canary?.ready ?? 0) === 0 ? null : observation?.canary;
-  const pinned = analysed ?? (canary == null || canary.imageIds.length === 0 ? undefined : digestsOf(canary));
+  const pinned = analysed ?? (canary == null || canary.imageIds.length === 0 ? undefined : pickImageDigests(canary));
   return pinned === undefined ? {} : { analysed: pinned };
 };
 
 /**
- * Pins the digests of the first ready canary pods. Later it adds those that are the same build, or cannot be compared, so
- * that the nodes need not be read again.
+ * Pins the digests of the first ready canary pods. Later digests are added if they are the same build or cannot be
+ * compared, so that the nodes need not be read again.
  */
-export const withAnalysed = (rollout: Rollout, observed: Observation): Rollout => {
+export const withAnalysed = (rollout: Rollout, observation: Observation): Rollout => {
   const { analysed, phase, stage, committedAt } = rollout;
-  const { canary, health, progress } = observed;
+  const { canary, health, progress } = observation;
   // The user's own canary Deployment has pods of its old version until this stage is done.
-  const isNew = phase !== 'preparing' || (stage.name === 'canary' && progress?.kind === 'done');
+  const hasNewVersionPods = phase !== 'preparing' || (stage.name === 'canary' && progress?.kind === 'done');
   const isReady = health?.canary.some((pod) => pod.isReady) === true;
-  if (canary === null || canary.imageIds.length === 0 || !isNew || !isReady || committedAt !== null) return rollout;
-  if (analysed === undefined) return { ...rollout, analysed: digestsOf(canary) };
+  if (canary === null || canary.imageIds.length === 0 || !hasNewVersionPods || !isReady || committedAt !== null)
+    return rollout;
+  if (analysed === undefined) return { ...rollout, analysed: pickImageDigests(canary) };
   const isKnown = canary.imageIds.every((id) => analysed.imageIds.includes(id));
-  if (isKnown || movedCanary(rollout, observed) !== null) return rollout;
+  if (isKnown || movedCanary(rollout, observation) !== null) return rollout;
   const imageIds = [...new Set([...analysed.imageIds, ...canary.imageIds])];
-  return { ...rollout, analysed: digestsOf({ imageIds, platforms: canary.platforms ?? analysed.platforms }) };
+  return { ...rollout, analysed: pickImageDigests({ imageIds, platforms: canary.platforms ?? analysed.platforms }) };
 };
 
-const words = ({ stable }: Observation, id: string): string => {
-  const platforms = stable === null ? [] : platformsOf(stable, id);
+const formatImageWithPlatforms = ({ stable }: Observation, id: string): string => {
+  const platforms = stable === null ? [] : listImagePlatforms(stable, id);
   return platforms.length === 0 ? id : `${id} (${platforms.join(', ')})`;
 };
 
-/** The first three: a report has to stay short. */
-const some = (texts: readonly string[]): string =>
+/** Lists the first three items and counts the rest, to keep the report short. */
+const formatFirstThree = (texts: readonly string[]): string =>
   [...texts.slice(0, 3), ...(texts.length > 3 ? [`${texts.length - 3} more`] : [])].join(', ');
 
-const WHY: Readonly<Record<Drift, string>> = {
+const INCOMPARABLE_REASON_TEXT: Readonly<Record<IncomparableReason, string>> = {
   platform: 'the canary did not run on this platform',
   kind: "the canary's nodes report a different kind of digest",
 };
 
-/** Images of stable that could not be compared, as a warning for each reason that is reported once. */
+/**
+ * Warns about stable's images whose digests could not be compared with the canary's. There is one warning for each
+ * reason.
+ */
 export const withUncompared = (rollout: Rollout): Rollout => {
   const { stage, observation, warnings } = rollout;
   if (stage.name !== 'stable-ready' || observation === null) return rollout;
-  const all = strangers(observation.stable, observation, rollout.analysed);
-  const told = (['platform', 'kind'] as const).flatMap((why) => {
-    const others = all.filter(({ doubt }) => doubt === why);
-    return others.length === 0
+  const images = listUnanalysedImages(observation.stable, observation, rollout.analysed);
+  const texts = (['platform', 'kind'] as const).flatMap((why) => {
+    const matchingImages = images.filter(({ doubt }) => doubt === why);
+    return matchingImages.length === 0
       ? []
       : [
-          `Image digests were not compared because ${WHY[why]}: ${some(others.map(({ id }) => words(observation, id)))}`,
+          `Image digests were not compared because ${INCOMPARABLE_REASON_TEXT[why]}: ${formatFirstThree(matchingImages.map(({ id }) => formatImageWithPlatforms(observation, id)))}`,
         ];
   });
-  const news = told.filter((text) => !warnings.includes(text));
-  return news.length === 0 ? rollout : { ...rollout, warnings: [...warnings, ...news] };
+  const newWarnings = texts.filter((text) => !warnings.includes(text));
+  return newWarnings.length === 0 ? rollout : { ...rollout, warnings: [...warnings, ...newWarnings] };
 };

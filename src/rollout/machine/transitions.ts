@@ -11,31 +11,40 @@ import { enterNamed, enterPhase, isTerminal } from './stage.ts';
 import { refreshRecord } from './steps.ts';
 
 /**
- * Reads and timers can be dropped. A save that was sent has to be answered before the next, or the older state may win; only
- * the answer tells which run of a workflow is to be cancelled.
+ * True for an effect whose result must be awaited. Reads and timers can be dropped. A save must finish before the next
+ * one starts, or the older state may win. Only a workflow request's response shows which run to cancel.
  */
-const isSent = ({ kind }: Effect): boolean => ['write', 'resize', 'save', 'acknowledge', 'workflow'].includes(kind);
+const mustAwaitEffect = ({ kind }: Effect): boolean =>
+  ['write', 'resize', 'save', 'acknowledge', 'workflow'].includes(kind);
 
-/** Without the reads and timers of the stage that is given up. */
-export const onlySent = (rollout: Rollout): Rollout => ({ ...rollout, open: rollout.open.filter(isSent) });
+/** Drops the reads and timers of a stage that is being abandoned. */
+export const onlySent = (rollout: Rollout): Rollout => ({ ...rollout, open: rollout.open.filter(mustAwaitEffect) });
 
-/** A failure before the point of no return goes back; after it, it stops where traffic is healthy. */
+/**
+ * Handles a failure. Before the point of no return, the rollout is rolled back. After that point, or during a rollback,
+ * it halts with traffic on the healthy version.
+ */
 export const fail = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
   rollout.phase !== 'rolling-back' && rollout.committedAt === null
     ? rollBack(rollout, reason, now)
     : halt(rollout, reason, now);
 
-/** A forward write in flight cannot be cancelled. It stays open as superseded, and the rollback is sent again after it. */
+/**
+ * Starts the rollback. A forward write in flight cannot be cancelled, so it stays open as superseded, and the rollback
+ * patch is sent again after it.
+ */
 export const rollBack = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
   const isAbort = ['cancelled', 'aborted-by-user', 'superseded'].includes(reason.code);
-  if (isStableGone(rollout, rollout.observation)) return end(rollout, 'halted', withNobody(rollout, reason), now);
-  const closed = refreshRecord(rollout, now, isAbort ? 'aborted' : 'failed');
-  return enterPhase(onlySent({ ...closed, reason, paused: null, approval: null }), 'rolling-back', now);
+  if (isStableGone(rollout, rollout.observation))
+    return end(rollout, 'halted', withCanaryKeepsServingNote(rollout, reason), now);
+  const withClosedStep = refreshRecord(rollout, now, isAbort ? 'aborted' : 'failed');
+  return enterPhase(onlySent({ ...withClosedStep, reason, paused: null, approval: null }), 'rolling-back', now);
 };
 
 /**
- * Stable was deleted, scaled to nothing or lost its Service: going back would take users from the last pods that answer.
- * Behind a router that needs a ready stable the canary answers nobody, so it must not keep its weight for stable's return.
+ * True if stable was deleted, scaled to zero or lost its Service, so that a rollback would take users off the last
+ * working pods. It is false behind a router that needs a ready stable. There the canary serves no users either, and
+ * must not keep its weight for when stable returns.
  */
 export const isStableGone = (
   { plan, traffic }: Rollout,
@@ -47,41 +56,62 @@ export const isStableGone = (
   traffic.wanted.canary > 0 &&
   (observation.canary?.ready ?? 0) > 0;
 
-const withNobody = ({ plan }: Rollout, reason: Reason): Reason => ({
+const withCanaryKeepsServingNote = ({ plan }: Rollout, reason: Reason): Reason => ({
   ...reason,
   text: `${reason.text}. Stable cannot take traffic, so the canary ${plan.target.canaryDeployment} keeps serving`,
 });
 
-/** All traffic goes to the side that has pods. `arms`: what shows that the other has none. */
+/**
+ * Moves all traffic to the version that has pods. `versions` is the poll result which shows that the other has none.
+ */
 export const failOver = (
   rollout: Rollout,
   failover: Failover,
-  arms: Pick<Observation, 'stable' | 'canary'> | null,
+  versions: Pick<Observation, 'stable' | 'canary'> | null,
   now: Ms,
 ): Rollout =>
-  enterNamed({ ...rollout, warnings: [...rollout.warnings, failoverWarning(rollout, failover, arms)] }, failover, now);
+  enterNamed(
+    { ...rollout, warnings: [...rollout.warnings, failoverWarning(rollout, failover, versions)] },
+    failover,
+    now,
+  );
 
-/** Past the point of no return, or when a rollback cannot continue: traffic stays on the healthy version until someone intervenes. */
+/**
+ * Halts the rollout past the point of no return, or when a rollback cannot continue. Traffic stays on the healthy
+ * version until a person intervenes.
+ */
 export const halt = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
-  const halting = { ...rollout, reason: withTrouble(rollout.reason, reason) };
+  const haltingRollout = { ...rollout, reason: appendFollowUpFailure(rollout.reason, reason) };
   const { plan, phase, stage, observation } = rollout;
-  // Never to a copy that is not known to have a pod that answers.
-  const canKeep = plan.abilities.allTraffic && (observation?.canary?.ready ?? 0) > 0;
-  if (phase === 'promoting' && canKeep && (isReturning(stage.name) || isBadInPlace(halting)))
-    return enterNamed(onlySent(halting), 'keep-canary', now);
-  return end(halting, 'halted', halting.reason, now);
+  // Traffic falls back to the canary only if it is known to have a ready pod.
+  const canFallBackToCanary = plan.abilities.allTraffic && (observation?.canary?.ready ?? 0) > 0;
+  if (
+    phase === 'promoting' &&
+    canFallBackToCanary &&
+    (isReturning(stage.name) || hasInPlaceUpdateBrokenStable(haltingRollout))
+  )
+    return enterNamed(onlySent(haltingRollout), 'keep-canary', now);
+  return end(haltingRollout, 'halted', haltingRollout.reason, now);
 };
 
-/** A stable that cannot be updated keeps its users, as its own rolling update does; one that is bad does not. */
-const isBadInPlace = (rollout: Rollout): boolean =>
+/**
+ * True if an in-place update left stable faulty, so that it must lose its traffic. A stable that merely cannot finish
+ * the update keeps its users, as in any rolling update.
+ */
+const hasInPlaceUpdateBrokenStable = (rollout: Rollout): boolean =>
   isInPlace(rollout.plan) && rollout.stage.name === 'stable-ready' && speaksAgainstStable(rollout, rollout.reason);
 
-/** Why it turned back or stopped stays the reason; what then kept it from ending well is said too. */
-const withTrouble = (first: Reason | null, trouble: Reason): Reason =>
-  first === null ? trouble : { ...first, text: `${first.text}. Then: ${trouble.text}` };
+/** Appends a later failure to the text of the original reason, which keeps its code. */
+const appendFollowUpFailure = (originalReason: Reason | null, laterFailure: Reason): Reason =>
+  originalReason === null
+    ? laterFailure
+    : { ...originalReason, text: `${originalReason.text}. Then: ${laterFailure.text}` };
 
-/** What is under way already is what a cancel would ask for, or all that is left is better finished than left. */
-const isBeyondCancel = (rollout: Rollout): boolean => {
+/**
+ * True if a cancellation changes nothing, because the rollout is already backing out, or because finishing it is safer
+ * than stopping.
+ */
+const shouldIgnoreCancellation = (rollout: Rollout): boolean => {
   const { phase, stage } = rollout;
   if (phase === 'rolling-back' || isKeeping(stage.name) || rollout.undoes) return true;
   if (phase !== 'promoting' || rollout.committedAt === null) return false;
@@ -89,23 +119,34 @@ const isBeyondCancel = (rollout: Rollout): boolean => {
   return isReturning(stage.name) ? canaryGone(rollout) : isCleaning(stage.name);
 };
 
-/** The runner asks for an end: all traffic back at once, or, with `on-cancel: keep`, everything left as it is. */
+/**
+ * Handles the cancellation of the workflow run. Before the point of no return, all traffic returns to stable at once,
+ * or the rollout is paused with `on-cancel: keep`. After that point, the rollout halts unless finishing is safer.
+ */
 export const cancel = (rollout: Rollout, now: Ms): Rollout => {
-  if (isBeyondCancel(rollout)) return rollout;
+  if (shouldIgnoreCancellation(rollout)) return rollout;
   const reason: Reason = { code: 'cancelled', text: 'The workflow run was cancelled', metric: null };
   if (rollout.plan.conduct.onCancel === 'keep' && rollout.committedAt === null)
     return leave(rollout, 'the cancelled run', reason, now);
   return fail(rollout, reason, now);
 };
 
-/** Ends the job on purpose with the rollout open: the weight stays, and the time that it may stay begins or goes on. */
+/**
+ * Ends the job on purpose and leaves the rollout paused at its weight. The `hold` period starts, unless the rollout was
+ * already paused.
+ */
 export const leave = (rollout: Rollout, by: string, reason: Reason, now: Ms): Rollout =>
   end({ ...rollout, paused: rollout.paused ?? { by, since: now } }, 'left', reason, now);
 
-const RECORD_VERDICT = { promoted: 'passed', left: 'running', 'rolled-back': 'failed', halted: 'failed' } as const;
+const STEP_VERDICT_BY_PHASE = {
+  promoted: 'passed',
+  left: 'running',
+  'rolled-back': 'failed',
+  halted: 'failed',
+} as const;
 
 export const end = (rollout: Rollout, phase: TerminalPhase, reason: Reason | null, now: Ms): Rollout => ({
-  ...refreshRecord(rollout, now, RECORD_VERDICT[phase]),
+  ...refreshRecord(rollout, now, STEP_VERDICT_BY_PHASE[phase]),
   phase,
   reason,
   reopensAs:

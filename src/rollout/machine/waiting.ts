@@ -3,11 +3,11 @@ import type { Ms } from '../../util/units.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Rollout } from '../model/rollout.ts';
 
-/** The current step has all it needs but somebody's approval. */
+/** True if the current step needs only a user's approval to end. */
 export const waitsForApproval = ({ approval, step }: Rollout): boolean =>
   approval?.step === step && approval.by === null;
 
-/** Why a pause may not last any longer; null while it may. */
+/** Returns a failure if the rollout has been paused for longer than `hold`, and otherwise null. */
 export const holdOver = ({ paused, plan }: Rollout, now: Ms): Reason | null => {
   const { holdMs } = plan.conduct;
   if (paused === null || now - paused.since < holdMs) return null;
@@ -15,7 +15,7 @@ export const holdOver = ({ paused, plan }: Rollout, now: Ms): Reason | null => {
   return { code: 'hold-expired', text, metric: null };
 };
 
-/** Why an approval may not be waited for any longer; null while it may. */
+/** Returns a failure if the step was not approved within the approval timeout, and otherwise null. */
 export const approvalOver = (rollout: Rollout, now: Ms): Reason | null => {
   const { timeoutMs } = rollout.plan.conduct.approval;
   if (rollout.approval === null || !waitsForApproval(rollout) || now - rollout.approval.since < timeoutMs) return null;

@@ -1,32 +1,39 @@
-// A release of a whole application (`helm`, `apply`, `followers`). The saved state names its objects and never holds their content.
+// Types and schemas for releasing a whole application (`helm`, `apply`, `followers`). The saved state lists the
+// application's objects by name, and never holds their content.
 import { z } from 'zod';
 import { reasonSchema } from './reason.ts';
 import { count, duration, flag, type Infer, image, instant, name, text } from './schema.ts';
 
-/** The inputs as written. They are parsed where the files and the cluster are at hand. */
+/** The application inputs as the user wrote them. They are parsed later, once the files and the cluster can be read. */
 export interface ApplicationSpec {
-  /** The arguments of `helm`. They may hold secrets. */
+  /** The arguments of the `helm` input. They may contain secrets. */
   readonly helm: string | null;
   readonly apply: readonly string[];
-  /** The input `image`, for followers and migrations. */
+  /** The values of the `image` input, which also apply to followers and migrations. */
   readonly images: readonly string[];
-  /** `KIND/NAME` entries, or one label selector. */
+  /** The workloads to update after the promotion, as `KIND/NAME` entries or as one label selector. */
   readonly followers: string | null;
-  /** `job/NAME`, or the path of a file with Jobs. */
+  /** The migrations to run. Each entry is `job/NAME`, or the path of a file that contains Jobs. */
   readonly migrations: readonly string[];
-  /** A label selector. */
+  /** The label selector of the `prune` input. */
   readonly prune: string | null;
-  /** Of the release, once its files are read. */
+  /** The digest that identifies the release. It is set once the release's files have been read. */
   readonly digest?: string;
-  /** The digest that release bbafa646 gave the same chart. */
+  /**
+   * The digest that this action computed for the same chart at commit bbafa646, so that a state saved by that version
+   * still matches.
+   */
   readonly earlierDigest?: string;
-  /** Whether the input `namespace` is set. */
+  /** True if the user set the `namespace` input. */
   readonly isNamespaceGiven?: true;
 }
 
 export const MOST_CHANGES = 2_000;
 
-/** The namespace of a cluster-scoped object is ''. RBAC objects may have any name. */
+/**
+ * A reference to one of the application's objects. A cluster-scoped object has the namespace ''. The name pattern is
+ * loose because RBAC objects may have almost any name.
+ */
 export const applicationRef = z.object({
   apiVersion: text,
   kind: text,
@@ -35,67 +42,84 @@ export const applicationRef = z.object({
   name: z.string().regex(/^(?!\.\.?$)[^/%]{1,253}$/),
 });
 
-const change = z.object({
+const changeSchema = z.object({
   ref: applicationRef,
   action: z.enum(['create', 'update', 'restart', 'delete']),
-  /** `before` the canary; tested by the `canary`; `after` stable is updated; `last`, when the followers are ready. */
+  /**
+   * When the change is applied: `before` the canary starts, as part of what the `canary` tests, `after` stable is
+   * updated, or `last`, once the followers are ready.
+   */
   when: z.enum(['before', 'canary', 'after', 'last']),
-  /** With `followers`: the images to set. */
+  /** The images to set on a workload that is listed in `followers`. */
   images: z.array(image).max(100).exactOptional(),
 });
-export type Change = Infer<typeof change>;
+export type Change = Infer<typeof changeSchema>;
 
-const configCopy = z.object({ kind: z.enum(['ConfigMap', 'Secret']), name, copy: name });
-/** The canary reads `copy` instead of `name`. */
-export type ConfigCopy = Infer<typeof configCopy>;
+const configCopySchema = z.object({ kind: z.enum(['ConfigMap', 'Secret']), name, copy: name });
+/**
+ * A copy of a ConfigMap or Secret. The canary's pods read the object called `copy` instead of the one called `name`.
+ */
+export type ConfigCopy = Infer<typeof configCopySchema>;
 
-const migration = z.object({
+const migrationSchema = z.object({
   ref: applicationRef,
-  /** Its position among the migrations of the files. The name may be random. */
+  /**
+   * The migration's position among those in the release's files. The position identifies it, because its name may be
+   * random.
+   */
   index: count,
   isHook: flag,
-  /** Helm's post-upgrade hooks run `after` the upgrade. */
+  /** When the migration runs. Helm's post-upgrade hooks run `after` the upgrade. */
   when: z.enum(['before', 'after']),
-  /** An existing object with this mark is this run of it, and is not run again. */
+  /**
+   * Identifies this execution of the migration. If an object with this value already exists, the migration is not run
+   * again.
+   */
   mark: text,
-  /** Whether an object that an earlier release left is deleted first. */
+  /** True if an object left behind by an earlier release is deleted before the migration is created. */
   replaces: z.boolean(),
   deleteOn: z.array(z.enum(['succeeded', 'failed'])).max(2),
-  /** Its `ttlSecondsAfterFinished`, which is only set once the result is saved. */
+  /** The Job's `ttlSecondsAfterFinished`. It is set on the Job only after the Job's result has been saved. */
   ttl: count.exactOptional(),
   timeoutMs: duration.exactOptional(),
 });
-/** A Job that the user names, or a Helm hook of any kind. */
-export type Migration = Infer<typeof migration>;
+/** A Job that the user lists as a migration, or a Helm hook of any kind. */
+export type Migration = Infer<typeof migrationSchema>;
 
 export const applicationSchema = z.object({
   via: z.enum(['helm', 'apply', 'followers']),
-  /** Identifies the release. A job whose files have another digest does not apply them. */
+  /** The digest that identifies the release. A workflow job whose files have a different digest does not apply them. */
   digest: text,
-  /** `command: rollback`: the digest of the release that is undone. */
+  /** With `command: rollback`, the digest of the release that is being undone. */
   undoes: text.exactOptional(),
-  changes: z.array(change).max(MOST_CHANGES),
-  copies: z.array(configCopy).max(200),
-  migrations: z.array(migration).max(200),
-  /** Only stable's config changes, so an annotation on its pod template restarts it. */
+  changes: z.array(changeSchema).max(MOST_CHANGES),
+  copies: z.array(configCopySchema).max(200),
+  migrations: z.array(migrationSchema).max(200),
+  /**
+   * True if only stable's ConfigMaps or Secrets change. Stable is then restarted through an annotation on its pod
+   * template.
+   */
   restartsStable: flag,
-  /** Stable has never been ready: this release creates it. */
+  /** True if this release creates stable, which has never been ready before. */
   isFirst: flag,
   helm: z
     .object({
       release: name,
-      /** The latest revision when the plan was made; 0: none. */
+      /** The latest Helm revision when the plan was made, or 0 if there was none. */
       revision: count,
       rollbackTo: count.exactOptional(),
-      /** The chart has the route or the autoscaler, so both are restored before Helm runs. */
+      /** True if the chart contains the route or the autoscaler. Both are then restored before Helm runs. */
       ownsRoute: flag,
-      /** Helm applies this release on the server. */
+      /** True if Helm uses server-side apply for this release. */
       isServerSide: flag,
-      /** The chart generates values, such as a password, and the rollout keeps the first ones. */
+      /**
+       * True if the chart generates values, such as a password. The rollout then keeps the values from the first
+       * rendering.
+       */
       hasGenerated: flag,
-      /** A hook may hold data, so Helm gets `--no-hooks`, and the action runs the hooks. */
+      /** True if a Helm hook may hold data. Helm then gets `--no-hooks`, and the action runs the hooks itself. */
       guardsHooks: flag,
-      /** Helm's `--timeout`, for a job that has to wait for the Helm of a killed one. */
+      /** Helm's `--timeout`. A later job needs it to wait for the Helm process of a job that was killed. */
       timeoutMs: duration.exactOptional(),
     })
     .exactOptional(),
@@ -103,23 +127,26 @@ export const applicationSchema = z.object({
 export type PlannedApplication = Infer<typeof applicationSchema>;
 
 export const applicationProgressSchema = z.object({
-  /** When each task that must be known to the next run was started, by its key. */
+  /** The start time of each task, by task key. Only tasks that the next run must know about are recorded. */
   started: z.record(text, instant),
   done: z.array(text).max(6 * MOST_CHANGES),
-  /** Stable has the new version, and the rest of the release failed or is still due. */
+  /** Set if stable has the new version, but the rest of the release failed or has not been applied yet. */
   failure: reasonSchema.exactOptional(),
 });
 export type ApplicationProgress = Infer<typeof applicationProgressSchema>;
 
 export const NO_PROGRESS: ApplicationProgress = { started: {}, done: [] };
 
-/** `promote` and `revert` precede the write of stable's pod template. */
+/** The steps of an application's release. `promote` and `revert` run before stable's pod template is written. */
 export type ApplicationStep = 'prepare' | 'promote' | 'revert' | 'finish' | 'clean-up';
 
-/** The first rendering of the objects in which a chart generates values. It is kept in a Secret, not in the state. */
+/**
+ * The first rendering of the objects for which a Helm chart generates values. It is stored in a Secret, not in the
+ * rollout state.
+ */
 export const generatedDocumentsSchema = z.array(
   z.object({
-    /** Kind, namespace and name, and whether the object is a hook. */
+    /** Identifies the object by its kind, namespace and name, and by whether it is a Helm hook. */
     id: z.string(),
     text: z.string(),
     /** For a Secret, the keys whose values are generated. */
@@ -130,28 +157,39 @@ export type GeneratedDocument = Infer<typeof generatedDocumentsSchema>[number];
 
 export const releaseRecordSchema = z.object({
   ...applicationSchema.pick({ via: true, digest: true, isFirst: true }).shape,
-  /** Of stable's pod template; absent: stable is only being created. */
+  /** Identifies stable's pod template. Unset while stable is still being created. */
   template: text.exactOptional(),
-  changes: z.array(change.pick({ ref: true, action: true, when: true })).max(MOST_CHANGES),
+  changes: z.array(changeSchema.pick({ ref: true, action: true, when: true })).max(MOST_CHANGES),
   migrations: z.array(text).max(200),
-  /** All followers became ready. */
+  /** True if all followers became ready. */
   isComplete: flag,
 });
 export type ReleaseRecord = Infer<typeof releaseRecordSchema>;
 
-/** Changes that users recognise, by the point at which they are applied. */
+/**
+ * Describes the application's changes for the user, with one line for each point of the rollout at which changes are
+ * applied.
+ */
 export const changeLines = ({ changes, migrations, copies }: PlannedApplication): readonly string[] => {
-  const named = (when: readonly Change['when'][]): readonly string[] =>
-    changes.filter((one) => when.includes(one.when)).map(({ ref, action }) => `${action} ${ref.kind} ${ref.name}`);
-  const run = (when: Migration['when']): readonly string[] =>
-    migrations.filter((one) => one.when === when).map(({ ref }) => `run ${ref.kind} ${ref.name}`);
+  const describeChanges = (phases: readonly Change['when'][]): readonly string[] =>
+    changes
+      .filter((change) => phases.includes(change.when))
+      .map(({ ref, action }) => `${action} ${ref.kind} ${ref.name}`);
+  const describeMigrations = (when: Migration['when']): readonly string[] =>
+    migrations.filter((migration) => migration.when === when).map(({ ref }) => `run ${ref.kind} ${ref.name}`);
   const isTested = changes.some(({ when }) => when === 'canary');
   const groups = [
-    [isTested ? 'Before the canary' : 'First', [...named(['before']), ...run('before')]],
-    [`Tested by the canary${copies.length > 0 ? ', with its own copy of the config' : ''}`, named(['canary'])],
-    [isTested ? 'Applied untested at promotion' : 'Applied untested', [...named(['after', 'last']), ...run('after')]],
+    [isTested ? 'Before the canary' : 'First', [...describeChanges(['before']), ...describeMigrations('before')]],
+    [
+      `Tested by the canary${copies.length > 0 ? ', with its own copy of the config' : ''}`,
+      describeChanges(['canary']),
+    ],
+    [
+      isTested ? 'Applied untested at promotion' : 'Applied untested',
+      [...describeChanges(['after', 'last']), ...describeMigrations('after')],
+    ],
   ] as const;
-  const listed = (items: readonly string[]): string =>
+  const formatList = (items: readonly string[]): string =>
     `${items.slice(0, 50).join(', ')}${items.length > 50 ? `, and ${items.length - 50} more` : ''}`;
-  return groups.flatMap(([title, items]) => (items.length === 0 ? [] : [`${title}: ${listed(items)}`]));
+  return groups.flatMap(([title, items]) => (items.length === 0 ? [] : [`${title}: ${formatList(items)}`]));
 };

@@ -2,40 +2,43 @@ import type { Ms } from '../../util/units.ts';
 
 export type Cloud = AuthSpec['cloud'];
 
-/** Who asks a store of a cloud. It names an identity and holds no secret; what is null is taken from the job. */
+/**
+ * The cloud identity that queries a metrics provider. It contains no secret. Fields that are null are taken from the
+ * job's environment.
+ */
 export type AuthSpec = AwsAuth | GoogleAuth | AzureAuth;
 
-interface Login {
-  /** The input that it is given in. */
+interface CloudLogin {
+  /** The name of the input that configures this login. */
   readonly input: string;
-  /** Of the store: no request to another one gets the credentials. */
+  /** The origin of the metrics provider. Requests to any other origin never get the credentials. */
   readonly origin: string;
-  /** Of the job's OIDC token. */
+  /** The audience of the job's OIDC token. */
   readonly audience: string | null;
-  /** The origin that hands out credentials in place of the cloud's usual one. */
+  /** The origin of a token service that replaces the cloud's default one. */
   readonly endpoint: string | null;
 }
 
-export interface AwsAuth extends Login {
+export interface AwsAuth extends CloudLogin {
   readonly cloud: 'aws';
   readonly role: string | null;
   readonly region: string | null;
-  /** The name that requests are signed for. */
+  /** The AWS service name that requests are signed for. */
   readonly service: string;
-  /** When the keys of the job end, epoch ms. */
+  /** When the job's AWS access keys expire, in epoch ms. */
   readonly expiresAt: Ms | null;
 }
 
-export interface GoogleAuth extends Login {
+export interface GoogleAuth extends CloudLogin {
   readonly cloud: 'google';
   readonly provider: string | null;
   readonly serviceAccount: string | null;
 }
 
-export interface AzureAuth extends Login {
+export interface AzureAuth extends CloudLogin {
   readonly cloud: 'azure';
   readonly clientId: string | null;
   readonly tenantId: string | null;
-  /** What the token is for. */
+  /** The Azure resource that the access token is requested for. */
   readonly resource: string;
 }

@@ -3,33 +3,33 @@ import type { Ms } from '../../util/units.ts';
 import { count, duration, type Infer, pace, text } from './schema.ts';
 
 export const providerSchema = z.object({
-  /** As the input `store` has it. */
+  /** The provider's name, as written in the `store` input. */
   name: text,
   bucketMs: pace,
-  /** A bucket is trusted when it closed so long ago. */
+  /** How long after its end a time bucket is treated as complete. */
   delayMs: duration,
-  /** What one poll of all metrics of the provider costs. */
+  /** The number of API requests that one poll of all the provider's metrics costs. */
   requests: count,
 });
-/** What a plan keeps of the provider that answers a metric. */
+/** The settings of a metric's provider that are saved in the plan. */
 export type PlannedProvider = Infer<typeof providerSchema>;
 
-/** A provider's time buckets. They begin at multiples of their length since the epoch. */
+/** The time buckets of a metrics provider. Buckets start at multiples of their length, counted from the Unix epoch. */
 export type Buckets = Pick<PlannedProvider, 'bucketMs' | 'delayMs'>;
 
-/** Where the bucket begins that an instant lies in. */
+/** Returns the start of the time bucket that contains `at`. */
 export const bucketStart = ({ bucketMs }: Pick<Buckets, 'bucketMs'>, at: Ms): Ms =>
   Math.floor(at / bucketMs) * bucketMs;
 
-/** The first border between buckets that is not before an instant. */
+/** Returns the first bucket boundary at or after `at`. */
 export const nextBorder = ({ bucketMs }: Buckets, at: Ms): Ms => Math.ceil(at / bucketMs) * bucketMs;
 
-/** The end of the first bucket that holds nothing from before an instant. */
+/** Returns the end of the first time bucket that contains no data from before `at`. */
 export const firstWhole = (buckets: Buckets, at: Ms): Ms => nextBorder(buckets, at) + buckets.bucketMs;
 
-/** The end of the newest bucket that is trusted. */
+/** Returns the end of the newest time bucket that is complete, allowing for the provider's delay. */
 export const trustedUntil = (buckets: Buckets, now: Ms): Ms => bucketStart(buckets, now - buckets.delayMs);
 
-/** When one more is: asking earlier brings nothing. */
+/** Returns when the next time bucket will be complete. An earlier query would return nothing new. */
 export const nextTrustedAt = (buckets: Buckets, now: Ms): Ms =>
   trustedUntil(buckets, now) + buckets.bucketMs + buckets.delayMs;

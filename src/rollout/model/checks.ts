@@ -4,93 +4,109 @@ import type { ReasonCode } from './reason.ts';
 import { count, duration, type Infer, instant, text } from './schema.ts';
 
 export const plannedCheckSchema = z.object({
-  /** With its query. */
+  /** The URL path, including the query string. */
   path: text,
-  /** A number, or the name of a container port. */
+  /** A port number, or the name of a container port. */
   port: text,
   scheme: z.enum(['http', 'https']),
-  /** null: any from 200 to 399. */
+  /** The expected HTTP status. If null, any status from 200 to 399 passes. */
   status: count.nullable(),
-  /** A piece of text that the answer must have. */
+  /** Text that the response body must contain. */
   body: text.nullable(),
   withinMs: duration,
 });
 
-/** A GET that the rollout itself sends to a pod of the canary: what it answers decides before any user's request does. */
+/**
+ * A smoke test: a GET request that the rollout sends to a canary pod. It must pass before the canary gets user traffic.
+ */
 export interface SmokeCheck extends Omit<Infer<typeof plannedCheckSchema>, 'port' | 'scheme'> {
-  /** null: that of the Service. */
+  /** The pod port to call. If null, the Service's target port is used. */
   readonly port: string | null;
   readonly scheme: 'http' | 'https' | null;
 }
 
-/** What the canary answered to the paths that it was asked. */
+/** The result of running the smoke tests against the canary. */
 export type SmokeOutcome =
   | { readonly kind: 'passed' }
   | { readonly kind: 'failed'; readonly why: string }
-  /** Nobody could ask: it says nothing about the canary. */
+  /** The smoke test could not be sent, so this outcome is no evidence for or against the canary. */
   | { readonly kind: 'unasked'; readonly code: ReasonCode; readonly why: string };
 
-/** A workflow's name in `.github/workflows`, which goes into URLs. A Job's path in the workspace always has a slash, and is only compared and shown. */
-const workflowFile = z.string().regex(/^[^/\\\p{C}]{1,200}\.ya?ml$|^(?=.*\/)\P{C}{1,202}$/u);
+/**
+ * Accepts a workflow's file name in `.github/workflows`, or the workspace path of a Job manifest. A workflow's name is
+ * used in URLs. A Job's path always contains a slash, and is only compared and displayed.
+ */
+const workflowFileSchema = z.string().regex(/^[^/\\\p{C}]{1,200}\.ya?ml$|^(?=.*\/)\P{C}{1,202}$/u);
 
 export const plannedWorkflowSchema = z.object({
-  file: workflowFile,
-  /** From when it is requested to its end, whatever it waits for. */
+  file: workflowFileSchema,
+  /** The time limit from requesting the check until it ends, including any time that it spends waiting. */
   withinMs: duration,
-  /** `start`: before the first user only; `weights`: again at each weight. */
+  /**
+   * When the check runs. `start` runs it once before the canary gets users, and `weights` runs it again at each weight.
+   */
   at: z.enum(['start', 'weights']),
-  /** The branch or tag that it runs on; of a Job ''. */
+  /** The branch or tag that the workflow runs on. It is '' for a Job. */
   ref: text,
 });
 export type PlannedWorkflow = Infer<typeof plannedWorkflowSchema>;
 
-/** A workflow of the repository that tests the canary: how its run ends decides. */
+/** A GitHub Actions workflow of the repository that tests the canary. The conclusion of its run decides the check. */
 export type WorkflowCheck = Omit<PlannedWorkflow, 'ref'>;
 
-/** A Job of Kubernetes that tests the canary. It is planned, waited for and given up as a workflow is. */
+/** A Kubernetes Job that tests the canary. It is planned, awaited and cancelled in the same way as a workflow check. */
 export interface JobCheck extends WorkflowCheck {
-  /** With placeholders. Never saved: who can write the state could else have any pod run as any account. */
+  /**
+   * The Job manifest, with placeholders. It is never saved, because anyone who can write the state could then run any
+   * pod as any ServiceAccount.
+   */
   readonly manifest: Json;
 }
 
 export const isJob = ({ file }: Pick<WorkflowCheck, 'file'>): boolean => file.includes('/');
 
-export const testKind = (test: Pick<WorkflowCheck, 'file'>): string => (isJob(test) ? 'Job' : 'workflow');
+export const testKind = (check: Pick<WorkflowCheck, 'file'>): string => (isJob(check) ? 'Job' : 'workflow');
 
-/** What a workflow is handed. */
+/** The names of the inputs that are passed to a workflow check. */
 export const INPUT_NAMES = ['check-id', 'rollout', 'namespace', 'deployment', 'service', 'weight', 'preview'] as const;
 export const JOB_PLACEHOLDERS = [...INPUT_NAMES, 'image'] as const;
 export type JobPlaceholder = (typeof JOB_PLACEHOLDERS)[number];
 
-const workflowRun = z.object({ id: z.number().int().positive(), url: text });
-/** `url`: the address of its page. */
-export type WorkflowRun = Infer<typeof workflowRun>;
+const workflowRunSchema = z.object({ id: z.number().int().positive(), url: text });
+/** A run of a GitHub Actions workflow. `url` is the address of the run's web page. */
+export type WorkflowRun = Infer<typeof workflowRunSchema>;
 
 export const askedWorkflowSchema = z.object({
-  file: workflowFile,
-  /** Index of the step that it tests; -1: it has to pass before the first user. */
+  file: workflowFileSchema,
+  /** The index of the step that the check tests, or -1 for a check that must pass before the canary gets users. */
   step: z.number().int().min(-1),
   askedAt: instant,
   endedAt: instant.nullable(),
   /**
-   * `asked`: nothing is known to run. `started`: GitHub has taken the request. `unheard`: and does not say how it is now.
-   * `unasked`: nobody could start it, which says nothing about the canary. `dropped`: it is not wanted any more, and was
-   * cancelled.
+   * The state of a workflow or Job check:
+   * - `asked`: requested, but not known to be running.
+   * - `started`: GitHub has accepted the request, or the Job is running.
+   * - `unheard`: started, but its current status could not be read.
+   * - `unasked`: it could not be run, which is no evidence about the canary.
+   * - `dropped`: its result is not needed any more, so it was cancelled.
    */
   state: z.enum(['asked', 'started', 'unheard', 'passed', 'failed', 'unasked', 'dropped']),
-  /** null: none yet, or it is not found yet. */
-  run: workflowRun.nullable(),
-  /** What it waits for, how it ended, or why nobody could start it; null: there is nothing to say. */
+  /** The workflow run. It is null until the run exists and has been found. */
+  run: workflowRunSchema.nullable(),
+  /**
+   * Explains what the check is waiting for, how it ended, or why it could not start. It is null if there is nothing to
+   * report.
+   */
   why: text.nullable(),
-  /** GitHub is not polled again before. */
+  /** The earliest time at which the check is polled again. */
   nextAt: instant,
   /** Time in which GitHub's rate limit kept the check from being started or polled. It does not count towards `within`. */
   rateLimitedMs: z.number().min(0).exactOptional(),
 });
-/** A planned workflow that was requested once, and what came of it. */
+/** One requested execution of a workflow or Job check, with its result so far. */
 export type AskedWorkflow = Infer<typeof askedWorkflowSchema>;
 
-/** `asked`: no pod of it runs yet. */
+/** The result of polling a Job check. The state `asked` means that none of the Job's pods is running yet. */
 export interface JobOutcome {
   readonly kind: 'job';
   readonly state: 'asked' | 'started' | 'passed' | 'failed' | 'unasked';
@@ -99,18 +115,27 @@ export interface JobOutcome {
 
 export type WorkflowOutcome =
   | JobOutcome
-  /** `run` null: GitHub has taken the request, and does not show the run yet. `waitsFor` null: it runs. */
+  /**
+   * GitHub has accepted the workflow dispatch. `run` is null until GitHub lists the run. `waitsFor` is null unless the
+   * run is waiting for something.
+   */
   | { readonly kind: 'running'; readonly run: WorkflowRun | null; readonly waitsFor: string | null }
-  /** `conclusion`: GitHub's word; only `success` passes. */
+  /** The workflow run has ended. `conclusion` is GitHub's value, and only `success` passes the check. */
   | { readonly kind: 'over'; readonly run: WorkflowRun; readonly conclusion: string }
-  /** `final`: asking again cannot help. `retryAt`: GitHub's rate limit allows no request before this time. */
+  /**
+   * The check could not be started or polled. `final` is true if a retry cannot help. `retryAt` is when GitHub's rate
+   * limit allows the next request.
+   */
   | { readonly kind: 'unasked'; readonly why: string; readonly final: boolean; readonly retryAt?: Ms }
   | { readonly kind: 'cancelled' };
 
-/** What the file of a workflow says, as far as starting it goes. */
+/** The parts of a workflow file that matter for dispatching the workflow. */
 export interface WorkflowFile {
-  /** Of `workflow_dispatch`; null: it has no such trigger. `isNeeded`: the input is required and has no default. */
+  /**
+   * The `workflow_dispatch` inputs, or null if the workflow lacks that trigger. `isNeeded` is true for a required input
+   * without a default.
+   */
   readonly inputs: readonly { readonly name: string; readonly isNeeded: boolean }[] | null;
-  /** '': what GitHub makes up. */
+  /** The workflow's `run-name`, or '' if GitHub generates the name. */
   readonly runName: string;
 }

@@ -1,13 +1,15 @@
-const LONGEST = 63;
-const FORM = /^[A-Za-z0-9](?:[A-Za-z0-9._/-]*[A-Za-z0-9])?$/;
+const MAX_CLUSTER_NAME_LENGTH = 63;
+const CLUSTER_NAME_PATTERN = /^[A-Za-z0-9](?:[A-Za-z0-9._/-]*[A-Za-z0-9])?$/;
 
 /**
- * A cluster's name in reports. It appears in headlines, in a hidden line of a comment and in the name of a commit status.
- * Names that clouds give their clusters and contexts fit.
+ * True if the text may be used as a cluster's name in reports. The name appears in headlines, in a hidden line of a
+ * pull request comment and in the name of a commit status. The names that cloud providers give to clusters and contexts
+ * are accepted.
  */
-export const isClusterName = (text: string): boolean => text.length <= LONGEST && FORM.test(text);
+export const isClusterName = (text: string): boolean =>
+  text.length <= MAX_CLUSTER_NAME_LENGTH && CLUSTER_NAME_PATTERN.test(text);
 
-export const CLUSTER_NAME_RULE = `at most ${LONGEST} letters, digits, \`-\`, \`_\`, \`.\` and \`/\`, starting and ending with a letter or digit`;
+export const CLUSTER_NAME_RULE = `at most ${MAX_CLUSTER_NAME_LENGTH} letters, digits, \`-\`, \`_\`, \`.\` and \`/\`, starting and ending with a letter or digit`;
 
-/** Of one release: as many as a matrix can have jobs. */
+/** The maximum number of clusters in one release. It equals the job limit of a GitHub Actions matrix. */
 export const MOST_CLUSTERS = 256;

@@ -1,7 +1,10 @@
 import { z } from 'zod';
 import type { Infer } from './schema.ts';
 
-/** Both are written into matches, patterns and annotations of every router: nothing in them may have a meaning there. */
+/**
+ * A cohort's name and value are written into the matches, regular expressions and annotations of every router. They may
+ * therefore contain no character that has a special meaning there.
+ */
 export const COHORT_NAME: RegExp = /^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$/;
 export const COHORT_VALUE: RegExp = /^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$/;
 
@@ -10,22 +13,22 @@ export const cohortSchema = z.object({
   name: z.string().regex(COHORT_NAME),
   value: z.string().regex(COHORT_VALUE),
 });
-/** Requests with this header or cookie get the new version, whatever the weight. */
+/** A header or cookie that routes a request to the new version, regardless of the canary weight. */
 export type Cohort = Infer<typeof cohortSchema>;
 
-/** Hosts and paths that can be pasted into a shell unquoted. */
+/** Matches a host with an optional path that can be pasted into a shell without quotes. */
 export const PLAIN_ADDRESS: RegExp = /^[A-Za-z0-9][A-Za-z0-9.-]{0,252}(\/[\w./-]{0,500})?$/;
 
-/** `the header x-canary: always`, `the cookie canary=always`. */
+/** Describes a cohort for messages, as in `header x-canary: always` or `cookie canary=always`. */
 export const cohortText = ({ kind, name, value }: Cohort): string =>
   kind === 'header' ? `header ${name}: ${value}` : `cookie ${name}=${value}`;
 
 /**
- * Of a `Cookie` header (RFC 6265, 4.2.1) that has the cookie, the whole text: some proxies search for a pattern, and others
- * hold it against everything.
+ * Builds a regular expression for a `Cookie` header (RFC 6265, 4.2.1) that contains the cohort's cookie. It covers the
+ * whole header, because some proxies search for a pattern and others require a full match.
  */
 export const cookiePattern = ({ name, value }: Cohort): string => `^(.*; *)?${name}=${value}(;.*)?$`;
 
-/** What curl needs to be one of them. */
+/** Returns the curl option that sends the cohort's header or cookie. */
 export const curlOption = ({ kind, name, value }: Cohort): string =>
   kind === 'header' ? `-H '${name}: ${value}'` : `-b '${name}=${value}'`;

@@ -2,17 +2,26 @@ import type { Target } from './plan.ts';
 import type { Rollout } from './rollout.ts';
 import type { Traffic } from './traffic.ts';
 
-/** Those whom the route leads past the weights are chosen users (`match`), not testers. */
+/**
+ * True if the requests that bypass the weights come from real users selected by `match`, and not from testers of a
+ * preview.
+ */
 export const hasMatch = ({ preview }: Pick<Target, 'preview'>): boolean => preview?.match === true;
 
-/** Where a rule of its own leads them; null: there is no such rule. */
+/** Returns the Service that the cohort's own route rule points to, or null if the cohort has no such rule. */
 export const cohortService = (target: Pick<Target, 'preview' | 'canaryService'>): string | null =>
   hasMatch(target) ? target.canaryService : (target.preview?.own?.service ?? null);
 
-/** Whether users wait for what the canary answers, under this traffic. */
+/**
+ * True if real users get responses from the canary under this traffic split. Mirrored and preview requests do not
+ * count.
+ */
 export const hasUsers = ({ plan }: Pick<Rollout, 'plan'>, { canary, cohort }: Traffic): boolean =>
   canary > 0 || (cohort !== null && hasMatch(plan.target));
 
-/** What is counted of the canary was sent by the cohort: from its step on, until the next weight is written. */
+/**
+ * True while the requests counted for the canary come from the `match` cohort. That lasts from the cohort's step until
+ * the next weight is written.
+ */
 export const countsCohort = ({ plan, steps }: Pick<Rollout, 'plan' | 'steps'>): boolean =>
   plan.steps[steps.length - 1]?.match === true;

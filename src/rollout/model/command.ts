@@ -1,47 +1,60 @@
 import type { Ms } from '../../util/units.ts';
 import type { RunAttempt } from './run-order.ts';
 
-/** What can be asked of a rollout that is open. `resume` on a step that waits for approval is the approval. */
+/** The commands that can be sent to a rollout in progress. If a step is waiting for approval, `resume` approves it. */
 export const ROLLOUT_COMMANDS = ['pause', 'resume', 'promote', 'abort'] as const;
 export type CommandName = (typeof ROLLOUT_COMMANDS)[number];
 
-/** One request of a person, as it was found. */
+/** A command that a user sent to a rollout, as it was read from the cluster. */
 export interface Command {
   readonly name: CommandName;
-  /** null: whichever rollout is open. */
+  /** The rollout that the command is for. If null, it applies to whichever rollout is in progress. */
   readonly rolloutId: string | null;
-  /** Who asked, in the words of who wrote it: a login, `octocat (https://…)`. null: somebody with kubectl. Hostile text. */
+  /**
+   * The sender, as the command's author stated it: a login, or `octocat (https://…)`. It is null for a command written
+   * with kubectl. The text is untrusted.
+   */
   readonly by: string | null;
-  /** Tells two equal requests apart. null: written by hand. */
+  /** Distinguishes two otherwise identical commands. It is null if the annotation was written by hand. */
   readonly id: string | null;
   /** The raw annotation value, which is removed once the command is applied. */
   readonly raw: string;
 }
 
-/** A command that was acted on, or refused: each acts once, whichever run finds it. */
+/**
+ * A command that was applied or rejected. Recording it ensures that it takes effect only once, whichever run reads it.
+ */
 export interface Asked extends Command {
   readonly at: Ms;
-  /** Why nothing was done; null: it was. */
+  /** Why the command was rejected, or null if it was applied. */
   readonly refused: string | null;
-  /** The annotation was taken away. */
+  /** True once the command's annotation has been removed. */
   readonly acknowledged: boolean;
 }
 
-const stepOf = ({ order, step }: RunAttempt): string | null =>
-  // A comment has an id of its own, which is the same in every attempt.
+const getWorkflowStepKey = ({ order, step }: RunAttempt): string | null =>
+  // A command from a pull request comment has its own id, which is the same in every run attempt.
   order === undefined || order.trigger === 'issue_comment' ? null : `${order.number}-${step}`;
 
-/** The id of a job's command also names the step and the attempt, so that a re-run can find what it asked for before. */
+/**
+ * Appends the workflow step and the run attempt to a command's id, so that a re-run can find the command that it sent
+ * before.
+ */
 export const stepCommandId = (id: string, run: RunAttempt): string =>
-  stepOf(run) === null ? id : `${id}.${stepOf(run)}.${run.attempt ?? 1}`;
+  getWorkflowStepKey(run) === null ? id : `${id}.${getWorkflowStepKey(run)}.${run.attempt ?? 1}`;
 
-/** Whether an earlier attempt of this step gave the command, and it was carried out. */
+/** True if an earlier attempt of this workflow step sent the command, and the command was applied. */
 export const wasGiven = (
   { asked }: { readonly asked: readonly Asked[] },
   name: CommandName,
   run: RunAttempt,
 ): boolean =>
-  asked.some((one) => {
-    const [, step, attempt] = one.id?.split('.') ?? [];
-    return one.name === name && one.refused === null && step === stepOf(run) && Number(attempt) < (run.attempt ?? 1);
+  asked.some((command) => {
+    const [, step, attempt] = command.id?.split('.') ?? [];
+    return (
+      command.name === name &&
+      command.refused === null &&
+      step === getWorkflowStepKey(run) &&
+      Number(attempt) < (run.attempt ?? 1)
+    );
   });

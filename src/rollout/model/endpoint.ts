@@ -2,20 +2,26 @@ import { z } from 'zod';
 import { type Infer, text } from './schema.ts';
 
 export const endpointSchema = z.union([
-  /** `https://…`, `service://…`, or a path below the input `web`. The metric's queries are paths into its JSON. */
+  /**
+   * A JSON endpoint at `https://…`, at `service://…`, or at a path below the `web` input. The metric's queries are
+   * paths into the JSON response.
+   */
   z.object({ kind: z.literal('web'), url: text }),
-  /** The cluster's External Metrics API. The metric's query is a name there; `labels` is a label selector. */
+  /**
+   * The cluster's External Metrics API. The metric's query is the name of an external metric, and `labels` is a label
+   * selector.
+   */
   z.object({ kind: z.literal('external'), labels: text }),
 ]);
-/** Where a metric is read that needs no provider. */
+/** The source of a metric that is read directly, without a metrics provider. */
 export type Endpoint = Infer<typeof endpointSchema>;
 
-/** The one web address that gets credentials. */
+/** The `web` input: the only base URL for web metrics that receives credentials. */
 export interface WebSpec {
-  /** Without a slash at its end. */
+  /** The base URL, without a trailing slash. */
   readonly url: string;
   readonly headers: readonly (readonly [name: string, value: string])[];
-  /** PEM */
+  /** The CA certificate to trust, in PEM format. */
   readonly ca: string | null;
 }
 
@@ -27,21 +33,27 @@ export interface ServiceAddress {
   readonly path: string;
 }
 
-/** null: it is no `service://NAMESPACE/NAME:PORT/PATH`. */
+/** Parses `service://NAMESPACE/NAME:PORT/PATH`. Returns null if the URL has any other form. */
 export const serviceAddress = (url: string): ServiceAddress | null => {
-  const [, namespace, secure, name = '', port = '', rest = ''] =
+  const [, namespace, httpsPrefix, name = '', port = '', rest = ''] =
     /^service:\/\/([a-z0-9-]+)\/(https:)?([a-z0-9-]+):([a-z0-9-]+)([/?].*)?$/.exec(url) ?? [];
   if (namespace === undefined) return null;
-  return { namespace, name, port, path: `/${rest.replace(/^\//, '')}`, ...(secure && { scheme: 'https' }) };
+  return { namespace, name, port, path: `/${rest.replace(/^\//, '')}`, ...(httpsPrefix && { scheme: 'https' }) };
 };
 
-/** Whether its path could escape its prefix: out of `web`, or from a Service to the API server itself. */
+/**
+ * True if the URL's path could escape its prefix, and so leave the `web` base URL or reach the API server instead of a
+ * Service.
+ */
 export const climbs = (url: string): boolean => /(?:\.|%2e){2}|\\|\p{Cc}/iu.test(url.replace(/\?.*/s, ''));
 
 export const isBelow = (url: string, web: WebSpec): boolean =>
   url.startsWith(web.url) && /^(?:[/?]|$)/.test(url.slice(web.url.length));
 
-/** null: it is a path, and there is no `web`. */
+/**
+ * Resolves a path against the `web` base URL, and returns an absolute URL unchanged. Returns null for a path if `web`
+ * is not set.
+ */
 export const wholeUrl = (url: string, web: WebSpec | undefined): string | null => {
   if (!url.startsWith('/')) return url;
   return web === undefined ? null : `${web.url}${url}`;

@@ -5,54 +5,77 @@ import type { Wishes } from './external.ts';
 import type { ContainerImage, Plan } from './plan.ts';
 import type { StepRecord } from './rollout.ts';
 
-/** In the pod template: engines copy it to what they make of it, which tells whose a status is. */
+/**
+ * A pod template annotation that identifies a release. Flagger and Argo Rollouts copy it to the objects that they
+ * create, which shows which release a status refers to.
+ */
 export const REVISION = `${MARK_PREFIX}revision`;
-/** On the engine's object. */
+/** The annotation on the external controller's object that holds the `ReleaseNote`. */
 export const NOTE = `${MARK_PREFIX}release`;
 
-/** The version that is followed. */
+/** The version whose release by Flagger or Argo Rollouts the action follows. */
 export interface Revision {
   readonly images: readonly ContainerImage[];
-  /** The value of `REVISION`; null: it has none, and its images tell it. */
+  /** The value of the revision annotation. If null, the pod template has none, and the images identify the revision. */
   readonly mark: string | null;
-  /** Of the engine's status when following began, in the engine's own form. */
+  /**
+   * Values from the controller's status when the action began to follow the release. The keys depend on the controller.
+   */
   readonly baseline: Readonly<Record<string, string>>;
-  /** The template was there before the baseline was read: that may speak of it already. */
+  /**
+   * True if the pod template was applied before `baseline` was read. The baseline may then already describe this
+   * revision.
+   */
   readonly wasThere: boolean;
 }
 
-/** What the engine does not know of a release: whose it is, and what was asked of it. The engine needs none of it to go on. */
+/**
+ * The action's own record of a release that Flagger or Argo Rollouts runs: which workflow run owns it, and which
+ * commands it received. The controller needs none of this to continue.
+ */
 export interface Note
   extends Wishes,
     Pick<Plan, 'run' | 'fromImages' | 'metrics' | 'judgement' | 'timings' | 'conduct' | 'ahead'> {
   readonly id: string;
-  /** As the user named it. */
+  /** The workload's name as the user wrote it. */
   readonly deployment: string;
   readonly revision: Revision;
   readonly startedAt: Ms;
-  /** When the last job that followed it ended; null: one follows it, or was lost. */
+  /**
+   * When the last job that followed the release ended. It is null while a job follows the release, or if that job was
+   * lost.
+   */
   readonly leftAt: Ms | null;
-  /** As far as they were seen when it was left. */
+  /** The steps that had been observed when the last job stopped following the release. */
   readonly steps: readonly StepRecord[];
-  /** What a sweep last reported to the pull request, in the form of `turnOf`. */
+  /** The key of the controller status that a sweep last reported to the pull request. */
   readonly told: string;
-  /** Sweeps that could not bring its end to GitHub. */
+  /** The number of sweeps that failed to report the end of the release to GitHub. */
   readonly tries: number;
-  /** As those of a rollout. */
+  /** The notifiers' state for the next job, in the same form as `Rollout.memos`. */
   readonly memos?: Readonly<Record<string, string>>;
 }
 
-export const isSameRelease = ({ revision: one }: Note, other: Pick<Revision, 'images' | 'mark'>): boolean =>
-  one.mark === other.mark && canonical(one.images) === canonical(other.images);
+export const isSameRelease = ({ revision }: Note, other: Pick<Revision, 'images' | 'mark'>): boolean =>
+  revision.mark === other.mark && canonical(revision.images) === canonical(other.images);
 
 export const memosOf = (note: Note | null): Pick<Note, 'memos'> =>
   note?.memos === undefined ? {} : { memos: note.memos };
 
-const MOST_ASKED = 50;
+const MAX_RECORDED_COMMANDS = 50;
 
-/** With what other jobs have asked meanwhile. That a command was refused is learnt later than that it was given. */
+/**
+ * Merges in the commands that other jobs have recorded in the meantime. For the same id, a rejected entry wins, because
+ * a rejection is known later than the command itself.
+ */
 export const withWishes = (note: Note, { asked, stop }: Wishes): Note => {
-  const all = [...note.asked, ...asked];
-  const byId = new Map([...all, ...all.filter(({ refused }) => refused !== null)].map((one) => [one.id, one]));
-  return { ...note, asked: [...byId.values()].sort((a, b) => a.at - b.at).slice(-MOST_ASKED), stop: note.stop ?? stop };
+  const commands = [...note.asked, ...asked];
+  const byId = new Map(
+    [...commands, ...commands.filter(({ refused }) => refused !== null)].map((command) => [command.id, command]),
+  );
+  return {
+    ...note,
+    asked: [...byId.values()].sort((a, b) => a.at - b.at).slice(-MAX_RECORDED_COMMANDS),
+    stop: note.stop ?? stop,
+  };
 };

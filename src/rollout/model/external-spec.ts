@@ -1,22 +1,31 @@
 import type { ConfigFinding } from '../../findings/position.ts';
 import type { Ms } from '../../util/units.ts';
 
-/** What a specification says about controllers that release by themselves. */
+/** The parts of a spec that concern external controllers, such as Flagger and Argo Rollouts. */
 export interface FollowedSpec {
-  /** Absent: one that has the workload is followed. */
+  /**
+   * `none` disables the detection of external controllers. If unset, the action follows a controller that manages the
+   * workload.
+   */
   readonly engine?: 'none';
-  /** Present where the inputs were read for such a release. */
+  /** Set if the inputs were parsed for a release that an external controller runs. */
   readonly followed?: {
-    /** Inputs that are the engine's. */
+    /** Findings for inputs that configure something which the external controller decides itself. */
     readonly foreign: readonly ConfigFinding[];
-    /** The engine's object is meant, whatever else has its name. */
+    /**
+     * True if the user named the controller's kind, so that its object is used even if another workload has the same
+     * name.
+     */
     readonly isKindNamed: boolean;
-    /** What is wrong with the inputs if no engine has the workload. */
+    /** The configuration errors to report if no external controller manages the workload. */
     readonly otherwise: readonly ConfigFinding[];
   };
 }
 
 export interface FollowedControlSpec extends Pick<FollowedSpec, 'engine'> {
-  /** Present where the inputs were read for such a release. `timeoutMs`: how long this job may follow it. */
+  /**
+   * Set if the inputs were parsed for a release that an external controller runs. `timeoutMs` limits how long this job
+   * follows the release.
+   */
   readonly followed?: { readonly isKindNamed: boolean; readonly timeoutMs: Ms };
 }

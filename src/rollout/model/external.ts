@@ -3,25 +3,28 @@ import type { BasisPoints, Ms } from '../../util/units.ts';
 import type { Asked, CommandName } from './command.ts';
 import type { Reason } from './reason.ts';
 
-/** The controller that carries a release out, as reports name it. */
+/** The external controller (Flagger or Argo Rollouts) that runs a release, as reports name it. */
 export interface PlannedController {
   readonly title: string;
-  /** Has its steps and its state. */
+  /** The controller's custom resource, which holds the release's steps and status. */
   readonly object: ObjectRef;
 }
 
-/** One of the engine's own checks. Hostile text. */
+/** A check that the external controller runs itself. Its text fields are untrusted. */
 export interface ControllerCheck {
   readonly name: string;
   readonly verdict: 'pass' | 'pending' | 'held' | 'failed' | 'ignored';
-  /** The last measurement, where the engine tells it and it is a number. */
+  /** The last measured value. It is null if the controller does not report one, or if the value is not a number. */
   readonly value: number | null;
   readonly explanation: string;
 }
 
-/** What an engine says now of one revision. */
+/** The current status of one revision, as the external controller reports it. */
 export interface ControllerStatus {
-  /** `unnoticed`: its status still speaks of the revision before. `stuck`: it goes neither on nor back. */
+  /**
+   * The phase of the release. `unnoticed` means that the controller's status still describes the previous revision.
+   * `stuck` means that the release neither advances nor rolls back.
+   */
   readonly phase:
     | 'unnoticed'
     | 'starting'
@@ -32,28 +35,36 @@ export interface ControllerStatus {
     | 'rolled-back'
     | 'superseded'
     | 'stuck';
-  /** Index of the step whose weight is in force; -1: none is. */
+  /** The index of the step whose weight is in effect, or -1 if there is none. */
   readonly step: number;
-  /** null: it does not tell. */
+  /** The canary weight, or null if the controller does not report it. */
   readonly weight: BasisPoints | null;
   readonly wait: 'paused' | 'approval' | null;
-  /** What it is at or waits for, as a clause; null: nothing beyond the phase. Hostile text. */
+  /**
+   * A clause that describes the controller's current activity or the reason for its wait. It is null if there is
+   * nothing to add to the phase. The text is untrusted.
+   */
   readonly doing: string | null;
   readonly reason: Reason | null;
   readonly checks: readonly ControllerCheck[];
 }
 
-/** What a report needs of a followed release beside what every rollout has. */
+/** The extra information that a report needs about a release which an external controller runs. */
 export interface Followed {
+  /** The controller's latest status. */
   readonly standing: ControllerStatus;
-  /** Those that the engine would carry out now. */
+  /** The commands that the controller would accept at the moment. */
   readonly commands: readonly CommandName[];
-  /** A job saw it under way just before this. Otherwise it is not known how far it came. */
+  /**
+   * True if a job observed the release in progress just before this status. Otherwise it is unknown how far the release
+   * got.
+   */
   readonly wasWatched: boolean;
 }
 
-/** What people and jobs have asked of a release. */
+/** The commands and the abort request that users and jobs have sent to a release. */
 export interface Wishes {
+  /** The commands that were sent, each with the reason if it was rejected. */
   readonly asked: readonly Asked[];
   /** Why the release must be aborted. Every job that polls it sends the abort until the controller has acted. */
   readonly stop: Reason | null;

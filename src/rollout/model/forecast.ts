@@ -1,15 +1,15 @@
-// The power analysis and the A/A backtest of a plan. src/analysis computes them from stable's history.
+// Types for the power analysis and the A/A backtest of a plan. src/analysis computes both from stable's history.
 import type { BasisPoints, Ms } from '../../util/units.ts';
 
-/** What stable's past tells about a plan: how often it would have cried wolf, and what it can see. */
+/** Estimates from stable's history how often a plan would raise a false alarm, and which regressions it can detect. */
 export interface Forecast {
-  /** How far back was asked for. */
+  /** The length of the history that was queried. */
   readonly askedMs: Ms;
   /** The metrics that use the sequential test, in the plan's order. */
   readonly metrics: readonly MetricForecast[];
-  /** null: no metric has a past. */
+  /** The A/A backtest, or null if no metric has any history. */
   readonly placebo: Backtest | null;
-  /** On the first metric that decides and has a past. */
+  /** Suggested changes to the plan, based on the first metric that can fail the rollout and has a history. */
   readonly advice: readonly Advice[];
 }
 
@@ -17,8 +17,9 @@ export type MetricForecast = { readonly name: string; readonly dryRun: boolean }
   | {
       readonly kind: 'unknown';
       /**
-       * `empty`: the source has no points of it. `idle`: there were no requests. `bounds`: a latency of which no bound is
-       * judged. Else what the source said; hostile text.
+       * Why the metric has no forecast. `empty` means that the provider has no samples, and `idle` that there were no
+       * requests. `bounds` means that none of a latency histogram's bounds is analysed. `error` carries the provider's
+       * message, which is untrusted text.
        */
       readonly why:
         | { readonly kind: 'empty' | 'idle' | 'bounds' }
@@ -31,79 +32,99 @@ export interface Known {
   readonly kind: 'known';
   readonly phi: number;
   readonly tolerance: number;
-  /** Between the first and the last point. */
+  /** The time between the first and the last sample of the history. */
   readonly ms: Ms;
   readonly requests: number;
   readonly requestsPerSecond: number;
-  /** A counted metric has one, with bound null. A latency has one for each analysed bound, in `unit`. */
+  /**
+   * Stable's historical failure rates. An error metric has one, whose bound is null. A latency metric has one for each
+   * analysed histogram bound, in `unit`.
+   */
   readonly rates: readonly Rate[];
   readonly unit: string | null;
-  /** By step: regressions that begin with it, seen before it ends. */
+  /** For each step, how soon a regression that starts with the step is detected before the step ends. */
   readonly steps: readonly { readonly weight: BasisPoints; readonly ms: Ms; readonly sights: readonly Detection[] }[];
-  /** Regressions that are there from the start, seen by the end of the plan. */
+  /** How soon a regression that exists from the start is detected before the last step ends. */
   readonly whole: readonly Detection[];
-  /** null: not even that is seen. */
+  /** The cost of a release that fails every request, or null if the plan would not detect even that. */
   readonly cost: Cost | null;
 }
 
 export interface Rate {
   readonly bound: number | null;
   readonly failures: number;
-  /** 0 to 1. */
+  /** The fraction of requests that failed, from 0 to 1. */
   readonly failureRatio: number;
 }
 
-/** How much worse: times as many failures, or every request fails. */
+/** The size of a regression: a multiple of stable's failure rate, or `all` if every request fails. */
 export type Worse = number | 'all';
 
-/** When a regression is seen. */
+/** How soon the canary analysis detects a regression of a given size. */
 export interface Detection {
   readonly worse: Worse;
-  /** From its first request on, by half of the releases that have it; null: by less than half in the time there is. */
+  /**
+   * The median time from the regression's first request to its detection. It is null if fewer than half of such
+   * releases are detected in the time available.
+   */
   readonly ms: Ms | null;
-  /** 9 of 10 are seen in the time there is. */
+  /** True if 9 of 10 such regressions are detected in the time available (90% power). */
   readonly isSure: boolean;
 }
 
-/** What a release that fails every request costs, from the first request on. */
+/** The time and the number of canary requests until a release that fails every request is detected. */
 export interface Cost {
   readonly ms: Ms;
   readonly requests: number;
-  /** When the scrape comes as late as it can. */
+  /** The number of failed requests in the worst case, when the scrape comes as late as possible. */
   readonly mostRequests: number;
 }
 
-/** What would have become of releases of nothing new. */
+/** The result of the A/A backtest, which replays stable's history as if one of its pods were the canary. */
 export type Backtest =
-  /** `pods`: one pod has nobody to be compared with. `short`: not one window with traffic on a pod and on the others. */
+  /**
+   * The backtest could not run. `pods` means that stable has only one pod. `short` means that no time window had
+   * traffic both on one pod and on the others.
+   */
   | { readonly kind: 'impossible'; readonly why: 'pods' | 'short' }
   | {
       readonly kind: 'replayed';
-      /** Of stable, each in turn the canary. */
+      /** The number of stable pods. Each of them plays the canary in turn. */
       readonly pods: number;
       readonly windowMs: Ms;
-      /** Pseudo-releases: windows times pods that had data in them. */
+      /** The number of A/A runs: one for each combination of a time window and a pod that had data in it. */
       readonly releases: number;
       readonly rolledBack: number;
       readonly held: number;
-      /** Pseudo-releases that each metric spoke against loudest; dry-run metrics too. */
+      /**
+       * For each metric, the number of A/A runs in which it gave the strongest evidence against the canary. Dry-run
+       * metrics are included.
+       */
       readonly byMetric: Readonly<Record<string, number>>;
-      /** What would have brought the false alarms to 1 in 30 or below. Only where there were more. */
+      /**
+       * Settings that would have reduced the false positive rate to 1 in 30 or less. The list is empty unless the rate
+       * was higher.
+       */
       readonly remedies: readonly Remedy[];
     };
 
 export type Remedy = { readonly rolledBack: number } & (
   | { readonly kind: 'strict' }
   | { readonly kind: 'floor'; readonly metric: string; readonly floor: number }
-  /** Failures taken for clumps of so many. */
+  /** Assumes that the metric's failures come in bursts of `phi` requests. */
   | { readonly kind: 'phi'; readonly metric: string; readonly phi: number }
 );
 
-/** What would see more, or cost less, than the plan as it is. */
+/** A suggested change that lets the plan detect smaller regressions, or lowers the cost of a bad release. */
 export type Advice =
-  /** Another first weight: what a total failure costs now, and would. */
+  /**
+   * Suggests a different first weight. `now` and `better` are the cost of a total failure before and after the change.
+   */
   | { readonly kind: 'first-weight'; readonly weight: BasisPoints; readonly now: Cost; readonly better: Cost }
-  /** Every interval so many times as long: the smallest regression that 9 of 10 times is seen, now (null: none) and better. */
+  /**
+   * Suggests multiplying every interval by `times`. `now` and `better` are the smallest regression that is detected
+   * with 90% power before and after the change. `now` is null if there is none.
+   */
   | {
       readonly kind: 'interval';
       readonly times: number;
@@ -111,7 +132,7 @@ export type Advice =
       readonly now: number | null;
       readonly better: number;
     }
-  /** No interval of reasonable length would show so much as this. */
+  /** Traffic is too low for any reasonable interval to detect a regression of the size `worse`. */
   | { readonly kind: 'little-traffic'; readonly worse: number }
-  /** Counters that are read every second, from the pods themselves. */
+  /** Suggests scraping the pods directly every second, which detects a total failure sooner. */
   | { readonly kind: 'sooner'; readonly now: Cost; readonly better: Cost };

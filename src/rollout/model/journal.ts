@@ -1,9 +1,12 @@
 import type { Ms } from '../../util/units.ts';
 
-/** One sentence of what happened, as console lines and reports show it. Plain text; hostile parts are not escaped here. */
+/**
+ * One line of the rollout's log, as the console and reports show it. The text is plain, and its untrusted parts are not
+ * escaped yet.
+ */
 export interface Entry {
   readonly at: Ms;
-  /** Lines are grouped by this: `Prepare`, `Step 2/5: 10%`, `Promote`, `Roll back`. */
+  /** The heading that the line is grouped under, such as `Prepare`, `Step 2/5: 10%`, `Promote` or `Roll back`. */
   readonly group: string;
   /** `debug` lines appear only with step debug logging, and never in a report. */
   readonly level: 'debug' | 'info' | 'warning' | 'error';
@@ -13,33 +16,37 @@ export interface Entry {
 /** The log that reports include. It is bounded, so that a long rollout cannot fill the runner's memory. */
 export interface Journal {
   add(entry: Entry): void;
-  /** The first and the last, with one line between them that says how many are left out. */
+  /** Returns the oldest and the newest entries. If entries in between were dropped, one line states how many. */
   entries(): readonly Entry[];
 }
 
-const FIRST = 800;
-const LAST = 1_200;
-/** More than any place shows of one entry. */
-const TEXT_LIMIT = 20_000;
+const MAX_HEAD_ENTRIES = 800;
+const MAX_TAIL_ENTRIES = 1_200;
+/** Longer log entries are truncated. No report shows this many characters of one entry. */
+const MAX_ENTRY_LENGTH = 20_000;
 
-export const createJournal = (limits = { first: FIRST, last: LAST }): Journal => {
+export const createJournal = (limits = { first: MAX_HEAD_ENTRIES, last: MAX_TAIL_ENTRIES }): Journal => {
   const first: Entry[] = [];
   const last: Entry[] = [];
-  let left: { readonly count: number; readonly end: Entry } | null = null;
+  let omitted: { readonly count: number; readonly end: Entry } | null = null;
   return {
-    add: (given) => {
-      if (given.level === 'debug') return;
-      const entry = given.text.length > TEXT_LIMIT ? { ...given, text: `${given.text.slice(0, TEXT_LIMIT)}…` } : given;
+    add: (fullEntry) => {
+      if (fullEntry.level === 'debug') return;
+      const entry =
+        fullEntry.text.length > MAX_ENTRY_LENGTH
+          ? { ...fullEntry, text: `${fullEntry.text.slice(0, MAX_ENTRY_LENGTH)}…` }
+          : fullEntry;
       if (first.length < limits.first) return void first.push(entry);
       last.push(entry);
-      const end = last.length > limits.last ? last.shift() : undefined;
-      if (end !== undefined) left = { count: (left?.count ?? 0) + 1, end };
+      const droppedEntry = last.length > limits.last ? last.shift() : undefined;
+      if (droppedEntry !== undefined) omitted = { count: (omitted?.count ?? 0) + 1, end: droppedEntry };
     },
-    entries: () => (left === null ? [...first, ...last] : [...first, leftOut(left.count, left.end), ...last]),
+    entries: () =>
+      omitted === null ? [...first, ...last] : [...first, buildOmissionEntry(omitted.count, omitted.end), ...last],
   };
 };
 
-const leftOut = (count: number, { at, group }: Entry): Entry => ({
+const buildOmissionEntry = (count: number, { at, group }: Entry): Entry => ({
   at,
   group,
   level: 'info',

@@ -1,4 +1,4 @@
-// `load`: requests that the action generates, and what it observes of them.
+// Types and schemas for the `load` input: the requests that the action generates, and their results.
 import { z } from 'zod';
 import type { Arm, Ms } from '../../util/units.ts';
 import { evidenceSchema } from './metric.ts';
@@ -7,41 +7,50 @@ import { count, duration, flag, type Infer, instant, text } from './schema.ts';
 export const LOAD_METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
 export type LoadMethod = (typeof LOAD_METHODS)[number];
 
-/** https://www.rfc-editor.org/rfc/rfc9110#name-safe-methods */
+/**
+ * True for the load methods that RFC 9110 defines as safe (read-only):
+ * https://www.rfc-editor.org/rfc/rfc9110#name-safe-methods
+ */
 export const isSafeMethod = (method: LoadMethod): boolean => method === 'GET' || method === 'HEAD';
 
 export const MOST_LOAD_REQUESTS = 10;
-/** Requests per second to each version, over all entries. The API server forwards twice that. */
+/**
+ * The maximum requests per second to each version, summed over all `load` entries. Through the pod proxy, the API
+ * server forwards twice that.
+ */
 export const MOST_LOAD_RATE = { proxy: 25, url: 100 } as const;
-/** Requests are sent and compared in rounds of this length. */
+/** Generated requests are sent and compared in rounds of this length. */
 export const ROUND_MS: Ms = 1_000;
 
-const plannedRequest = z.object({
+const plannedRequestSchema = z.object({
   method: z.enum(LOAD_METHODS),
-  /** With its query. */
+  /** The URL path, including the query string. */
   path: text,
-  /** A number, or the name of a container port; '' with `load-url`. */
+  /** A port number, or the name of a container port. It is '' if `load-url` is set. */
   port: text,
   scheme: z.enum(['http', 'https']),
-  /** Per second and version. */
+  /** The number of requests per second to each version. */
   rate: z.number().int().min(1).max(MOST_LOAD_RATE.url),
-  /** null: any from 200 to 399. */
+  /** The expected HTTP status. If null, any status from 200 to 399 passes. */
   status: count.nullable(),
   withinMs: duration.max(30_000),
-  /** In bytes; null: relative to stable's body. */
+  /** The minimum size of the response body in bytes. If null, the size is compared with stable's responses. */
   minSize: count.nullable(),
   comparesLatency: z.boolean(),
 });
-export type PlannedRequest = Infer<typeof plannedRequest>;
+export type PlannedRequest = Infer<typeof plannedRequestSchema>;
 
 export const totalRate = (requests: readonly { readonly rate: number }[]): number =>
   requests.reduce((sum, { rate }) => sum + rate, 0);
 
-/** The URL, headers and bodies are never saved: they can be secret, and more people may be able to write the state. */
+/**
+ * The saved part of `load`. The URL, headers and bodies are never saved, because they can be secret and more people may
+ * have access to the state.
+ */
 export const plannedLoadSchema = z
   .object({
-    requests: z.array(plannedRequest).min(1).max(MOST_LOAD_REQUESTS),
-    /** Rounds that must be analysed before the canary may get traffic, or more of it. */
+    requests: z.array(plannedRequestSchema).min(1).max(MOST_LOAD_REQUESTS),
+    /** The number of rounds that must be analysed before the canary gets traffic, or more traffic. */
     rounds: count,
     hasUrl: flag,
     hasHeaders: flag,
@@ -50,7 +59,7 @@ export const plannedLoadSchema = z
 export type PlannedLoad = Infer<typeof plannedLoadSchema>;
 
 export interface LoadRequest extends Omit<PlannedRequest, 'port' | 'scheme'> {
-  /** null: that of the Service. */
+  /** The pod port to call. If null, the Service's target port is used. */
   readonly port: string | null;
   readonly scheme: 'http' | 'https' | null;
   readonly body: string | null;
@@ -59,11 +68,14 @@ export interface LoadRequest extends Omit<PlannedRequest, 'port' | 'scheme'> {
 export interface LoadSpec {
   readonly requests: readonly LoadRequest[];
   readonly headers: readonly (readonly [name: string, value: string])[];
-  /** The users' address, without a trailing slash; null: through the API server. */
+  /**
+   * The URL at which users reach the service, without a trailing slash. If null, requests go through the API server's
+   * pod proxy.
+   */
   readonly url: string | null;
 }
 
-/** `GET /api/orders`. The query is left out, because it can hold a token. */
+/** Formats a generated request as `GET /api/orders`. The query string is left out, because it can contain a token. */
 export const requestText = ({ method, path }: Pick<PlannedRequest, 'method' | 'path'>): string =>
   `${method} ${path.replace(/\?.*/, '')}`;
 
@@ -71,7 +83,7 @@ export type LoadResponse =
   | { readonly kind: 'response'; readonly status: number; readonly bytes: number }
   | { readonly kind: 'timeout' | 'connection-error' };
 
-/** The request did not get past the API server or the runner, so it says nothing about a version. */
+/** A generated request that did not get past the runner or the API server. It is no evidence about either version. */
 export interface Unsent {
   readonly kind: 'unsent';
   readonly why: string;
@@ -79,29 +91,32 @@ export interface Unsent {
 }
 
 export interface LoadResult {
-  /** Index in the plan's requests. */
+  /** The index of the request in the plan's `load.requests`. */
   readonly request: number;
   readonly arm: Arm;
   readonly response: LoadResponse;
   readonly ms: Ms;
-  /** How long the pod had been under load. */
+  /** How long the pod had been receiving generated requests when this one was sent. */
   readonly podAgeMs: Ms;
 }
 
-/** Reported once all of its requests have ended, so that a timeout is compared with the requests sent beside it. */
+/**
+ * One round of generated requests. It is reported only after all of them have ended, so that a timeout is compared with
+ * the requests of the same round.
+ */
 export interface LoadRound {
   readonly at: Ms;
   readonly results: readonly LoadResult[];
-  /** Why requests could not be sent; null: all were. */
+  /** Why some requests could not be sent, or null if all were sent. */
   readonly trouble: string | null;
 }
 
-/** A generated request that a pod answered, and that its own counters may include. */
+/** A generated request that a pod responded to. The pod's own request counters may include it. */
 export interface Generated {
   readonly pod: string;
   /** When the response arrived. */
   readonly at: Ms;
-  /** Its number among those that this process sent to the pod, from 1. */
+  /** The request's sequence number among those that this process sent to the pod, starting at 1. */
   readonly nth: number;
   readonly path: string;
   readonly status: number;
@@ -110,32 +125,32 @@ export interface Generated {
 export const LOAD_SIGNALS = ['errors', 'latency', 'size'] as const;
 export type LoadSignal = (typeof LOAD_SIGNALS)[number];
 
-/** Its name in `failed-metric`. */
+/** Returns the name under which a load signal appears in the `failed-metric` output. */
 export const loadMetric = (signal: LoadSignal): string => `load: ${signal}`;
 
-const recent = z.array(count).max(100);
+const recentValuesSchema = z.array(count).max(100);
 
-const requestState = z.object({
+const requestStateSchema = z.object({
   errors: evidenceSchema,
   latency: evidenceSchema,
   size: evidenceSchema,
-  /** Of stable's latest successful responses: latency in ms, and bytes. */
-  times: recent,
-  sizes: recent,
-  /** How the canary last failed: `status 404`. */
+  /** The latency (`times`, in ms) and the body size (`sizes`, in bytes) of stable's latest successful responses. */
+  times: recentValuesSchema,
+  sizes: recentValuesSchema,
+  /** The canary's most recent error, such as `status 404`. */
   lastError: text.nullable(),
 });
-export type RequestState = Infer<typeof requestState>;
+export type RequestState = Infer<typeof requestStateSchema>;
 
 export const loadStateSchema = z.object({
-  requests: z.array(requestState).max(MOST_LOAD_REQUESTS),
-  /** Rounds that were analysed. */
+  requests: z.array(requestStateSchema).max(MOST_LOAD_REQUESTS),
+  /** The number of rounds that have been analysed. */
   rounds: count,
-  /** The start of the latest round in which the canary answered successfully. */
+  /** The start of the latest round in which the canary returned a successful response. */
   answeredAt: instant.nullable(),
-  /** The canary looks worse than stable until `rounds` reaches this. */
+  /** The canary counts as suspect, because it looked worse than stable, until `rounds` reaches this number. */
   suspectUntil: count,
-  /** Why the latest round could not be analysed. */
+  /** Why the latest round of generated requests could not be analysed, or null if it was. */
   trouble: text.nullable(),
   failure: z.object({ signal: z.enum(LOAD_SIGNALS), explanation: text }).nullable(),
 });

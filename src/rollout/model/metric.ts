@@ -4,256 +4,348 @@ import type { Reading } from './readings.ts';
 import { count, elapsed, flag, type Infer, instant, perArm, text, widened } from './schema.ts';
 import { CAUSES } from './signals.ts';
 
-// The state of one metric's analysis.
+// Types and schemas for the state of one metric's canary analysis.
 
-// The saved state of the sequential test. src/analysis updates it.
+// The saved state of the sequential test, which src/analysis updates. The "subject" is the version under test, normally
+// the canary. The "reference" is the version that it is compared with.
 
-const tally = z.object({ requests: count, failures: count });
-/** What was counted of one arm. Not whole numbers where a counter has parts. */
-export type Tally = Infer<typeof tally>;
+const requestCountsSchema = z.object({ requests: count, failures: count });
+/**
+ * The requests and failures counted for one version. The counts are fractional where a counter's increase was split.
+ */
+export type Tally = Infer<typeof requestCountsSchema>;
 
-/** Requests that stable answered although the route led none of them to it, and in what time. */
+/**
+ * The number of requests that stable served although the route sent it no traffic, and the length of the period in
+ * which they were counted.
+ */
 export const outsideTally = z.object({ requests: z.number().min(0), ms: elapsed });
 
-// Start after start: of as many steps as a plan may have.
-const logs = z.array(z.number().finite()).max(10_000);
+// A list of log-likelihood ratios. The limit leaves room for one set of them for each step that a plan may have.
+const logRatiosSchema = z.array(z.number().finite()).max(10_000);
 
-const riskDifference = z.object({ weight: count, sum: z.number().finite() });
-/** The subject's error rate minus the reference's is `sum / weight`. The weight is the effective sample size. */
-export type RiskDifference = Infer<typeof riskDifference>;
+const riskDifferenceSchema = z.object({ weight: count, sum: z.number().finite() });
+/**
+ * The difference in error rate between the version under test and the reference version, stored as `sum / weight`. The
+ * weight is the effective sample size.
+ */
+export type RiskDifference = Infer<typeof riskDifferenceSchema>;
 
-const start = z.object({
+const evidenceStartSchema = z.object({
   step: count,
-  /** Logarithms of likelihood ratios, one for each of RATIOS. */
-  logs,
-  /** Everything that went into it since that step began. */
-  subject: tally,
-  reference: tally,
-  /** The input of the backstop. Absent in a state that an earlier release saved. */
-  difference: riskDifference.exactOptional(),
+  /** The log-likelihood ratios, one for each regression size that the sequential test considers. */
+  logs: logRatiosSchema,
+  /** The requests and failures of each version since the start of `step`. */
+  subject: requestCountsSchema,
+  reference: requestCountsSchema,
+  /**
+   * The difference in error rate since the start of `step`, which the backstop test uses. Unset in a state that an
+   * earlier version of the action saved.
+   */
+  difference: riskDifferenceSchema.exactOptional(),
 });
-/** Evidence that is counted from a step on. */
-export type Start = Infer<typeof start>;
+/** The evidence for a regression that begins at a given step, accumulated from that step on. */
+export type Start = Infer<typeof evidenceStartSchema>;
 
 export const evidenceSchema = z.object({
-  starts: z.array(start).max(1000),
-  /** The same against "the failure ratio is at most the ceiling", of each arm, start after start; [] without a ceiling. */
-  ceiling: z.object({ subject: logs, reference: logs }),
-  /** Against "the failure ratio is at most the floor", start after start; [] without a floor. */
-  floor: logs,
-  /** Logarithms of evidence against "the subject is at least so many times worse", one for each of MULTIPLES. */
-  safe: logs,
-  /** Everything that went into it. */
-  subject: tally,
-  reference: tally,
+  starts: z.array(evidenceStartSchema).max(1000),
+  /**
+   * For each version, the log-likelihood ratios against the null hypothesis "the error rate is at most `ceiling`", in
+   * the order of `starts`. They are empty if the metric has no ceiling.
+   */
+  ceiling: z.object({ subject: logRatiosSchema, reference: logRatiosSchema }),
+  /**
+   * The log-likelihood ratios against the null hypothesis "the error rate is at most `floor`", in the order of
+   * `starts`. They are empty if the metric has no floor.
+   */
+  floor: logRatiosSchema,
+  /**
+   * The log-likelihood ratios against the hypothesis "the version under test fails at least N times as often", one for
+   * each tested multiple N.
+   */
+  safe: logRatiosSchema,
+  /** The total requests and failures of each version that the evidence is based on. */
+  subject: requestCountsSchema,
+  reference: requestCountsSchema,
 });
 /**
- * Evidence that one arm, the subject, fails more than the other, the reference, allows: a mixture of likelihood ratios on
- * how failures split between the arms, given the requests that each had. Valid at every poll, under any weights and
- * whatever shared trouble comes and goes. Method and numbers: docs/concepts/canary-analysis.md.
+ * The evidence that the version under test (the subject) fails more often than the other version (the reference)
+ * allows. It is a mixture of likelihood ratios on how the failures split between the versions, given the requests that
+ * each served. It is valid at every poll, under any weights, and during incidents that affect both versions. See
+ * docs/concepts/canary-analysis.md for the method and its numbers.
  */
 export type Evidence = Infer<typeof evidenceSchema>;
 
-const split = z.object({ failures: count, deviation: count, expected: z.number(), variance: z.number() });
-/** The sums that an estimate of overdispersion is made of. */
-export type Split = Infer<typeof split>;
+const dispersionSumsSchema = z.object({
+  failures: count,
+  deviation: count,
+  expected: z.number(),
+  variance: z.number(),
+});
+/** The running sums from which overdispersion is estimated. */
+export type Split = Infer<typeof dispersionSumsSchema>;
 
-const view = z.object({
-  /** Of the blocks of time that are over. */
-  split,
-  /** The block that is not, and its cells. It is closed before a save. */
+const dispersionViewSchema = z.object({
+  /** The sums over the time blocks that have ended. */
+  split: dispersionSumsSchema,
+  /**
+   * The index of the current time block, and its counts so far by pod or by shorter block (`open`). These counts are
+   * added to `split` before the state is saved.
+   */
   block: z.number(),
   open: widened<readonly (readonly [key: string, tally: Tally])[]>(z.tuple([])),
 });
-export type View = Infer<typeof view>;
+export type View = Infer<typeof dispersionViewSchema>;
 
 const overdispersionSchema = z.object({
-  /** What the evidence is divided by now. */
+  /** The current dispersion factor, by which the log-likelihood ratios are divided. */
   phi: z.number().min(1),
-  /** Of the reference, one for each of VIEWS. */
-  views: z.array(view).max(10),
-  /** Of the subject: its failures, and in how many readings of a pod they came. */
+  /**
+   * The reference version's failures, grouped in several ways (by pod or by time, in short or long blocks) to estimate
+   * the dispersion.
+   */
+  views: z.array(dispersionViewSchema).max(10),
+  /** The failures of the version under test, and the number of pod scrapes (`bursts`) that contained any. */
   failures: count,
   bursts: count,
 });
-/** How bursty failures are, learnt during the steps where stable's history is too short. Method and numbers: bench/judgement.md. */
+/**
+ * An estimate of how bursty failures are. It is learnt during the steps if stable's history is too short. See
+ * bench/judgement.md for the method and its numbers.
+ */
 export type Overdispersion = Infer<typeof overdispersionSchema>;
 
 export const verdictSchema = z.object({
-  /** `pending`: too little to say. `held`: suspicious, the weight is held. */
+  /**
+   * The metric's verdict. `pending` means that there is too little data. `held` means that the canary looks worse, so
+   * the weight does not rise.
+   */
   kind: z.enum(['pass', 'pending', 'held', 'failed', 'ignored']),
-  /** Likelihood ratio against the canary where the test has one. */
+  /** The likelihood ratio against the canary, or null if the metric's test does not compute one. */
   odds: z.number().nullable(),
-  /** One sentence with the measured numbers. */
+  /** A one-sentence explanation of the verdict, with the measured numbers. */
   explanation: text,
   cause: z.enum(CAUSES).exactOptional(),
 });
-/** Verdict of one metric on what it saw in a step. */
+/** One metric's verdict on the data of a step. */
 export type MetricVerdict = Infer<typeof verdictSchema>;
 
-const stream = z.object({
-  /** In the histogram's unit; null: failures. */
+const streamSchema = z.object({
+  /** The latency bound in the histogram's unit, or null for the stream that counts failed requests. */
   bound: z.number().finite().nullable(),
-  /** Increments that wait for the other arm: both count over the same time. null: this arm brought none yet. */
-  pending: perArm(tally.nullable()),
-  /** Of the whole rollout. */
-  total: perArm(tally),
+  /**
+   * Counter increases that wait for data from the other version, so that both are compared over the same period. A
+   * value is null until that version has reported an increase.
+   */
+  pending: perArm(requestCountsSchema.nullable()),
+  /** Each version's requests and failures over the whole rollout. */
+  total: perArm(requestCountsSchema),
   evidence: evidenceSchema,
-  /** Absent: phi is the plan's. */
+  /**
+   * The burstiness of failures, as learnt during the rollout. If unset, the dispersion factor from the plan applies.
+   */
   clumps: overdispersionSchema.exactOptional(),
 });
-/** What is counted against one limit: failures, or requests slower than a bound. */
-export type Stream = Infer<typeof stream>;
+/**
+ * The counts and evidence for one kind of bad request: either failed requests, or requests slower than one latency
+ * bound.
+ */
+export type Stream = Infer<typeof streamSchema>;
 
-/** A counter went down, and it is not known yet whether its pod restarted. */
+/** Records that a counter decreased, while it is still unknown whether the pod restarted. */
 export interface Doubt {
   readonly arm: Arm;
   readonly pod: string;
   readonly since: Ms;
 }
 
+/** Each version's requests that have not been added to the observed traffic share yet. */
 export interface Unshared extends Readonly<Record<Arm, number>> {
   readonly scrapes: number;
-  /** For how long each arm's pods were counted, on average. */
+  /** For how long each version's pods were counted, averaged over the pods. */
   readonly ms?: Readonly<Record<Arm, Ms>>;
 }
 
-// Sums of parts of readings may be a rounding error below zero.
-const counts = z.record(z.string().max(300), z.number().finite());
-const index = z.number().int().min(0);
+// Negative values are allowed, because a sum of prorated counts can fall a rounding error below zero.
+const routeCountsSchema = z.record(z.string().max(300), z.number().finite());
+const indexSchema = z.number().int().min(0);
 
-const stepResponses = z.object({
-  step: index,
-  /** For how long each of the canary's scrape targets was counted; the longest few. */
-  msByPod: counts,
-  canary: counts,
-  stable: counts,
-  /** Requests that the canary should have had, by the weight and stable's requests. */
+const stepResponsesSchema = z.object({
+  step: indexSchema,
+  /** For how long each of the canary's scrape targets was counted. Only the few longest are kept. */
+  msByPod: routeCountsSchema,
+  canary: routeCountsSchema,
+  stable: routeCountsSchema,
+  /** The number of requests that the canary should have received, given its weight and stable's request count. */
   due: count,
 });
-/** Both arms' responses over the same time, in one step. */
-export type StepResponses = Infer<typeof stepResponses>;
+/** The responses of both versions over the same period of one step. */
+export type StepResponses = Infer<typeof stepResponsesSchema>;
 
-const stepTraffic = z.object({ step: index, ms: elapsed, canary: count, stable: count });
-/** Requests that each arm answered in one step. */
-export type StepTraffic = Infer<typeof stepTraffic>;
+const stepTrafficSchema = z.object({ step: indexSchema, ms: elapsed, canary: count, stable: count });
+/** The number of requests that each version served in one step. */
+export type StepTraffic = Infer<typeof stepTrafficSchema>;
 
-const trafficCounts = z.object({
-  /** All scrape targets are counted up to here. */
+const trafficCountsSchema = z.object({
+  /** The time up to which all scrape targets have been counted. */
   until: instant,
-  steps: z.array(stepTraffic).max(100),
-  /** Since the canary last answered users: for how long, how many requests were due, and stray ones that it counted. */
+  steps: z.array(stepTrafficSchema).max(100),
+  /**
+   * The period since the canary last served users: its length, the requests expected in it (`due`), and the stray
+   * requests that the canary did count (`answered`).
+   */
   silence: z.object({ ms: elapsed, due: count, answered: count }),
 });
-export type TrafficCounts = Infer<typeof trafficCounts>;
+export type TrafficCounts = Infer<typeof trafficCountsSchema>;
 
-const latencyProfiles = z.object({
-  /** The newest requests, fading with time, up to `at`. */
-  recent: counts,
+const latencyProfilesSchema = z.object({
+  /** The latency counts of the most recent requests up to `at`. Older requests decay over time. */
+  recent: routeCountsSchema,
   at: instant,
-  /** All requests since the short warm-up, and since the long one. */
-  started: counts,
-  warm: counts,
+  /**
+   * The latency counts of all requests since the short warm-up ended (`started`), and since the long warm-up ended
+   * (`warm`).
+   */
+  started: routeCountsSchema,
+  warm: routeCountsSchema,
 });
-/** The subject's latency and the reference's, route by route (analysis/slowdown.ts). */
-export type LatencyProfiles = Infer<typeof latencyProfiles>;
+/** The latency of both versions, by HTTP route. It is used to detect a slowdown. */
+export type LatencyProfiles = Infer<typeof latencyProfilesSchema>;
 
-const warmUp = z.object({ since: instant, pods: count, requests: count });
-/** When the subject last got new pods, how many were ready then, and the requests that it has served since. */
-export type WarmUp = Infer<typeof warmUp>;
+const warmUpSchema = z.object({ since: instant, pods: count, requests: count });
+/**
+ * When the version under test last got new pods, how many pods were ready then, and how many requests it has served
+ * since.
+ */
+export type WarmUp = Infer<typeof warmUpSchema>;
 
-const uncountedErrors = z.object({
+const uncountedErrorsSchema = z.object({
   errors: count,
-  /** What `failures` counted meanwhile, where it is another metric. */
+  /** The number of failures that the `failures` selector counted in the same period, if it reads a different metric. */
   counted: count,
-  /** The newest point that was read. */
+  /** The timestamp of the newest sample that was read. */
   until: instant,
 });
-/** 5xx responses in the series of `requests` that the series of `failures` lack. */
-export type UncountedErrors = Infer<typeof uncountedErrors>;
+/** The 5xx responses that appear in a metric's `requests` series, but that its `failures` series do not count. */
+export type UncountedErrors = Infer<typeof uncountedErrorsSchema>;
 
 export const metricStateSchema = z.object({
   name: text,
   nextAt: instant,
-  /** Analysed on evidence: one for failures, one for each bound of a latency. Measured: []. */
-  streams: z.array(stream).max(50),
-  /** Failures by canary pod, of the pods that had any. At most 50. */
+  /**
+   * The streams of the sequential test: one for an error metric, and one for each bound of a latency metric. A `query`
+   * metric has none.
+   */
+  streams: z.array(streamSchema).max(50),
+  /** The number of failures of each canary pod that had any, for at most 50 pods. */
   failuresByPod: z.record(z.string().max(253), count),
   doubts: widened<readonly Doubt[]>(z.tuple([])),
-  /** Evidence is about this arm. */
+  /** The version that the evidence is about. */
   subject: z.enum(['stable', 'canary']),
-  /** Dry run: when it first would have rolled the release back, and why. */
+  /** For a dry-run metric, when it would first have rolled the release back, and why. */
   wouldHave: z.object({ at: instant, step: z.number().int().min(-1), explanation: text }).nullable(),
-  /** Counted: increments in this step and in the whole rollout. */
-  step: perArm(tally),
-  total: perArm(tally),
-  /** Counted: requests between points that both lie after the weight was verified, and how many scrapes that covers. */
+  /**
+   * Each version's requests and failures in the current step (`step`) and in the whole rollout (`total`). A `query`
+   * metric does not use them.
+   */
+  step: perArm(requestCountsSchema),
+  total: perArm(requestCountsSchema),
+  /**
+   * Each version's requests between scrapes taken after the weight was verified, and the number of those scrapes. The
+   * observed traffic share is computed from them.
+   */
   share: perArm(count),
   shareScrapes: count,
-  /** For how long each arm was counted: pods are scraped each in its own moment. Absent: an earlier release began the step. */
+  /**
+   * For how long each version's requests in `share` were counted. The periods differ, because each pod is scraped at
+   * its own time. Unset if an earlier version of the action began the step.
+   */
   shareMs: perArm(elapsed).optional(),
-  /** The same since counters of an arm are lower than they were: of the share once nothing is missing any more. Not saved. */
+  /**
+   * Requests that are held back from `share` while one version's counters are lower than before. They are added once no
+   * counts are missing. This field is not saved.
+   */
   unshared: widened<Unshared>(z.object({ stable: z.literal(0), canary: z.literal(0), scrapes: z.literal(0) })),
-  /** Counted: scrapes in a row that saw no request on any canary pod, after the weight was verified. */
+  /** The number of consecutive scrapes, since the weight was verified, that showed no request on any canary pod. */
   quietScrapes: count,
-  /** When the last usable answer came. */
+  /** When the metrics provider last returned usable data for this metric. */
   sampledAt: instant.nullable(),
-  /** Of a provider with time buckets: the end of the newest one that was taken. */
+  /** For a provider with time buckets, the end of the newest bucket that was read for each version. */
   toldUntil: perArm(instant).exactOptional(),
-  /** Measured: the last values, how many measurements this step had, and how many failed. */
+  /**
+   * For a `query` metric: each version's last value, the number of measurements in this step, and how many of them
+   * failed.
+   */
   value: perArm(z.number().nullable()),
   measurements: count,
   failed: count,
-  /** Measured: failed measurements of the whole rollout. */
+  /** For a `query` metric, the number of failed measurements in the whole rollout. */
   failedInAll: count,
-  /** Since when the canary has no usable data; null while it has. */
+  /** Since when the metric has had no usable data for the canary, or null if it has data. */
   noDataSince: instant.nullable(),
   noDataWhy: text.nullable(),
   verdict: verdictSchema,
-  /** Each arm's user requests until stable is updated, and the routes that are counted by name. */
-  counts: perArm(counts).exactOptional(),
+  /**
+   * Each version's user requests until stable is updated (`counts`), and the HTTP routes that are counted individually
+   * (`routes`).
+   */
+  counts: perArm(routeCountsSchema).exactOptional(),
   routes: z.array(text).max(100).exactOptional(),
-  /** The oldest of the canary's newest scrapes. */
+  /** The time up to which every canary pod has been scraped. */
   scrapedUntil: instant.exactOptional(),
-  /** Counters went down without a restart, so some requests were not counted. */
+  /** True if counters decreased without a restart, so that some requests were not counted. */
   isPartial: flag,
-  /** Of a user's own `requests` and `failures`, from the first such response on. */
-  uncounted: perArm(uncountedErrors).exactOptional(),
-  /** Of a preset's failures. */
-  responses: z.array(stepResponses).max(100).optional(),
-  traffic: trafficCounts.optional(),
-  /** Of a preset: both arms are far worse than stable was before the rollout, by the stream at `index`. */
-  degraded: z.object({ since: instant, at: instant, index, ratio: count }).optional(),
-  /** Of a latency. */
-  latency: latencyProfiles.optional(),
-  warmUp: warmUp.optional(),
-  /** The last point taken of each series, by arm, side and series id. Not saved: after a resume the first sample is dropped again. */
+  /** The 5xx responses that a user-written `failures` selector misses, counted from the first such response on. */
+  uncounted: perArm(uncountedErrorsSchema).exactOptional(),
+  /** The responses of both versions in each step. Only a preset's error metric records them. */
+  responses: z.array(stepResponsesSchema).max(100).optional(),
+  traffic: trafficCountsSchema.optional(),
+  /**
+   * Set for a preset if both versions are far worse than stable was before the rollout. `index` is the stream that
+   * shows it.
+   */
+  degraded: z.object({ since: instant, at: instant, index: indexSchema, ratio: count }).optional(),
+  /** The latency of both versions by HTTP route. Only a latency metric records it. */
+  latency: latencyProfilesSchema.optional(),
+  warmUp: warmUpSchema.optional(),
+  /**
+   * The last sample read from each series, keyed by version, selector and series id. Cursors are not saved, so a
+   * resumed rollout drops each series' first sample again.
+   */
   cursors: z.record(z.string(), z.tuple([instant, z.number()])),
-  /** `ArmStatus.lives` when a pod's counters were taken last; by arm and pod. Not saved either. */
+  /**
+   * Each pod's restart fingerprint (`VersionStatus.lives`) when its counters were last read, keyed by version and pod.
+   * This field is not saved.
+   */
   lives: z.record(z.string(), z.string()),
 });
 
 export interface MetricState extends Infer<typeof metricStateSchema> {
-  /** Not saved: what counted provisionally is final after a resume. */
+  /**
+   * The recent scrapes, some of which count only provisionally. They are not saved, so provisional counts become final
+   * when a rollout is resumed.
+   */
   readonly recent?: Recent | undefined;
 }
 
-/** A reading of the subject that is not compared with all of the reference's scrape targets yet. */
+/**
+ * A scrape of the version under test that has not yet been compared with all scrape targets of the reference version.
+ */
 export interface OpenReading extends Reading {
   readonly step: number;
-  /** Which of `LatencyProfiles` it belongs to. */
+  /** How warm the pod was, which decides the latency profiles that this scrape is added to. */
   readonly warmth: 'cold' | 'started' | 'warm';
 }
 
-/** The part of a metric's state that comparing readings adds to. */
+/** The part of a metric's state that changes when the scrapes of both versions are compared. */
 export type Compared = Pick<MetricState, 'streams' | 'responses' | 'latency'>;
 
 export interface Recent {
-  /** The last minutes of both arms. */
+  /** Both versions' scrapes from the last few minutes. */
   readonly readings: Readonly<Record<Arm, readonly Reading[]>>;
   readonly open: readonly OpenReading[];
-  /** Those of `open` that no scrape of the reference covers yet. */
+  /** The scrapes in `open` whose period no scrape of the reference version covers yet. */
   readonly uncovered: readonly Reading[];
-  /** Without the open readings, which count provisionally; null: they add nothing yet. */
+  /** The comparison without the provisional scrapes in `open`. It is null while those scrapes contribute nothing. */
   readonly settled: Compared | null;
 }

@@ -5,15 +5,18 @@ import type { StepMetric } from './rollout.ts';
 /** A release's status for notifications, whichever controller runs it. All texts are plain and untrusted. */
 export interface Notification {
   readonly facts: Facts;
-  /** What the pull request's comment shows without a click. */
+  /** The part of the pull request comment that is visible without expanding anything. */
   readonly headline: Line;
   readonly blocks: readonly Block[];
-  /** Oldest first. */
+  /** The release's events, oldest first. */
   readonly moments: readonly ReleaseEvent[];
   readonly at: Ms;
 }
 
-/** Users parse this, as the `data` of events: fields are added, never changed or removed. Weights are percent. */
+/**
+ * The `data` of the events that notifiers send. Users parse it, so fields may be added but never changed or removed.
+ * Weights are in percent.
+ */
 export interface Facts {
   readonly id: string;
   readonly namespace: string;
@@ -28,9 +31,9 @@ export interface Facts {
   readonly status: Status | 'running';
   readonly reasonCode: string | null;
   readonly reason: string | null;
-  /** Of users on the new version; null: not known. */
+  /** The percentage of traffic on the new version, or null if it is unknown. */
   readonly weight: number | null;
-  /** Those that have begun. */
+  /** The steps that have started. */
   readonly steps: readonly StepFacts[];
   readonly harm: { readonly canaryRequests: number | null; readonly canaryFailures: number | null };
 }
@@ -55,36 +58,39 @@ export type Block =
   | { readonly kind: 'lines'; readonly lines: readonly Line[] }
   | { readonly kind: 'code'; readonly text: string };
 
-/** Something that happened once. */
+/** An event in the history of a release, such as the start of a step or a rollback. */
 export interface ReleaseEvent {
-  /** The same in every job that works on the release. */
+  /** Identifies the event. Every job that works on the release computes the same key. */
   readonly key: string;
   readonly kind: 'started' | 'step' | 'approval' | 'paused' | 'halted' | 'promoted' | 'rolled-back' | 'aborted';
   readonly at: Ms;
   readonly text: string;
-  /** Something went back, or a person is needed. */
+  /** True if the event needs attention, because something was rolled back or a person must act. */
   readonly calls: boolean;
-  /** Of `step`: from 1, and percent. */
+  /** For a `step` event, the step's number (starting at 1) and its weight in percent. */
   readonly step?: { readonly number: number; readonly weight: number };
 }
 
-/** What a release is doing. */
+/** A named part of a release's timeline, such as a phase or a step. */
 export interface Activity {
   readonly name: string;
-  /** The name of the one that it is part of; null: of the release itself. */
+  /** The name of the parent activity, or null for a top-level activity. */
   readonly within: string | null;
-  /** Its index, where it is a step. */
+  /** The step's index, if the activity is a step. */
   readonly step?: number;
 }
 
-/** An activity that is over. Its start and that of the one it was part of tell it from others of its name. */
+/**
+ * A finished activity. Its start time and its parent's start time (`withinFrom`) distinguish it from other activities
+ * of the same name.
+ */
 export interface TimelineSpan extends Activity {
   readonly from: Ms;
   readonly to: Ms;
   readonly withinFrom: Ms | null;
 }
 
-/** The inputs about receivers that were given and are right, by their names. */
+/** The notification inputs that were set and passed validation, keyed by input name. */
 export interface ReceiverSettings {
   readonly values: Readonly<Record<string, string>>;
   readonly headers: Readonly<Record<string, readonly (readonly [name: string, value: string])[]>>;
@@ -92,14 +98,14 @@ export interface ReceiverSettings {
 
 export const plainLine = (line: Line): string => line.map(({ text }) => text).join('');
 
-/** Nothing follows it. */
+/** True if no further event of the release can follow this one. */
 export const isFinal = ({ kind }: ReleaseEvent): boolean => ['promoted', 'rolled-back', 'aborted'].includes(kind);
 
-/** Nothing follows it by itself. */
-export const isEnd = (moment: ReleaseEvent): boolean => isFinal(moment) || moment.kind === 'halted';
+/** True if the release has ended, or is halted and will not continue without a person. */
+export const isEnd = (event: ReleaseEvent): boolean => isFinal(event) || event.kind === 'halted';
 
 export const startOf = ({ moments, at }: Notification): Ms => moments[0]?.at ?? at;
 
-/** `shop/checkout`, or `eu-west/shop/checkout`. */
+/** Formats a Deployment's location as `shop/checkout`, or with its cluster as `eu-west/shop/checkout`. */
 export const pathOf = ({ cluster, namespace, deployment }: Facts): string =>
   [...(cluster === null ? [] : [cluster]), namespace, deployment].join('/');

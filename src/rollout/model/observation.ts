@@ -6,9 +6,15 @@ import { count, flag, type Infer, image, instant, text } from './schema.ts';
 import { trafficSchema, verificationSchema } from './traffic.ts';
 
 export const digestsSchema = z.object({
-  /** `image@digest` as the nodes report them, sorted, without repeats; empty when unknown. */
+  /**
+   * The `image@digest` values that the nodes report, sorted and without duplicates. The list is empty if they are
+   * unknown.
+   */
   imageIds: z.array(text).max(1000),
-  /** The platform (`arm64`) of the pods that run an image, where it is known; an image may run on several. */
+  /**
+   * The platform, such as `arm64`, of the pods that run each image, where it is known. One image may run on several
+   * platforms.
+   */
   platforms: z
     .array(z.object({ id: text, platform: text }))
     .max(1000)
@@ -16,67 +22,90 @@ export const digestsSchema = z.object({
 });
 export type Digests = Infer<typeof digestsSchema>;
 
-const armStatus = z.object({
+const versionStatusSchema = z.object({
   uid: text,
-  /** Desired, and ready by the Deployment's own status for its current generation. */
+  /**
+   * The desired and the ready number of pods. `ready` comes from the Deployment's status for its current generation.
+   */
   replicas: count,
   ready: count,
-  /** Ready and not terminating in the Service's EndpointSlices; null where there is no Service. */
+  /**
+   * The number of ready, non-terminating endpoints in the Service's EndpointSlices. It is null if there is no Service,
+   * or if the poll did not read them.
+   */
   endpoints: count.nullable(),
-  /** Every pod is of the current template and ready, none of an older one is left. */
+  /** True if every pod is ready and has the current template, and no pod of an older template is left. */
   rolledOut: z.boolean(),
-  /** Hash of the pod template. */
+  /** The hash of the pod template. */
   template: text,
-  /** The same without the markers of restarts; absent: it has none. */
+  /** The hash of the pod template without its restart annotations. Unset if the template has none. */
   version: text.exactOptional(),
-  /** Its template is the version that is released. */
+  /** True if the pod template is the new version that this rollout releases. */
   isReleased: flag,
   images: z.array(image).max(100),
   ...digestsSchema.shape,
-  /** Ids that a node knows as one image; absent: nodes were not read. */
+  /** Groups of image ids that a node lists as the same image. Unset if the nodes were not read. */
   aliases: z.array(z.array(text)).max(1000).exactOptional(),
-  /** Why pods are not ready, in words: waiting reason, last state. */
+  /** Describes why pods are not ready, from their waiting reason and last state. */
   problem: text.nullable(),
-  /** The Kubernetes reason why pods fail to start, such as `ImagePullBackOff`. Absent: none, or they are merely starting. */
+  /**
+   * The Kubernetes reason why pods fail to start, such as `ImagePullBackOff`. Unset if the pods are ready or still
+   * starting normally.
+   */
   failure: text.exactOptional(),
-  /** By pod name, what changes when a container restarts: uid, restarts and starts. null: this poll did not read pods. */
+  /**
+   * For each pod name, a fingerprint that changes when a container restarts. It consists of the pod's uid, restart
+   * counts and start times. The field is null if this poll did not read pods.
+   */
   lives: z.record(z.string().max(253), text).nullable(),
 });
-export type ArmStatus = Infer<typeof armStatus>;
+export type ArmStatus = Infer<typeof versionStatusSchema>;
 
-const progress = z.discriminatedUnion('kind', [
+const progressSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('done') }),
   z.object({ kind: z.literal('pending'), waitingFor: text }),
   z.object({ kind: z.literal('failed'), code: reasonCode, reason: text }),
 ]);
-export type Progress = Infer<typeof progress>;
+export type Progress = Infer<typeof progressSchema>;
 
 export const observationSchema = z.object({
   /** When the first read of this poll was sent. */
   at: instant,
-  /** The traffic that the observe effect wanted. */
+  /** The desired traffic split at the time of this poll. */
   asked: trafficSchema,
-  /** What the route says now; null when it cannot be read (`trafficProblem` says why). */
+  /**
+   * The traffic split that the route currently has. It is null if the route cannot be interpreted, and `trafficProblem`
+   * then explains why.
+   */
   traffic: trafficSchema.nullable(),
   trafficProblem: text.nullable(),
-  /** Who last wrote the route's fields that are ours, when it was not us: a field manager's name. Hostile text. */
+  /**
+   * The field manager that last wrote the rollout's fields in the route, if that was another client. The text is
+   * untrusted.
+   */
   changedBy: text.nullable(),
-  /** A plan for the wanted traffic would write nothing: our entries are there and say so. */
+  /** True if the route already has the desired traffic split, so that applying it would write nothing. */
   asWanted: z.boolean(),
-  /** Of the wanted traffic. */
+  /** How far the router has confirmed the desired traffic split. */
   verification: verificationSchema.nullable(),
-  /** Of the workload stage that the observe effect names, or of the watchdog while it starts. */
-  progress: progress.nullable(),
-  /** The route's own fields are as they were found. */
+  /** The progress of the workload stage that this poll watches, or of the watchdog while it starts. */
+  progress: progressSchema.nullable(),
+  /** True if the route's fields are as they were before the rollout. */
   restored: z.boolean(),
-  stable: armStatus.nullable(),
-  canary: armStatus.nullable(),
+  stable: versionStatusSchema.nullable(),
+  canary: versionStatusSchema.nullable(),
 });
 
-/** One poll of the cluster, as the adapters understand it. The fields below are not read back from the saved state. */
+/**
+ * The result of one poll of the cluster, as the router and workload adapters interpret it. The fields that this
+ * interface adds are not restored from the saved state.
+ */
 export interface Observation extends Infer<typeof observationSchema> {
-  /** Canary pods that may still run, terminating ones included. Absent: this poll did not read pods. */
+  /**
+   * The number of canary pods that may still be running, including terminating ones. Unset if this poll did not read
+   * pods.
+   */
   readonly canaryPods?: number;
-  /** Absent: this poll did not read pods. */
+  /** The health of each version's pods. Unset if this poll did not read pods. */
   readonly health?: Readonly<Record<Arm, readonly PodHealth[]>>;
 }

@@ -18,9 +18,9 @@ export type Status =
   | 'halted'
   | 'rejected';
 
-/** How a run ended: what the outputs, the exit code and the last report are made from. */
+/** How a run ended. The outputs, the exit code and the final report are derived from it. */
 export type Outcome =
-  /** Nothing was touched. Findings with a position (`at`) are errors in the configuration. */
+  /** The run was rejected before it changed anything. Findings that have a position (`at`) are configuration errors. */
   | {
       readonly kind: 'rejected';
       readonly reason: Reason;
@@ -31,10 +31,13 @@ export type Outcome =
       readonly kind: 'unchanged';
       readonly reason: Reason;
       readonly subject: Subject;
-      /** Warnings: changes that may have been meant, and were not released. */
+      /** Warnings about changes that the user may have intended, but that were not released. */
       readonly findings: readonly Finding[];
     }
-  /** `status`, `sweep`, and a command that was handed to the run that holds the lock. `failed`: a sweep could not make one safe. */
+  /**
+   * The outcome of `status`, of `sweep`, and of a command that was passed to the run holding the lock. `failed` is true
+   * if a sweep could not recover a rollout.
+   */
   | {
       readonly kind: 'accepted';
       readonly reason: Reason;
@@ -43,38 +46,44 @@ export type Outcome =
     }
   | { readonly kind: 'planned'; readonly reason: Reason; readonly details: PlanDetails }
   | FirstRelease
-  /** The rollout is in a terminal phase. */
+  /** The rollout has reached a terminal phase. */
   | { readonly kind: 'finished'; readonly rollout: Rollout; readonly signs?: PodDiagnostics };
 
-/** A Deployment that did not exist: created from its manifest as it is, with nothing to compare it with. */
+/**
+ * The outcome for a Deployment that did not exist yet. It is created directly from its manifest, because there is no
+ * stable version to compare it with.
+ */
 export interface FirstRelease {
   readonly kind: 'first-release';
-  /** `rolled-back`, `aborted`: it was deleted. `halted`: it still exists and needs manual action. */
+  /**
+   * With `rolled-back` or `aborted`, the Deployment was deleted again. With `halted`, it still exists and needs manual
+   * action.
+   */
   readonly status: 'planned' | 'promoted' | 'rolled-back' | 'aborted' | 'halted';
   readonly reason: Reason;
   readonly subject: Subject;
   readonly rolloutId: string;
-  /** null: nothing was written. */
+  /** When the first release started and finished, or null if nothing was written. */
   readonly times: { readonly startedAt: Ms; readonly finishedAt: Ms } | null;
   readonly findings: readonly Finding[];
-  /** `planned`: the Role that allows it, as YAML. */
+  /** With the status `planned`, the RBAC Role that the release needs, as YAML. */
   readonly role: string | null;
-  /** A whole application that is released without a canary, the first time or later. */
+  /** Set if a whole application is released without a canary, whether for the first time or later. */
   readonly application?: PlannedApplication;
 }
 
-/** One open rollout, for `status` and `sweep`. */
+/** A rollout in progress, as `status` and `sweep` list it. */
 export interface RolloutEntry {
   readonly namespace: string;
   readonly deployment: string;
-  /** null: its state cannot be read; `note` says why. */
+  /** The saved rollout. It is null if the state cannot be read, and `note` then explains why. */
   readonly rollout: Rollout | null;
   readonly lock: 'held' | 'free';
-  /** Of the run that holds the lock, or held it last. */
+  /** The URL of the workflow run that holds the lock, or that held it last. */
   readonly runUrl: string | null;
-  /** What a sweep did, or why it left it alone; a sentence. */
+  /** A sentence that explains what a sweep did with the rollout, or why it did nothing. */
   readonly note: string | null;
-  /** A sweep could not make it safe. */
+  /** True if a sweep could not recover the rollout. */
   readonly failed: boolean;
 }
 
@@ -84,36 +93,39 @@ export interface Subject {
   readonly images: readonly string[];
 }
 
-/** What `command: plan` reports. */
+/** The content of the report for `command: plan`. */
 export interface PlanDetails {
   readonly plan: Plan;
   readonly findings: readonly Finding[];
-  /** Shortest time the rollout takes when all is well. */
+  /** The shortest time that a successful rollout takes. */
   readonly durationMs: number;
-  /** Every object, what would happen to it, and which fields. */
+  /** Every object that the rollout would write, with the action and the affected fields. */
   readonly touches: readonly {
     readonly object: string;
     readonly action: 'create' | 'patch' | 'update' | 'delete';
     readonly fields: readonly string[];
   }[];
-  /** The Role that allows it, as YAML. */
+  /** The RBAC Role that the rollout needs, as YAML. */
   readonly role: string;
-  /** Role and RoleBinding of the watchdog's service account, as YAML; null: there is no watchdog. */
+  /** The Role and RoleBinding for the watchdog's ServiceAccount, as YAML. It is null if no watchdog is configured. */
   readonly watchdogRole: string | null;
-  /** null: unknown. */
+  /** The peak resource usage of the rollout, or null if it is unknown. */
   readonly peak: Peak | null;
-  /** The forecast from stable's history; null: no metric uses the sequential test. */
+  /** The forecast from stable's history, or null if no metric uses the sequential test. */
   readonly foresight: Forecast | null;
 }
 
-/** The most that runs at a time. Cores and bytes as the pods request them; null: they request none. */
+/**
+ * The most pods that run at the same time, with their total CPU requests in cores and memory requests in bytes. A value
+ * is null if the pods do not request that resource.
+ */
 export interface Peak {
   readonly pods: number;
   readonly cpu: number | null;
   readonly memory: number | null;
 }
 
-/** The last words of the pods that failed, by pod; plain hostile text, at most 20 lines each. */
+/** The container states and up to 20 final log lines of a failed pod. The text is plain and untrusted. */
 export interface PodNote {
   readonly pod: string;
   readonly state: string;

@@ -1,35 +1,41 @@
 import { PLACEHOLDERS, type Placeholder } from './spec.ts';
 
-/** `{{name}}` in a query. `from` and `to` are offsets of the braces; `name` need not be a known placeholder. */
+/**
+ * One occurrence of `{{name}}` in a query. `from` and `to` are the offsets of its outer braces. `name` may be an
+ * unknown placeholder.
+ */
 export interface PlaceholderUse {
   readonly name: string;
   readonly from: number;
   readonly to: number;
 }
 
-const USE = /\{\{\s*([^{}]*?)\s*\}\}/g;
+const PLACEHOLDER_PATTERN = /\{\{\s*([^{}]*?)\s*\}\}/g;
 
 export const isPlaceholder = (name: string): name is Placeholder => (PLACEHOLDERS as readonly string[]).includes(name);
 
-/** Every `{{…}}`, in order, known or not. */
+/** Returns every `{{…}}` in the text in order, including unknown placeholders. */
 export const placeholdersIn = (text: string): readonly PlaceholderUse[] =>
-  [...text.matchAll(USE)].map((found) => ({
-    name: found[1] ?? '',
-    from: found.index,
-    to: found.index + found[0].length,
+  [...text.matchAll(PLACEHOLDER_PATTERN)].map((match) => ({
+    name: match[1] ?? '',
+    from: match.index,
+    to: match.index + match[0].length,
   }));
 
-/** Offsets of `{{` that no `}}` closes. */
+/** Returns the offset of each `{{` that has no closing `}}`. */
 export const unclosedPlaceholders = (text: string): readonly number[] => {
   const uses = placeholdersIn(text);
-  const inside = (offset: number): boolean => uses.some((use) => offset >= use.from && offset < use.to);
-  return [...text.matchAll(/\{\{/g)].map((found) => found.index).filter((offset) => !inside(offset));
+  const isInsidePlaceholder = (offset: number): boolean => uses.some((use) => offset >= use.from && offset < use.to);
+  return [...text.matchAll(/\{\{/g)].map((match) => match.index).filter((offset) => !isInsidePlaceholder(offset));
 };
 
-type Context = 'code' | 'comment' | '"' | "'" | '`';
+type QuoteContext = 'code' | 'comment' | '"' | "'" | '`';
 
-/** The PromQL context after a piece of text: which quotes, if any, enclose the next character. */
-const contextAfter = (text: string, start: Context): Context => {
+/**
+ * Returns whether the character after this PromQL text is in code, in a comment or inside one of the three kinds of
+ * quotes.
+ */
+const getQuoteContextAfter = (text: string, start: QuoteContext): QuoteContext => {
   let context = start;
   for (let index = 0; index < text.length; index += 1) {
     const char = text.charAt(index);
@@ -44,14 +50,17 @@ const contextAfter = (text: string, start: Context): Context => {
   return context;
 };
 
-/** Raw quotes know no escape, and outside of quotes any character is syntax. */
-const SAFE_IN: Readonly<Record<Exclude<Context, '"' | "'">, RegExp>> = {
+/**
+ * The values that are safe to insert where PromQL has no escaping. Backtick strings have no escape sequences, and
+ * outside of quotes most characters are syntax.
+ */
+const SAFE_VALUE_PATTERNS: Readonly<Record<Exclude<QuoteContext, '"' | "'">, RegExp>> = {
   code: /^[A-Za-z0-9_.]*$/,
   comment: /^[^\r\n]*$/,
   '`': /^[^`]*$/,
 };
 
-const escapeFor = (value: string, context: Context): string => {
+const escapePromqlValue = (value: string, context: QuoteContext): string => {
   if (context === '"' || context === "'") {
     return value
       .replaceAll('\\', '\\\\')
@@ -59,26 +68,32 @@ const escapeFor = (value: string, context: Context): string => {
       .replaceAll('\n', '\\n')
       .replaceAll('\r', '\\r');
   }
-  if (!SAFE_IN[context].test(value)) throw new Error('A placeholder value would change the structure of the query');
+  if (!SAFE_VALUE_PATTERNS[context].test(value))
+    throw new Error('A placeholder value would change the structure of the query');
   return value;
 };
 
 /**
- * The query with every known placeholder replaced by its value, as PromQL reads it back: in `"…"` and `'…'` a backslash,
- * the quote and line breaks of the value are escaped; in raw quotes and outside of quotes (`[{{window}}]`) the value goes
- * in as it is. There only the characters of a duration or a plain name are taken, in raw quotes all but the quote;
- * anything else throws, for it would change the query. Regular expressions are escaped by who makes the value: a name of
- * Kubernetes (`a-z`, `0-9`, `-`, `.`) has no character that could leave its quotes. Unknown placeholders stay as they are.
+ * Replaces every known placeholder in a PromQL query with its value. Unknown placeholders are left unchanged.
+ *
+ * Inside `"…"` and `'…'`, the value's backslashes, quotes and line breaks are escaped. Elsewhere the value is inserted
+ * as it is. Outside of quotes, as in `[{{window}}]`, it must be a duration or a plain name, and inside backticks it
+ * must contain no backtick. Any other value throws, because it would change the query's structure.
+ *
+ * The caller must escape regular expressions. A Kubernetes name (`a-z`, `0-9`, `-`, `.`) has no character that could
+ * end a string.
  */
 export const bindPlaceholders = (text: string, values: Readonly<Record<Placeholder, string>>): string => {
-  let context: Context = 'code';
-  let done = 0;
-  let bound = '';
+  let context: QuoteContext = 'code';
+  let offset = 0;
+  let result = '';
   for (const use of placeholdersIn(text)) {
-    const before = text.slice(done, use.from);
-    context = contextAfter(before, context);
-    bound += before + (isPlaceholder(use.name) ? escapeFor(values[use.name], context) : text.slice(use.from, use.to));
-    done = use.to;
+    const precedingText = text.slice(offset, use.from);
+    context = getQuoteContextAfter(precedingText, context);
+    result +=
+      precedingText +
+      (isPlaceholder(use.name) ? escapePromqlValue(values[use.name], context) : text.slice(use.from, use.to));
+    offset = use.to;
   }
-  return bound + text.slice(done);
+  return result + text.slice(offset);
 };

@@ -1,4 +1,5 @@
-// The plan of a rollout. Objects in a plan that is read back are created or patched, so its schema admits only what a rollout writes.
+// The plan of a rollout and its schema. The action creates and patches the objects that a saved plan lists, so the
+// schema accepts only objects that a rollout may write.
 
 import { z } from 'zod';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
@@ -33,193 +34,259 @@ import { COPIED_KINDS, metricSpecSchema, policySchema, promoteAtSchema, watchdog
 import { stickyCookieSchema } from './sticky.ts';
 import { capabilitiesSchema } from './traffic.ts';
 
-const refOf = (kind: z.ZodType<string>): z.ZodType<ObjectRef> =>
+const buildObjectRefSchema = (kind: z.ZodType<string>): z.ZodType<ObjectRef> =>
   z.object({ apiVersion: text, kind, plural: text, namespace: name, name });
 
-const isKind = (ref: ResourceKind, { apiVersion, kind, plural }: ResourceKind): boolean =>
+const isSameResourceKind = (ref: ResourceKind, { apiVersion, kind, plural }: ResourceKind): boolean =>
   ref.kind === kind && ref.apiVersion === apiVersion && ref.plural === plural;
 
 const COPIED_RESOURCES: readonly ResourceKind[] = [...Object.values(COPIED), HORIZONTAL_POD_AUTOSCALER, SERVICE];
 
-const copiedResource = z.object({
-  ref: refOf(z.enum([...COPIED_KINDS, 'HorizontalPodAutoscaler', 'Service'])).refine(
-    (ref) => COPIED_RESOURCES.some((kind) => isKind(ref, kind)),
+const copiedResourceSchema = z.object({
+  ref: buildObjectRefSchema(z.enum([...COPIED_KINDS, 'HorizontalPodAutoscaler', 'Service'])).refine(
+    (ref) => COPIED_RESOURCES.some((kind) => isSameResourceKind(ref, kind)),
     'is not a resource that is copied for the canary',
   ),
   /** The object to create, without the fencing tokens. */
   body: json,
 });
-export type CopiedResource = Infer<typeof copiedResource>;
+export type CopiedResource = Infer<typeof copiedResourceSchema>;
 
-/** The fields of each autoscaler that are ever held. */
-const HELD: readonly (readonly [ResourceKind, paths: readonly string[]])[] = [
+/** The fields of each kind of autoscaler that a rollout may pin. */
+const PINNABLE_FIELDS: readonly (readonly [ResourceKind, paths: readonly string[]])[] = [
   [HORIZONTAL_POD_AUTOSCALER, ['/spec/minReplicas', '/spec/maxReplicas']],
   [SCALED_OBJECT, ['/metadata/annotations/autoscaling.keda.sh~1paused']],
 ];
-const isHeldOn = (ref: ResourceKind, path: string): boolean =>
-  HELD.some(([kind, paths]) => isKind(ref, kind) && paths.includes(path));
+const isPinnableField = (ref: ResourceKind, path: string): boolean =>
+  PINNABLE_FIELDS.some(([kind, paths]) => isSameResourceKind(ref, kind) && paths.includes(path));
 
-const fieldValue = widened<Json>(z.union([text, count, z.null()]));
-const heldField = z.object({
-  /** A JSON Pointer. */
+const fieldValueSchema = widened<Json>(z.union([text, count, z.null()]));
+const pinnedFieldSchema = z.object({
+  /** The JSON Pointer to the pinned field. */
   path: text,
-  /** null: absent. */
-  was: fieldValue,
-  held: fieldValue,
-  /** Lower values that were held before the load grew. One of them stays until the next is written. */
+  /**
+   * The field's value before the rollout (`was`) and its pinned value (`held`). A value of null means that the field is
+   * absent.
+   */
+  was: fieldValueSchema,
+  held: fieldValueSchema,
+  /**
+   * Lower values that the field was pinned to before the load grew. The autoscaler keeps one of them until the new
+   * value is written.
+   */
   earlier: z.array(count).max(10_000).exactOptional(),
 });
-const autoscaler = z
-  .object({ ref: refOf(z.enum(['HorizontalPodAutoscaler', 'ScaledObject'])), fields: z.array(heldField).min(1).max(2) })
+const autoscalerSchema = z
+  .object({
+    ref: buildObjectRefSchema(z.enum(['HorizontalPodAutoscaler', 'ScaledObject'])),
+    fields: z.array(pinnedFieldSchema).min(1).max(2),
+  })
   .refine(
-    ({ ref, fields }) => fields.every(({ path }) => isHeldOn(ref, path)),
+    ({ ref, fields }) => fields.every(({ path }) => isPinnableField(ref, path)),
     'has a field that the action never pins',
   );
-/** The fields of an autoscaler that the rollout holds. */
-export type Autoscaler = Infer<typeof autoscaler>;
+/** Stable's autoscaler, with the fields that are pinned during the rollout. */
+export type Autoscaler = Infer<typeof autoscalerSchema>;
 
-const previewPod = z.object({
+const previewPodSchema = z.object({
   deployment: name,
   service: name,
-  /** As that of the target, with values of its own. */
+  /** The labels of the preview pod that differ from stable's, with the preview's values. */
   relabel: strings,
 });
-export type PreviewPod = Infer<typeof previewPod>;
+export type PreviewPod = Infer<typeof previewPodSchema>;
 
-/** The new version for those who ask for it, in addition to the users that the weight sends. */
-const preview = z.object({
+/**
+ * A header or cookie rule that routes matching requests to the new version, in addition to the traffic that the weight
+ * sends there.
+ */
+const previewSchema = z.object({
   cohort: cohortSchema,
-  /** They are chosen users, who have the canary for one step. Absent: testers, from the start to the end. */
+  /**
+   * True if the cohort consists of real users, who get the canary for one step. Unset for testers, who get the new
+   * version during the whole rollout.
+   */
   match: flag,
-  /** A pod that answers nobody else, so that nothing they send counts as evidence. null: the canary's pods answer them. */
-  own: previewPod.nullable(),
-  /** Where users reach the route, `shop.example/pay`, for a line to try; absent: it does not say. */
+  /**
+   * A separate pod that serves only the testers, so that their requests do not affect the canary analysis. If null, the
+   * canary's pods serve them.
+   */
+  own: previewPodSchema.nullable(),
+  /**
+   * The host and path at which users reach the route, such as `shop.example/pay`, for an example command. Unset if the
+   * route does not specify them.
+   */
   address: z.string().regex(PLAIN_ADDRESS).exactOptional(),
 });
 
-const pair = z.object({
+const existingCanarySchema = z.object({
   replicas: count,
-  /** Of the containers that are released. */
+  /** The original images of the containers that are being released. */
   images: z.array(image).max(100),
-  /** A label selector that lists the pods of both arms, `app=checkout`; '': all pods of the namespace have to be read. */
+  /**
+   * A label selector that matches the pods of both versions, such as `app=checkout`. If it is '', all pods in the
+   * namespace must be listed.
+   */
   arms: text,
 });
-/** The canary Deployment as it was found. */
-export type Pair = Infer<typeof pair>;
+/** The user's own canary Deployment as it was before the rollout. */
+export type Pair = Infer<typeof existingCanarySchema>;
 
-const subsets = z.object({
+const subsetsSchema = z.object({
   own: z.array(text),
   foreign: z.array(text),
-  /** What distinguishes stable's pods from the others of the Service. */
+  /** The labels that distinguish stable's pods from the other pods of the Service. */
   labels: strings,
 });
-/** Of a Service, by name. One that is in neither list has the pods of stable and of others. */
-export type Subsets = Infer<typeof subsets>;
+/**
+ * The names of a Service's subsets that select only stable's pods (`own`) or only other pods (`foreign`). A subset in
+ * neither list selects both.
+ */
+export type Subsets = Infer<typeof subsetsSchema>;
 
-const revisionStrategy = z.object({
-  /** The adapter that the plan is for, by its name. */
+const revisionStrategySchema = z.object({
+  /** The name of the workload adapter that the plan was made for. */
   workload: text,
-  /** What users call what they deploy, for sentences. */
+  /** The name by which users know this kind of workload, for messages. */
   title: text,
-  /** The version that is stable, by its name. */
+  /** The name of the revision that is stable. */
   stable: name,
-  /** What was deployed before the rollout: a rollback deploys it again. */
+  /** The version that was deployed before the rollout. A rollback deploys it again. */
   before: json,
-  /** What is deployed as the canary. */
+  /** The version that is deployed as the canary. */
   released: json,
 });
-/** The workload keeps its versions side by side, and makes the pods of each itself. */
-export type RevisionStrategy = Infer<typeof revisionStrategy>;
+/**
+ * The plan for a workload, such as a Knative Service, that runs several revisions side by side and creates their pods
+ * itself.
+ */
+export type RevisionStrategy = Infer<typeof revisionStrategySchema>;
 
-const targetFields = z.object({
+const targetFieldsSchema = z.object({
   rolloutId: z.string().regex(/^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/),
   namespace: name,
   deployment: name,
   canaryDeployment: name,
-  /** null for queue workers. */
+  /** The name of stable's Service, or null for a workload without one, such as a queue worker. */
   service: name.nullable(),
-  /** null when the router needs none (`replicas`, queue workers). */
+  /** The name of the canary's Service. It is null if none is needed, as with `route: replicas` or a queue worker. */
   canaryService: name.nullable(),
-  /** The adapter, and the user's objects that it writes; none for `replicas`. */
+  /**
+   * The name of the router adapter, and the user's route objects that it patches. With `route: replicas` there are no
+   * routes.
+   */
   router: text,
-  routes: z.array(refOf(text)).max(100),
-  /** Objects that the router makes itself and removes again, in the rollout's namespace; absent: none. */
-  made: z.array(refOf(text)).max(100).exactOptional(),
-  /** Who gets the new version from before the first weight on; absent: nobody. */
-  preview: preview.exactOptional(),
-  /** The canary gets mirrored requests before it has users. */
+  routes: z.array(buildObjectRefSchema(text)).max(100),
+  /** The objects that the router creates in the rollout's namespace and deletes afterwards. Unset if there are none. */
+  made: z.array(buildObjectRefSchema(text)).max(100).exactOptional(),
+  /**
+   * The testers or users who get the new version before the first weight is set. Unset if neither `preview` nor `match`
+   * is configured.
+   */
+  preview: previewSchema.exactOptional(),
+  /** True if the canary gets mirrored requests before it gets users. */
   mirrors: flag,
-  /** The cookie that keeps each client on one version; absent: every request is routed by itself. */
+  /** The cookie that keeps each client on one version. If unset, each request is routed independently. */
   sticky: stickyCookieSchema.exactOptional(),
-  /** Labels of canary pods that differ from stable's, with the canary's value. */
+  /** The labels of the canary's pods that differ from stable's, with the canary's values. */
   relabel: strings,
-  /** As `Pair.arms`, where `relabel` has a label that stable's pods lack; absent: its values distinguish the arms. */
+  /**
+   * A label selector that matches the pods of both versions. It is set if `relabel` has a label that stable's pods
+   * lack. Otherwise the values of the `relabel` labels distinguish the versions.
+   */
   arms: text.exactOptional(),
   images: z.array(image).max(100),
-  /** The whole pod template of the new version, as stable will have it; null: stable's own, with the images. */
+  /**
+   * The complete pod template of the new version, as stable will get it. If null, stable keeps its own template and
+   * only the images change.
+   */
   template: json,
-  /** `manifestHash` of the manifest that the template is from; absent: it is from none. */
+  /** The hash of the manifest that `template` comes from. Unset if it does not come from a manifest. */
   manifest: z.string().max(100).exactOptional(),
-  /** Copies of the user's objects for the canary's pods: created before them, removed after them. */
-  companions: z.array(copiedResource).max(100),
-  /** What scales stable, and is held for the time of the rollout; null: nothing does. */
-  autoscaler: autoscaler.nullable(),
-  /** Stable's autoscaler where its minimum needs no hold at the start. It gets one when the load grows. */
+  /**
+   * Copies of the user's objects, such as NetworkPolicies, for the canary's pods. They are created before the pods and
+   * deleted after them.
+   */
+  companions: z.array(copiedResourceSchema).max(100),
+  /** Stable's autoscaler, which is pinned during the rollout. It is null if no autoscaler is pinned. */
+  autoscaler: autoscalerSchema.nullable(),
+  /**
+   * Stable's HorizontalPodAutoscaler, if its `minReplicas` does not need to be pinned at the start. It is pinned later
+   * if the load grows.
+   */
   hpa: z
-    .object({ ref: refOf(z.enum(['HorizontalPodAutoscaler'])), minimum: count.nullable() })
-    .refine(({ ref }) => isHeldOn(ref, '/spec/minReplicas'), 'is not an autoscaler')
+    .object({ ref: buildObjectRefSchema(z.enum(['HorizontalPodAutoscaler'])), minimum: count.nullable() })
+    .refine(({ ref }) => isPinnableField(ref, '/spec/minReplicas'), 'is not an autoscaler')
     .exactOptional(),
-  /** The canary Deployment is the user's own, and is given back; null: it is made and removed. */
-  pair: pair.nullable(),
-  /** The Service has the pods of others too, and routes distinguish them. Absent: it is stable's alone. */
-  subsets: subsets.exactOptional(),
-  /** `route: selector`: the selectors that point the user's Service at each version. Absent: its selector is never written. */
+  /**
+   * Set if the canary Deployment belongs to the user, and is restored afterwards. If null, the rollout creates and
+   * deletes the canary.
+   */
+  pair: existingCanarySchema.nullable(),
+  /**
+   * Set if the Service also selects other pods, and the routes distinguish them by subset. Unset if it selects only
+   * stable's pods.
+   */
+  subsets: subsetsSchema.exactOptional(),
+  /**
+   * With `route: selector`, the selectors that point the user's Service at each version. If unset, the Service's
+   * selector is never changed.
+   */
   selectors: z.object({ stable: strings, canary: strings }).exactOptional(),
-  /** The canary is the next stable: nothing is updated, and no traffic returns. Absent: stable is a Deployment that is updated. */
-  succeeds: revisionStrategy.exactOptional(),
+  /**
+   * Set if the canary revision becomes the next stable, so that nothing is updated and no traffic shifts back. Unset if
+   * stable is a Deployment that gets updated.
+   */
+  succeeds: revisionStrategySchema.exactOptional(),
   /** The rest of the release, with `helm`, `apply` or `followers`. */
   application: applicationSchema.exactOptional(),
-  /** Run URL and commit, as annotations of what is created. */
+  /** The annotations for every object that the rollout creates: the run URL and the commit. */
   annotations: strings,
 });
 
-type Common = Omit<Infer<typeof targetFields>, 'pair' | 'succeeds'>;
+type CommonTargetFields = Omit<Infer<typeof targetFieldsSchema>, 'pair' | 'succeeds'>;
 
-/** The saved state has no field for the kind. It follows from `pair` and `succeeds`, which exclude each other. */
-type OfKind =
+/**
+ * The kind of workload follows from `pair` and `succeeds`, which are mutually exclusive. The saved state has no
+ * separate field for it.
+ */
+type WorkloadKindFields =
   | { readonly pair: null; readonly succeeds?: never }
   | { readonly pair: Pair; readonly succeeds?: never }
   | { readonly pair: null; readonly succeeds: RevisionStrategy };
 
-/** The names and labels of everything a rollout touches. Made once, before the first write, and kept in the state. */
-export type Target = Common & OfKind;
+/**
+ * The names and labels of all objects that a rollout touches. They are computed once, before the first write, and saved
+ * in the state.
+ */
+export type Target = CommonTargetFields & WorkloadKindFields;
 
-/** Before its routes are chosen. */
-export type UnroutedTarget = Omit<Common, 'router' | 'routes'> & OfKind;
+/** A rollout's target before its router and routes have been chosen. */
+export type UnroutedTarget = Omit<CommonTargetFields, 'router' | 'routes'> & WorkloadKindFields;
 
-const target = targetFields
+const targetSchema = targetFieldsSchema
   .refine(({ pair, succeeds }) => pair === null || succeeds === undefined, 'names two kinds of workload')
   .transform((fields) => fields as Target);
 
-const plannedStep = z.object({
-  /** What the user asked for, and what the router can express. */
+const plannedStepSchema = z.object({
+  /** The weight that the user configured (`asked`), and the nearest weight that the router supports (`weight`). */
   asked: basisPoints,
   weight: basisPoints,
   intervalMs: duration,
-  /** Canary pods while this step runs. */
+  /** The number of canary pods during this step. */
   canaryReplicas: count,
-  /** `canaryReplicas` does not grow with stable. */
+  /** True if `canaryReplicas` stays the same when stable is scaled up. */
   isFixedSize: flag,
-  /** It does not end before somebody approves. */
+  /** True if the step does not end until it is approved. */
   approval: z.boolean(),
-  /** The share of requests that is mirrored to the canary; absent: none. */
+  /** The share of requests that is mirrored to the canary. Unset if the step mirrors nothing. */
   mirror: basisPoints.exactOptional(),
-  /** The cohort has the canary, and nobody else. */
+  /** True if only the `match` cohort is routed to the canary during this step. */
   match: flag,
 });
-export type PlannedStep = Infer<typeof plannedStep>;
+export type PlannedStep = Infer<typeof plannedStepSchema>;
 
-const run = z.object({
+const runSchema = z.object({
   id: text,
   url: text.nullable(),
   commit: text.nullable(),
@@ -228,131 +295,174 @@ const run = z.object({
   /** Comments on this pull request, and on no other, may send commands to the rollout. */
   pullRequest: count.nullable(),
   /**
-   * What reports call the cluster, whichever run writes them; absent: it has no name. Not held to the form of the input: a
-   * name that a later version allows must not keep a rollout from being ended.
+   * The cluster's name in reports, whichever run writes them. Unset if the cluster has no name. The input's pattern is
+   * not enforced here, so that a name which a later version allows cannot prevent a rollout from being finished.
    */
   cluster: z.string().min(1).max(100).exactOptional(),
-  /** All clusters of the release, wave by wave; absent: this one reports by itself. */
+  /** All clusters of the release, grouped by wave. If unset, this cluster gets its own report. */
   clusters: z.array(z.array(text)).exactOptional(),
-  /** All Deployments of the commit, as `namespace/name`; absent: this one reports by itself. */
+  /** All Deployments that the commit releases, as `namespace/name`. If unset, this Deployment gets its own report. */
   services: z.array(text).exactOptional(),
   environment: text.exactOptional(),
-  /** Whichever run ends it reports to GitHub what runs then. */
+  /** True if the run that ends the rollout must record on GitHub which version is then deployed. */
   isRecorded: flag,
-  /** These three are a `RunAttempt`. */
+  /** `order`, `attempt` and `step` identify the workflow run, its attempt and its step. See `RunAttempt`. */
   order: z.object({ workflow: text, number: count, trigger: text }).exactOptional(),
   attempt: count.exactOptional(),
   step: text.exactOptional(),
 });
-export type Run = Infer<typeof run>;
+export type Run = Infer<typeof runSchema>;
 
-const timings = z.object({
+const timingsSchema = z.object({
   timeoutMs: duration,
   readyMs: duration,
   drainMs: duration,
   noDataMs: duration,
-  /** How long a weight may take to be confirmed. */
+  /** The time limit for the router to confirm a new weight. */
   verifyMs: duration,
   settleMs: duration,
-  /** How long a new route entry must last before the first weight, where somebody may revert it. At least `settleMs`. */
+  /**
+   * How long the canary's new route entry must remain before the first weight is set, in case a controller reverts it.
+   * It is at least `settleMs`.
+   */
   standMs: duration,
-  /** Time between two points of a counter. */
+  /** The time between two samples of a counter. */
   counterMs: pace,
-  /** Time between two samples of counted metrics. */
+  /** The time between two queries of the metrics that count requests. */
   sampleMs: pace,
-  /** Four scrapes: no query has a shorter window, and none is sent before it is that long. */
+  /**
+   * The length of four scrape intervals. It is the minimum query window, and a query waits until that much time is
+   * available.
+   */
   minWindowMs: duration,
-  /** How long each step of the traffic's return to stable is analysed. */
+  /** How long each step is analysed when traffic shifts back to the updated stable. */
   returnMs: duration,
-  /** Time between two polls of the cluster while a weight is held: what the request budget allows. */
+  /** The time between two polls of the cluster during a step. It follows from the budget of API requests. */
   observeMs: pace,
 });
-export type Timings = Infer<typeof timings>;
+export type Timings = Infer<typeof timingsSchema>;
 
-const ratio = z.number().min(0).max(1);
-const history = z.object({ ms: duration, requestsPerSecond: count, failureRatio: ratio });
-export type History = Infer<typeof history>;
+const ratioSchema = z.number().min(0).max(1);
+const historySchema = z.object({ ms: duration, requestsPerSecond: count, failureRatio: ratioSchema });
+export type History = Infer<typeof historySchema>;
 
-const calibration = z.object({
-  /** The history was too short: `phi` is the least, and more is learnt while the steps run. */
+const calibrationSchema = z.object({
+  /**
+   * True if stable's history was too short to estimate the dispersion. `phi` is then a lower bound, and the estimate is
+   * refined during the steps.
+   */
   learns: flag,
-  /** Failures come in bursts of about so many: evidence is divided by it. */
+  /**
+   * The dispersion factor: the approximate number of failures in one burst. The log-likelihood ratio is divided by it.
+   */
   phi: z.number().min(1).max(1e6),
-  /** The canary may fail so many times as often. */
+  /** The factor by which the canary's failure rate may exceed stable's. */
   tolerance: z.number().min(1).max(1e6),
-  /** Latency: the bounds that are analysed, rising, the SLO's first where there is one. Counted: []. */
+  /**
+   * For a latency metric, the histogram bounds that are analysed, in ascending order except that an SLO's bound comes
+   * first. It is empty for an error metric.
+   */
   bounds: z.array(z.number().finite()).max(50),
-  /** Its part of the evidence of all metrics that decide. */
-  part: ratio,
-  /** What stable's history showed; null: there was none. */
-  history: history.nullable(),
+  /** This metric's weight in the combined evidence of all metrics that can fail the rollout. */
+  part: ratioSchema,
+  /** Stable's request rate and error rate before the rollout, or null if there was no history. */
+  history: historySchema.nullable(),
 });
-export type Calibration = Infer<typeof calibration>;
+export type Calibration = Infer<typeof calibrationSchema>;
 
-const odds = z.number().gt(1).finite();
-const mode = z.enum(['decide', 'dry-run']);
-const analysis = z.object({
-  /** Roll back, and hold the weight, when it is so many times likelier that the canary is worse. */
-  rollbackOdds: odds,
-  holdOdds: odds,
+const oddsSchema = z.number().gt(1).finite();
+const modeSchema = z.enum(['decide', 'dry-run']);
+const analysisSchema = z.object({
+  /**
+   * The likelihood ratios against the canary at which the rollout is rolled back (`rollbackOdds`) or the weight stops
+   * rising (`holdOdds`).
+   */
+  rollbackOdds: oddsSchema,
+  holdOdds: oddsSchema,
   minFailures: count,
   minRequests: count,
-  /** A step with too little traffic for `minRequests` moves on, and the last step needs them in total. Absent: each step waits. */
+  /**
+   * True if a step with too little traffic for `minRequests` may end anyway. The last step then needs that many
+   * requests in total. If unset, each step waits for them.
+   */
   carriesOver: flag,
-  requireEvidence: odds.nullable(),
+  requireEvidence: oddsSchema.nullable(),
   ignoreFirstMs: duration,
-  mode,
-  /** Restarts and failing probes; absent: an earlier release made the plan, and they are not analysed. */
-  pods: mode.exactOptional(),
-  /** By metric, of those analysed on evidence. */
-  metrics: z.record(text, calibration),
+  mode: modeSchema,
+  /**
+   * Whether pod restarts and failing probes can fail the rollout. Unset in a plan from an earlier version of the
+   * action, which does not analyse them.
+   */
+  pods: modeSchema.exactOptional(),
+  /** The calibration of each metric that uses the sequential test, by metric name. */
+  metrics: z.record(text, calibrationSchema),
 });
-/** How evidence becomes a verdict; fixed before the first request, as its guarantee demands. */
-export type PlannedAnalysis = Infer<typeof analysis>;
+/**
+ * The settings that turn evidence into a verdict. They are fixed before the first request, because the test's false
+ * positive guarantee depends on that.
+ */
+export type PlannedAnalysis = Infer<typeof analysisSchema>;
 
-const directScrape = z.object({ metrics: z.array(text).max(1000), how: text });
-/** The metrics for which pods are also scraped directly, by default. `how`: where, or why for none; a clause. */
-export type DirectScrape = Infer<typeof directScrape>;
+const directScrapeSchema = z.object({ metrics: z.array(text).max(1000), how: text });
+/**
+ * The metrics for which the action also scrapes the pods directly by default. `how` is a clause that describes the
+ * endpoint, or explains why no metric is scraped.
+ */
+export type DirectScrape = Infer<typeof directScrapeSchema>;
 
 export type PlannedCheck = Infer<typeof plannedCheckSchema>;
 export type ContainerImage = Infer<typeof image>;
 
 export const planSchema = z.object({
-  target,
-  run,
+  target: targetSchema,
+  run: runSchema,
   abilities: capabilitiesSchema,
-  steps: z.array(plannedStep).min(1).max(1000),
+  steps: z.array(plannedStepSchema).min(1).max(1000),
   metrics: z.array(metricSpecSchema).max(1000),
   fromImages: z.array(image).max(100),
-  /** Stable's replicas at the start: it never runs fewer while a rollback is possible. */
+  /** Stable's replica count at the start. Stable never runs fewer pods while a rollback is possible. */
   stableReplicas: count,
-  /** Hash of stable's pod template at the start, without the markers of restarts: a difference means that somebody changed it. */
+  /**
+   * The hash of stable's pod template at the start, without restart annotations. A different hash means that another
+   * client changed stable.
+   */
   stableTemplate: text,
-  /** uid by `refKey` of every existing object that is written. */
+  /** The uid of every existing object that the rollout writes, keyed by the object's reference. */
   uids: z.record(z.string().max(1024), text),
-  /** What the router must restore, in its own form. */
+  /** The original state of the routes, which the router restores at the end. Each router defines its own format. */
   original: json,
-  timings,
-  judgement: analysis,
+  timings: timingsSchema,
+  judgement: analysisSchema,
   conduct: policySchema,
   watchdog: watchdogSchema.nullable(),
   promoteAt: promoteAtSchema,
-  /** Absent: `scrape` says whether pods are read, or nothing is counted. */
-  ahead: directScrape.exactOptional(),
-  /** Bypass paths to stable's pods, which the route does not split: `Ingress shop/checkout`. */
+  /**
+   * The metrics that are also scraped directly from the pods by default. Unset if the `scrape` input decides that, or
+   * if no metric counts requests.
+   */
+  ahead: directScrapeSchema.exactOptional(),
+  /**
+   * The objects that send traffic to stable's pods without passing through the route, such as `Ingress shop/checkout`.
+   */
   beside: z.array(text).max(100),
-  /** Requests to the canary before it gets users, and at each weight; absent: none. */
+  /** The smoke tests that the canary must pass before it gets users, and at each weight. Unset if there are none. */
   smoke: z.array(plannedCheckSchema).max(100).exactOptional(),
-  /** Generated requests to both versions; absent: none. */
+  /** The requests that the action generates for both versions. Unset if `load` is not configured. */
   load: plannedLoadSchema.exactOptional(),
-  /** Workflows that have to pass before it gets users, and most at each weight; absent: none. */
+  /**
+   * The workflow and Job checks that must pass before the canary gets users. Most of them run again at each weight.
+   * Unset if there are none.
+   */
   workflows: z.array(plannedWorkflowSchema).max(100).exactOptional(),
 });
 
-/** Everything a rollout will do, as a value: printable, comparable, sent dry, saved. */
+/** Everything that a rollout will do, as plain data that can be printed, compared, dry-run and saved. */
 export interface Plan extends Infer<typeof planSchema> {
-  /** The external controller that carries it out; absent: this action. Not saved. */
+  /** The external controller that runs the release. Unset if this action runs it. This field is not saved. */
   readonly engine?: PlannedController;
-  /** Set during pre-flight, before the plan has its application. Saved as the application's `helm.ownsRoute`. */
+  /**
+   * True if the Helm chart contains the route or the autoscaler. It is set during pre-flight, before the plan has its
+   * `application`, and is saved as `application.helm.ownsRoute`.
+   */
   readonly yieldsToHelm?: true;
 }

@@ -1,64 +1,73 @@
 import { formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, ok, problem, type Result } from '../../util/units.ts';
 
-/** The plan of `route: replicas` when the user asked for no weights: at half, canary has as many pods as stable. */
+/** The default weights for `route: replicas`. They end at 50%, where the canary has as many pods as stable. */
 export const POD_WEIGHTS: readonly BasisPoints[] = [500, 1000, 2000, 5000];
 
-/** The share of `canary` pods among all, cut: so that the share of a number of pods asks for that number again. */
-export const podShare = (canary: number, stable: number): BasisPoints =>
-  canary === 0 ? 0 : Math.floor((ALL_TRAFFIC * canary) / (canary + stable));
+/**
+ * Returns the canary's share of all pods. It is rounded down, so that converting the share back gives the same number
+ * of pods.
+ */
+export const podShare = (canaryPods: number, stablePods: number): BasisPoints =>
+  canaryPods === 0 ? 0 : Math.floor((ALL_TRAFFIC * canaryPods) / (canaryPods + stablePods));
 
-/** How many canary pods give at least `weight` beside `stable` pods. null: no number does, as with all traffic. */
-export const podsFor = (weight: BasisPoints, stable: number): number | null =>
-  weight >= ALL_TRAFFIC ? null : Math.ceil((weight * stable) / (ALL_TRAFFIC - weight));
+/**
+ * Returns how many canary pods are needed next to stable's pods to reach at least `weight`. Returns null for 100%,
+ * which no number of pods can reach.
+ */
+export const podsFor = (weight: BasisPoints, stablePods: number): number | null =>
+  weight >= ALL_TRAFFIC ? null : Math.ceil((weight * stablePods) / (ALL_TRAFFIC - weight));
 
-/** A step that pods can express, in place of all that asked for so many pods. */
+/** A step of a replica-based split. It replaces all configured steps that need the same number of canary pods. */
 export interface PodStep {
-  /** What the user asked for; the last of several. */
+  /** The weight that the user configured. If several steps were merged, it is the last of their weights. */
   readonly asked: BasisPoints;
-  /** The weights before it that ask for as many pods: their steps are merged into this one. */
+  /** The earlier weights that need the same number of pods. Their steps are merged into this one. */
   readonly merged: readonly BasisPoints[];
   readonly weight: BasisPoints;
   readonly canaryReplicas: number;
 }
 
-/** The steps that `stable` pods can express for rising `weights`; the problem is in words. */
+/**
+ * Converts ascending weights into the steps that are possible with this many stable pods. Returns an error message if a
+ * weight cannot be reached.
+ */
 export const expressibleSteps = (
   weights: readonly BasisPoints[],
-  stable: number,
+  stablePods: number,
 ): Result<readonly PodStep[], string> => {
   const steps: PodStep[] = [];
-  for (const asked of weights) {
-    const canaryReplicas = podsFor(asked, stable);
+  for (const configuredWeight of weights) {
+    const canaryReplicas = podsFor(configuredWeight, stablePods);
     if (canaryReplicas === null)
       return problem(
-        `A weight of ${formatWeight(asked)} is not possible with a replica-based split, because stable keeps all its pods`,
+        `A weight of ${formatWeight(configuredWeight)} is not possible with a replica-based split, because stable keeps all its pods`,
       );
-    const last = steps.at(-1);
-    const same = last?.canaryReplicas === canaryReplicas ? last : null;
-    if (same !== null) steps.pop();
-    const merged = same === null ? [] : [...same.merged, same.asked];
-    steps.push({ asked, merged, weight: podShare(canaryReplicas, stable), canaryReplicas });
+    const lastStep = steps.at(-1);
+    const stepToMerge = lastStep?.canaryReplicas === canaryReplicas ? lastStep : null;
+    if (stepToMerge !== null) steps.pop();
+    const merged = stepToMerge === null ? [] : [...stepToMerge.merged, stepToMerge.asked];
+    steps.push({ asked: configuredWeight, merged, weight: podShare(canaryReplicas, stablePods), canaryReplicas });
   }
   return ok(steps);
 };
 
 /**
- * A first step that reaches more than twice the users that it was meant for is not what was asked: said in words that name
- * the count of stable pods that would be needed. null: it is near enough.
+ * Returns a message if a single canary pod would get more than twice the first weight, or null otherwise. The message
+ * states how many stable pods that weight needs.
  */
-export const tooCoarse = (first: BasisPoints, stable: number): string | null => {
-  const smallest = podsFor(1, stable) ?? 1;
-  if (ALL_TRAFFIC * smallest <= 2 * first * (smallest + stable)) return null;
-  const needed = Math.ceil(ALL_TRAFFIC / (2 * first)) - 1;
+export const tooCoarse = (firstWeight: BasisPoints, stablePods: number): string | null => {
+  const minCanaryPods = podsFor(1, stablePods) ?? 1;
+  if (ALL_TRAFFIC * minCanaryPods <= 2 * firstWeight * (minCanaryPods + stablePods)) return null;
+  const neededStablePods = Math.ceil(ALL_TRAFFIC / (2 * firstWeight)) - 1;
   return (
-    `The first weight is ${formatWeight(first)}, but one canary pod next to ${stable} stable ${stable === 1 ? 'pod' : 'pods'} ` +
-    `gets ${formatWeight(podShare(1, stable))}. That weight needs at least ${needed} stable pods`
+    `The first weight is ${formatWeight(firstWeight)}, but one canary pod next to ${stablePods} stable ${stablePods === 1 ? 'pod' : 'pods'} ` +
+    `gets ${formatWeight(podShare(1, stablePods))}. That weight needs at least ${neededStablePods} stable pods`
   );
 };
 
-/** What to write where the first weight is too small for so few pods. */
-export const fittingWeights = (stable: number): string => {
-  const least = Math.max(1, Math.floor(podShare(1, stable) / 100));
-  return `\`weights: ${least < 50 ? `${least}, 50` : '50'}\``;
+/** Suggests a `weights` input for a Deployment that has too few pods for the configured first weight. */
+export const fittingWeights = (stablePods: number): string => {
+  const minPercent = Math.max(1, Math.floor(podShare(1, stablePods) / 100));
+  return `\`weights: ${minPercent < 50 ? `${minPercent}, 50` : '50'}\``;
 };

@@ -2,38 +2,38 @@ import { z } from 'zod';
 import { evidenceSchema } from './metric.ts';
 import { count, type Infer, instant, text } from './schema.ts';
 
-const watched = z.object({
+const trackedPodSchema = z.object({
   name: text,
-  /** By container, sidecars too. */
+  /** The restart count of each container, including sidecars. */
   restarts: z.array(count).max(1000),
   isReady: z.boolean(),
-  /** When that last changed, by the node's clock. */
+  /** When the pod's readiness last changed, by the node's clock. */
   changed: text,
-  /** Since it was first seen ready. */
+  /** The number of restarts since the pod was first seen ready. */
   restarted: count,
-  /** It is counted as not ready, and a restart may turn out to be the reason. */
+  /** True if the pod has been counted as not ready. A restart may later turn out to be the cause. */
   isDown: z.boolean(),
 });
-/** A pod as it was last seen. */
-export type Watched = Infer<typeof watched>;
+/** A pod's readiness and restart counts at the last poll. */
+export type Watched = Infer<typeof trackedPodSchema>;
 
-const troubles = z.object({
-  pods: z.array(watched).max(1000),
+const podFailureCountsSchema = z.object({
+  pods: z.array(trackedPodSchema).max(1000),
   restarts: count,
-  /** Without a restart: a readiness probe failed. */
+  /** How often a pod became unready without a restart, which means that its readiness probe failed. */
   unready: count,
-  /** Why the container ended that restarted last. */
+  /** The termination reason of the container that restarted most recently. */
   end: text,
 });
-/** What happened to the pods of an arm during the rollout. */
-export type Troubles = Infer<typeof troubles>;
+/** The restarts and readiness failures of one version's pods during the rollout. */
+export type Troubles = Infer<typeof podFailureCountsSchema>;
 
 export const podsStateSchema = z.object({
-  /** When they were read last, and whether something has happened to them since. */
+  /** When the pods were last read (`at`), and whether a change since then requires another read (`isDue`). */
   at: instant,
   isDue: z.boolean(),
-  stable: troubles,
-  canary: troubles,
+  stable: podFailureCountsSchema,
+  canary: podFailureCountsSchema,
   evidence: evidenceSchema,
 });
 export type PodsState = Infer<typeof podsStateSchema>;

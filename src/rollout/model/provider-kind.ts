@@ -2,69 +2,89 @@ import type { Ms } from '../../util/units.ts';
 import type { Buckets } from './buckets.ts';
 import type { Language } from './query-language.ts';
 
-/** `requests` and `failures` are counts in each bucket; a `query` is one value in each. */
+/**
+ * How a query's result is used. `requests` and `failures` return a count for each time bucket, and a `query` returns
+ * one value for each.
+ */
 export type Use = 'count' | 'value';
 
 export interface ProviderQuery {
   readonly text: string;
   readonly use: Use;
-  /** It is the `failures` of its metric. */
+  /** True if this is the `failures` query of its metric. */
   readonly isFailures?: boolean;
 }
 
-/** What `store-settings` gives, with the defaults. */
+/** The values of the `store-settings` input, with defaults applied. */
 export type ProviderSettings = Readonly<Record<string, string>>;
 
 export interface Setting {
   readonly example: string;
-  /** It goes into addresses and queries as it is: admit nothing that is syntax there. */
+  /**
+   * The pattern that the value must match. The value is inserted into URLs and queries unescaped, so the pattern must
+   * allow no character that is syntax there.
+   */
   readonly form: RegExp;
-  /** Absent: it has to be given. '': it may be left out. */
+  /** The default value. If unset, the setting is required. A default of '' makes it optional. */
   readonly default?: string;
 }
 
-/** What has to be known of a vendor to read a workflow. `bucketMs` and `delayMs` are the defaults. */
+/**
+ * Describes a metrics vendor, as far as that is needed to validate a workflow's inputs. `bucketMs` and `delayMs` are
+ * the defaults.
+ */
 export interface ProviderKind extends Buckets {
-  /** The word for the input `store`. */
+  /** The value of the `store` input that selects this provider. */
   readonly name: string;
   readonly title: string;
-  /** A bucket is a multiple of it. */
+  /** The provider's finest resolution. A time bucket's length must be a multiple of it. */
   readonly finestMs: Ms;
-  /** The only lengths under a minute that it takes; longer ones are whole minutes. Absent: any multiple of `finestMs`. */
+  /**
+   * The only bucket lengths below a minute that the provider accepts. Longer buckets must then be whole minutes. If
+   * unset, any multiple of `finestMs` works.
+   */
   readonly shortBucketsMs?: readonly Ms[];
   readonly language: Language;
-  /** Beside `bucket` and `delay`. */
+  /** The provider's own keys in `store-settings`, in addition to `bucket` and `delay`. */
   readonly settings: Readonly<Record<string, Setting>>;
-  /** Absent: `store-url` has to be given. */
+  /** Builds the provider's default URL. If unset, the `store-url` input is required. */
   readonly url?: (settings: ProviderSettings) => string;
-  /** It can be asked by GET alone, and so through the API server. */
+  /**
+   * True if the provider can be queried with GET requests alone, and can therefore be reached through the API server's
+   * service proxy.
+   */
   readonly inCluster?: true;
-  /** Headers without which it answers nobody. */
+  /** The HTTP headers that the provider requires on every request. */
   readonly headers?: readonly string[];
-  /** `cloud`: that login is implied. The others say what is signed for, where the address does not. */
+  /**
+   * The cloud login that the provider implies (`cloud`). `service` and `resource` name the target of the credentials,
+   * if the URL does not reveal it.
+   */
   readonly login?: {
     readonly cloud?: 'aws' | 'google' | 'azure';
     readonly service?: string;
     readonly resource?: string;
   };
-  /** How many queries one request takes. */
+  /** The maximum number of queries in one request. */
   readonly perRequest: number;
-  /** A query that needs a request to itself. */
+  /** Returns true for a query that must be sent in a request of its own. */
   readonly isAlone?: (query: ProviderQuery) => boolean;
-  /** What is certainly wrong with a query as the user wrote it, with what to write instead; null: nothing. */
+  /** Returns a definite error in a query as the user wrote it, together with a fix. Returns null if there is none. */
   readonly problemOf?: (query: ProviderQuery) => string | null;
-  /** What is probably wrong with it. `all`: the queries of all metrics. */
-  readonly warningOf?: (query: ProviderQuery, all: readonly ProviderQuery[]) => string | null;
+  /**
+   * Returns a warning about a likely mistake in a query, or null. The second argument has the queries of all metrics.
+   */
+  readonly warningOf?: (query: ProviderQuery, allQueries: readonly ProviderQuery[]) => string | null;
 }
 
-/** The queries of one look, in as few requests as the store allows. */
+/** Groups the queries of one poll into as few requests as the metrics provider allows. */
 export const inRequests = <Query extends ProviderQuery>(
   { perRequest, isAlone = () => false }: ProviderKind,
   queries: readonly Query[],
 ): readonly (readonly Query[])[] => {
-  const shared = queries.filter((query) => !isAlone(query));
-  const together = Array.from({ length: Math.ceil(shared.length / perRequest) }, (_, index) =>
-    shared.slice(index * perRequest, (index + 1) * perRequest),
+  const batchableQueries = queries.filter((query) => !isAlone(query));
+  const batches = Array.from({ length: Math.ceil(batchableQueries.length / perRequest) }, (_, index) =>
+    batchableQueries.slice(index * perRequest, (index + 1) * perRequest),
   );
-  return [...together, ...queries.filter(isAlone).map((query) => [query])];
+  return [...batches, ...queries.filter(isAlone).map((query) => [query])];
 };

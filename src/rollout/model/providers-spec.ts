@@ -2,58 +2,63 @@ import type { AuthSpec } from './auth-spec.ts';
 import type { Buckets } from './buckets.ts';
 import type { WebSpec } from './endpoint.ts';
 
-/** Where metrics come from. All null only when there are no metrics. */
+/** The sources of a rollout's metrics. If there are metrics, at least one source is set. */
 export interface SourcesSpec {
   readonly prometheus: PrometheusSpec | null;
-  /** The pods' own metrics. */
+  /** How to scrape the metrics endpoints of the application's pods directly. */
   readonly scrape: ScrapeSpec | null;
-  /** `scrape: off`: pods are not read beside the store either. */
+  /**
+   * True with `scrape: off`. The pods are then never scraped directly, not even in addition to the metrics provider.
+   */
   readonly scrapeOff?: true;
-  /** The metrics of the router's pods: those behind a Service. */
+  /** How to scrape the router's own pods, which are found through their Service. */
   readonly scrapeRouter: RouterScrapeSpec | null;
-  /** A store of counts by time bucket; absent: none. */
+  /** A metrics provider that reports counts in time buckets. Unset if none is configured. */
   readonly store?: ProviderSpec;
   readonly web?: WebSpec;
 }
 
-/** It is reached as Prometheus is. */
+/** A metrics provider with time buckets. It has the same connection settings as Prometheus. */
 export interface ProviderSpec extends PrometheusSpec, Buckets {
   readonly name: string;
   readonly settings: Readonly<Record<string, string>>;
-  /** A query has `{{target-group}}`. */
+  /** True if a query uses the `{{target-group}}` placeholder. */
   readonly readsTargetGroups?: true;
 }
 
 export type ScrapeSpec =
-  /** By the usual annotations `prometheus.io/port`, `prometheus.io/path` and `prometheus.io/scheme`. */
+  /**
+   * Finds the metrics endpoint from the pod annotations `prometheus.io/port`, `prometheus.io/path` and
+   * `prometheus.io/scheme`.
+   */
   | { readonly kind: 'auto' }
-  /** A number, or the name of a container port. */
+  /** Scrapes a fixed port, given as a number or as the name of a container port. */
   | { readonly kind: 'port'; readonly port: string; readonly path: string };
 
 export interface RouterScrapeSpec {
   readonly namespace: string;
   readonly service: string;
-  /** A number, or the name of a container port of its pods. */
+  /** A port number, or the name of a container port of the router's pods. */
   readonly port: string;
   readonly path: string;
 }
 
 export interface PrometheusSpec {
-  readonly address: /** Its query, which may hold tokens, goes with each request. */
+  readonly address: /** A direct URL. Its query string, which may contain tokens, is sent with every request. */
     | { readonly kind: 'url'; readonly url: string }
-    /** GET through the API server's service proxy. */
+    /** A Service that is queried with GET requests through the API server's service proxy. */
     | {
         readonly kind: 'service';
         readonly namespace: string;
         readonly name: string;
         readonly port: string;
-        /** What it speaks; absent: http. */
+        /** The protocol of the Service's port. If unset, it is HTTP. */
         readonly scheme?: 'https';
-        /** What follows the port, such as `/prefix?partial_response=false`. */
+        /** The path and query string after the port, such as `/prefix?partial_response=false`. */
         readonly path?: string;
       };
   readonly headers: readonly (readonly [name: string, value: string])[];
-  /** PEM */
+  /** The CA certificate to trust, in PEM format. */
   readonly ca: string | null;
   readonly login?: AuthSpec;
 }

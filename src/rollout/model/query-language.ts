@@ -1,146 +1,202 @@
 import { ok, problem, type Result } from '../../util/units.ts';
 import { isPlaceholder, type PlaceholderUse, placeholdersIn, unclosedPlaceholders } from './placeholders.ts';
 
-/** How a query language quotes and matches, as far as placeholders need it. */
+/** Describes how a query language quotes strings and matches names, as far as filling in placeholders requires. */
 export interface Language {
-  /** The characters that open and close a text. */
+  /** The characters that open and close a string. */
   readonly quotes: string;
-  /** A name outside of quotes; absent: it would be syntax there. */
+  /** Formats a name for use outside of quotes. Unset if an unquoted name would be parsed as syntax. */
   readonly bare?: (name: string) => string;
-  /** Absent: it has no regular expressions. */
+  /** How the language writes regular expressions. Unset if it has none. */
   readonly pattern?: {
-    /** Matches a query up to a place within a regular expression; its last group is the expression so far. */
+    /**
+     * Matches the start of a query that ends inside a regular expression. Its last capture group is the regular
+     * expression so far.
+     */
     readonly within: RegExp;
-    /** It has to match a whole name. Else anchors are added. */
+    /** True if the language matches a regular expression against the whole name. Otherwise anchors are added. */
     readonly isWhole: boolean;
     readonly example: string;
   };
-  /** Renders an unquoted `{{pods}}` from the regular expression; absent: it must be quoted. */
+  /**
+   * Formats the regular expression of `{{pods}}` for use outside of quotes. If unset, the placeholder must be quoted.
+   */
   readonly barePods?: (expression: string) => string;
-  /** Matches a query up to a place where a part of a name is enough: `checkout` would find `checkout-canary`. */
+  /**
+   * Matches the start of a query that ends at a substring match, where `checkout` would also find `checkout-canary`.
+   */
   readonly partly?: RegExp;
-  /** Matches a query, with its strings blanked, up to a place in a string that holds the language's own `{{…}}`. */
+  /**
+   * Matches the start of a query, with its strings blanked, that ends inside a string with the language's own `{{…}}`
+   * templates.
+   */
   readonly templates?: RegExp;
-  /** It takes `{{target-group}}`. */
+  /** True if the language supports the `{{target-group}}` placeholder. */
   readonly hasTargetGroups?: true;
 }
 
 export const TARGET_GROUP = 'target-group';
 
-/** What is in quotes becomes `_`: keywords are found at their own offsets, and none in a text. */
+/**
+ * Replaces every quoted string with `_` characters of the same length. Keywords keep their offsets, and none is found
+ * inside a string.
+ */
 export const outsideQuotes = (text: string, quotes: string): string => {
-  const texts = [...quotes].map((mark) => `${mark}(?:\\\\.|[^${mark}\\\\])*${mark}`);
-  return quotes === '' ? text : text.replace(new RegExp(texts.join('|'), 'gs'), (found) => '_'.repeat(found.length));
+  const stringPatterns = [...quotes].map((quote) => `${quote}(?:\\\\.|[^${quote}\\\\])*${quote}`);
+  return quotes === ''
+    ? text
+    : text.replace(new RegExp(stringPatterns.join('|'), 'gs'), (match) => '_'.repeat(match.length));
 };
 
-const isInTemplate = ({ quotes, templates }: Language, text: string, offset: number): boolean => {
+const isInLanguageTemplate = ({ quotes, templates }: Language, text: string, offset: number): boolean => {
   const blanked = outsideQuotes(text, quotes);
   return blanked[offset] === '_' && templates?.test(blanked.slice(0, offset)) === true;
 };
 
-/** Every `{{…}}` that is ours to fill in, known or misspelt. */
+/**
+ * Returns every `{{…}}` that the action must fill in, including misspelt ones. The query language's own templates are
+ * skipped.
+ */
 export const placeholdersOf = (language: Language, text: string): readonly PlaceholderUse[] =>
-  placeholdersIn(text).filter(({ name, from }) => isPlaceholder(name) || !isInTemplate(language, text, from));
+  placeholdersIn(text).filter(({ name, from }) => isPlaceholder(name) || !isInLanguageTemplate(language, text, from));
 
-/** In `{{{service}},other}` the first brace is the language's. */
+/**
+ * Returns the offset of each `{{` that is not closed. In `{{{service}},other}`, the first brace belongs to the query
+ * language and is not reported.
+ */
 export const unclosedOf = (language: Language, text: string): readonly number[] => {
   const starts = placeholdersIn(text).map(({ from }) => from);
-  return unclosedPlaceholders(text).filter((at) => !starts.includes(at + 1) && !isInTemplate(language, text, at));
+  return unclosedPlaceholders(text).filter(
+    (at) => !starts.includes(at + 1) && !isInLanguageTemplate(language, text, at),
+  );
 };
 
-interface Stand {
+interface PlaceholderContext {
   readonly before: string;
   readonly after: string;
   readonly isQuoted: boolean;
-  /** The regular expression before it; null: it is in none. */
+  /**
+   * The part of the enclosing regular expression that precedes the placeholder, or null if the placeholder is not
+   * inside one.
+   */
   readonly pattern: string | null;
 }
 
-const standOf = ({ quotes, pattern }: Language, text: string, { from, to }: PlaceholderUse): Stand => ({
+const getPlaceholderContext = (
+  { quotes, pattern }: Language,
+  text: string,
+  { from, to }: PlaceholderUse,
+): PlaceholderContext => ({
   before: text.slice(0, from),
   after: text.slice(to),
   isQuoted: outsideQuotes(text, quotes)[from] === '_',
   pattern: pattern?.within.exec(text.slice(0, from))?.at(-1) ?? null,
 });
 
-const WILDCARD = /^[-_]?[*%]/;
-const OPEN_END = /^\)?[-_]?\(?(?:\.[*+]|\[|\\+[wS])|^-["'`/]/;
+const LEADING_WILDCARD_PATTERN = /^[-_]?[*%]/;
+const OPEN_ENDED_REGEX_PATTERN = /^\)?[-_]?\(?(?:\.[*+]|\[|\\+[wS])|^-["'`/]/;
 
-/** The next character cannot continue a name, so a prefix or a substring still matches the whole name only. */
-const DELIMITED = /^(?:[./:,]|\\"|\s+["'`])/;
-/** The string so far is empty, and follows an operator that compares literally. */
-const COMPARED = /(?:(?<![~|])[=:]|\blike)\s*["'`]$/i;
-/** The canary's has a hyphen, which is an operator outside of quotes. */
-const OF_VERSION = ['deployment', 'service'];
+/**
+ * Matches a character that cannot continue a name. A prefix or substring match that ends with it still finds only the
+ * whole name.
+ */
+const NAME_DELIMITER_PATTERN = /^(?:[./:,]|\\"|\s+["'`])/;
+/** Matches an opening quote that directly follows an operator which compares literally. */
+const LITERAL_COMPARISON_PATTERN = /(?:(?<![~|])[=:]|\blike)\s*["'`]$/i;
+/**
+ * The placeholders whose value differs between the versions. The canary's value contains a hyphen, which is an operator
+ * outside of quotes.
+ */
+const VERSION_SPECIFIC_PLACEHOLDERS = ['deployment', 'service'];
 
-/** Why a placeholder certainly cannot work where it is; null: it may. */
+/** Returns why a placeholder cannot work at its position in the query, or null if it may work. */
 export const misplaced = (language: Language, text: string, use: PlaceholderUse): string | null => {
-  const { before, isQuoted, pattern } = standOf(language, text, use);
-  const shown = `\`{{${use.name}}}\``;
+  const { before, isQuoted, pattern } = getPlaceholderContext(language, text, use);
+  const placeholderText = `\`{{${use.name}}}\``;
   if (pattern !== null) return null;
   if (use.name !== 'pods')
-    return !isQuoted && language.bare === undefined && OF_VERSION.includes(use.name) ? `${shown} must be quoted` : null;
+    return !isQuoted && language.bare === undefined && VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name)
+      ? `${placeholderText} must be quoted`
+      : null;
   if (!isQuoted && language.barePods !== undefined) return null;
   if (language.pattern === undefined)
-    return `${shown} is a regular expression, which this provider does not support. Select by \`{{deployment}}\``;
-  return !isQuoted || COMPARED.test(before)
-    ? `${shown} is a regular expression. Use it as in \`${language.pattern.example}\``
+    return `${placeholderText} is a regular expression, which this provider does not support. Select by \`{{deployment}}\``;
+  return !isQuoted || LITERAL_COMPARISON_PATTERN.test(before)
+    ? `${placeholderText} is a regular expression. Use it as in \`${language.pattern.example}\``
     : null;
 };
 
-/** Why a placeholder probably does not do what was meant. The text around it is not parsed, so this is only a warning. */
+/**
+ * Returns why a placeholder probably does not have the intended effect, or null. This is only a warning, because the
+ * surrounding query is not parsed.
+ */
 export const placeholderWarning = (language: Language, text: string, use: PlaceholderUse): string | null => {
-  const { before, after, isQuoted, pattern } = standOf(language, text, use);
-  const shown = `\`{{${use.name}}}\``;
+  const { before, after, isQuoted, pattern } = getPlaceholderContext(language, text, use);
+  const placeholderText = `\`{{${use.name}}}\``;
   const example = `\`${language.pattern?.example}\``;
   if (use.name === 'pods')
     return pattern === null && isQuoted
-      ? `${shown} is a regular expression, and matches nothing where the query expects plain text. The usual form is ${example}`
+      ? `${placeholderText} is a regular expression, and matches nothing where the query expects plain text. The usual form is ${example}`
       : null;
-  if (!OF_VERSION.includes(use.name))
+  if (!VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name))
     return use.name !== 'window' && pattern === null && !isQuoted && language.bare === undefined
-      ? `${shown} is not in quotes, so it is read as an identifier. Quote it if it is a value`
+      ? `${placeholderText} is not in quotes, so it is read as an identifier. Quote it if it is a value`
       : null;
-  const isPrefix = WILDCARD.test(after) || (language.partly?.test(before) === true && !DELIMITED.test(after));
-  const other = language.pattern === undefined ? '' : `, or write ${example}`;
-  return (pattern === null ? isPrefix : OPEN_END.test(after))
-    ? `${shown} seems to match part of a name. The canary's name begins with stable's, so its requests would count for both. Compare a field with the whole name${other}`
+  const isPrefix =
+    LEADING_WILDCARD_PATTERN.test(after) ||
+    (language.partly?.test(before) === true && !NAME_DELIMITER_PATTERN.test(after));
+  const alternative = language.pattern === undefined ? '' : `, or write ${example}`;
+  return (pattern === null ? isPrefix : OPEN_ENDED_REGEX_PATTERN.test(after))
+    ? `${placeholderText} seems to match part of a name. The canary's name begins with stable's, so its requests would count for both. Compare a field with the whole name${alternative}`
     : null;
 };
 
-/** Names of Kubernetes and of target groups, and the expression for pods: none of these ends a text in any language. */
-const NAME = /^[\w./-]*$/;
-const PODS = /^[\w.()|[\]{}-]+$/;
+/**
+ * The characters allowed in Kubernetes names and target groups, and in the regular expression for pods. None of them
+ * ends a string in any query language.
+ */
+const SAFE_NAME_PATTERN = /^[\w./-]*$/;
+const SAFE_PODS_REGEX_PATTERN = /^[\w.()|[\]{}-]+$/;
 
-const written = (language: Language, stand: Stand, name: string, value: string): string => {
-  if (stand.pattern === null) {
-    const write = name === 'pods' ? language.barePods : language.bare;
-    if (stand.isQuoted) return name === 'pods' ? `(${value})` : value;
-    return write?.(value) ?? value;
+const formatPlaceholderValue = (
+  language: Language,
+  context: PlaceholderContext,
+  name: string,
+  value: string,
+): string => {
+  if (context.pattern === null) {
+    const formatUnquoted = name === 'pods' ? language.barePods : language.bare;
+    if (context.isQuoted) return name === 'pods' ? `(${value})` : value;
+    return formatUnquoted?.(value) ?? value;
   }
   const expression = name === 'pods' ? `(${value})` : value.replaceAll('.', '[.]');
   if (language.pattern?.isWhole === true) return expression;
-  const isFirst = /^(?:.*\|)?\(*$/s.test(stand.pattern);
-  const isLast = /^\)*(?:[|"'`]|\/(?:$|[\s)]))/.test(stand.after);
+  const isFirst = /^(?:.*\|)?\(*$/s.test(context.pattern);
+  const isLast = /^\)*(?:[|"'`]|\/(?:$|[\s)]))/.test(context.after);
   return `${isFirst ? '^' : ''}${expression}${isLast ? '$' : ''}`;
 };
 
-/** The query with its placeholders filled in. It may come from a saved state, so nothing is taken as checked. */
+/**
+ * Fills in the placeholders of a query for a metrics provider. The query may come from a saved state, so it is
+ * validated again.
+ */
 export const bindIn = (
   language: Language,
   text: string,
   values: Readonly<Record<string, string>>,
 ): Result<string, string> => {
-  let [bound, done] = ['', 0];
+  let [result, offset] = ['', 0];
   for (const use of placeholdersOf(language, text)) {
     const value = Object.hasOwn(values, use.name) ? values[use.name] : undefined;
     if (value === undefined) return problem('the query has an unknown placeholder');
-    if (!(use.name === 'pods' ? PODS : NAME).test(value))
+    if (!(use.name === 'pods' ? SAFE_PODS_REGEX_PATTERN : SAFE_NAME_PATTERN).test(value))
       return problem(`the value of \`{{${use.name}}}\` would change the structure of the query`);
-    const wrong = misplaced(language, text, use);
-    if (wrong !== null) return problem(wrong);
-    bound += text.slice(done, use.from) + written(language, standOf(language, text, use), use.name, value);
-    done = use.to;
+    const error = misplaced(language, text, use);
+    if (error !== null) return problem(error);
+    result +=
+      text.slice(offset, use.from) +
+      formatPlaceholderValue(language, getPlaceholderContext(language, text, use), use.name, value);
+    offset = use.to;
   }
-  return ok(bound + text.slice(done));
+  return ok(result + text.slice(offset));
 };

@@ -1,8 +1,9 @@
 import type { Ms } from '../../util/units.ts';
 
 /**
- * Counts by `WHAT ROUTE`. WHAT is REQUESTS, FAILED, an HTTP status, SUM (of latencies) or `>BOUND` (requests slower than a
- * histogram's bound). ROUTE is untrusted text, and '' where the series name no routes.
+ * Request counts by HTTP route, with keys of the form `KIND ROUTE`. The kind is `requests`, `failed`, an HTTP status,
+ * `sum` (the total latency) or `>BOUND` (requests slower than a histogram bound). The route is untrusted text, and is
+ * '' if the series have no route label.
  */
 export type Counts = Readonly<Record<string, number>>;
 
@@ -10,40 +11,41 @@ export const REQUESTS = 'requests';
 export const FAILED = 'failed';
 export const SUM = 'sum';
 
-/** What one scrape target counted between two scrapes. */
+/** The counter increases of one scrape target between two scrapes. */
 export interface Reading {
   readonly pod: string | null;
   readonly from: Ms;
   readonly to: Ms;
   readonly requests: number;
-  /** By stream: failed requests, or those slower than its bound. */
+  /** For each stream of the metric, the number of failed requests, or of requests slower than the stream's bound. */
   readonly failures: readonly number[];
   readonly counts: Counts;
 }
 
-export const keyOf = (what: string, route: string): string => `${what} ${route}`;
+export const keyOf = (kind: string, route: string): string => `${kind} ${route}`;
 
 export const partsOfKey = (key: string): readonly [what: string, route: string] => {
-  const at = key.indexOf(' ');
-  return [key.slice(0, at), key.slice(at + 1)];
+  const separatorIndex = key.indexOf(' ');
+  return [key.slice(0, separatorIndex), key.slice(separatorIndex + 1)];
 };
 
-export const countIn = (counts: Counts, what: string, route: string): number => counts[keyOf(what, route)] ?? 0;
+export const countIn = (counts: Counts, kind: string, route: string): number => counts[keyOf(kind, route)] ?? 0;
 
-export const totalIn = (counts: Counts, matches: (what: string, route: string) => boolean): number =>
+export const totalIn = (counts: Counts, matches: (kind: string, route: string) => boolean): number =>
   Object.entries(counts).reduce((sum, [key, count]) => (matches(...partsOfKey(key)) ? sum + count : sum), 0);
 
-/** Over all routes. */
-export const totalOf = (counts: Counts, what: string): number => totalIn(counts, (one) => one === what);
+/** Sums one kind of count over all HTTP routes. */
+export const totalOf = (counts: Counts, kind: string): number => totalIn(counts, (countKind) => countKind === kind);
 
 export const routesIn = (counts: Counts): readonly string[] =>
   Object.keys(counts)
     .map(partsOfKey)
-    .flatMap(([what, route]) => (what === REQUESTS ? [route] : []));
+    .flatMap(([kind, route]) => (kind === REQUESTS ? [route] : []));
 
-export const addCounts = (all: readonly Counts[]): Counts => {
+export const addCounts = (countsList: readonly Counts[]): Counts => {
   const sum: Record<string, number> = {};
-  for (const counts of all) for (const [key, count] of Object.entries(counts)) sum[key] = (sum[key] ?? 0) + count;
+  for (const counts of countsList)
+    for (const [key, count] of Object.entries(counts)) sum[key] = (sum[key] ?? 0) + count;
   return sum;
 };
 
@@ -52,7 +54,7 @@ export const scaleCounts = (counts: Counts, factor: number): Counts =>
 
 export const slowerThan = (bound: number): string => `>${bound}`;
 
-/** The histogram bounds that the counts have, rising. */
+/** Returns the histogram bounds that occur in the counts, in ascending order. */
 export const boundsIn = (counts: Counts): readonly number[] =>
   [
     ...new Set(Object.keys(counts).flatMap((key) => (key.startsWith('>') ? [Number.parseFloat(key.slice(1))] : []))),

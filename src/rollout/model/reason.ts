@@ -2,7 +2,10 @@ import { z } from 'zod';
 import { flag, type Infer, text } from './schema.ts';
 import { CAUSES } from './signals.ts';
 
-/** Why a rollout ended as it did. Closed and documented: users write `if:` conditions against these words. */
+/**
+ * The reason codes that explain how a rollout ended. The list is closed and documented, because users write `if:`
+ * conditions against the codes.
+ */
 export const REASONS = {
   completed: 'The new version serves all traffic on the route.',
   'already-running': 'Stable already runs this image and is ready.',
@@ -77,12 +80,12 @@ export const reasonCode = z.custom<ReasonCode>(
 export const reasonSchema = z.object({
   code: reasonCode,
   text,
-  /** The metric that failed or had no data. */
+  /** The name of the metric that failed or had no data. */
   metric: text.nullable(),
-  /** Which of a preset's signals it was. */
+  /** The signal of a preset that caused the failure. */
   cause: z.enum(CAUSES).exactOptional(),
-  /** With `superseded`: the newer release asks for the version that stable runs. */
+  /** With the code `superseded`, true if the newer release requests the version that stable already runs. */
   isRevert: flag,
 });
-/** A reason with the sentence that the reader sees. */
+/** A reason code, together with the sentence that is shown to the user. */
 export type Reason = Infer<typeof reasonSchema>;

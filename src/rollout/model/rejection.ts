@@ -4,7 +4,7 @@ import type { ConfigFinding } from '../../findings/position.ts';
 import type { Outcome, Subject } from './outcome.ts';
 import type { ReasonCode } from './reason.ts';
 
-/** Nothing was touched, and why in one sentence. */
+/** Builds the outcome of a run that was rejected before it changed anything. `text` explains why in one sentence. */
 export const rejection = (code: ReasonCode, text: string, subject: Subject | null = null): Outcome => ({
   kind: 'rejected',
   reason: { code, text, metric: null },
@@ -12,26 +12,29 @@ export const rejection = (code: ReasonCode, text: string, subject: Subject | nul
   subject,
 });
 
-/** The kubeconfig leads to no cluster. With `advice` the cause is known, and nobody is sent to look at the network. */
+/**
+ * Rejects a run whose kubeconfig gives no usable cluster connection. If the cause is known, `advice` keeps the user
+ * from debugging the network.
+ */
 export const unconnected = (problem: {
   readonly rule: RuleId;
   readonly message: string;
   readonly advice?: string;
 }): Outcome => refused([finding(problem.rule, 'kubeconfig', problem.message, problem.advice)], null);
 
-/** Mistakes in what the user wrote. */
+/** Rejects a run because of errors in the inputs or the config file. */
 export const misconfigured = (findings: readonly ConfigFinding[]): Outcome => {
   const text = `${findings.length} configuration ${findings.length === 1 ? 'error' : 'errors'}`;
   return { kind: 'rejected', reason: { code: 'invalid-config', text, metric: null }, findings, subject: null };
 };
 
-/** What the checks found; the first error gives the reason. */
+/** Rejects a run because of pre-flight findings. The first error becomes the reason. */
 export const refused = (findings: readonly Finding[], subject: Subject | null): Outcome => {
-  const first = findings.find(({ severity }) => severity === 'error');
-  const text = first?.message ?? 'Rejected without a reason';
+  const firstError = findings.find(({ severity }) => severity === 'error');
+  const text = firstError?.message ?? 'Rejected without a reason';
   return {
     kind: 'rejected',
-    reason: { code: first?.code ?? 'internal-error', text, metric: null },
+    reason: { code: firstError?.code ?? 'internal-error', text, metric: null },
     findings,
     subject,
   };

@@ -23,11 +23,14 @@ import type { Question, Sample } from './sample.ts';
 import { basisPoints, count, duration, elapsed, type Infer, instant, perArm, text, widened } from './schema.ts';
 import { type Traffic, trafficSchema, verificationLevel } from './traffic.ts';
 
-// The state of a rollout, and the events and effects of its state machine.
+// Types and schemas for the state of a rollout, and for the events and effects of its state machine.
 
-/** Named parts of phases. Which ones a phase has, in which order, is data in `phases/`. */
+/**
+ * The stages that make up the phases of a rollout. The files in `machine/phases/` define which stages each phase has,
+ * and in which order.
+ */
 const STAGE_NAMES = [
-  // preparing
+  // Stages of the `preparing` phase.
   'claim',
   'prepare-application',
   'hold-autoscaler',
@@ -45,12 +48,12 @@ const STAGE_NAMES = [
   'settle',
   'load',
   'workflows',
-  // progressing
+  // Stages of the `progressing` phase.
   'scale',
   'end-cohort',
   'shift',
   'bake',
-  // promoting
+  // Stages of the `promoting` phase.
   'capacity',
   'all-traffic',
   'commit',
@@ -68,11 +71,11 @@ const STAGE_NAMES = [
   'return-all',
   'keep-canary',
   'keep-capacity',
-  // rolling back
+  // Stages of the `rolling-back` phase.
   'way-back',
   'withdraw',
   'hold-canary',
-  // the end of both
+  // Cleanup stages, which end both a promotion and a rollback.
   'drain',
   'restore-route',
   'remove-preview',
@@ -91,92 +94,108 @@ export type { ArmStatus, Doubt, MetricState, MetricVerdict, Observation, Progres
 
 // --- phases and stages ------------------------------------------------------
 
-const openPhase = z.enum(['preparing', 'progressing', 'promoting', 'rolling-back']);
-const phase = z.enum([...openPhase.options, 'promoted', 'rolled-back', 'halted', 'left']);
-export type Phase = Infer<typeof phase>;
-export type OpenPhase = Infer<typeof openPhase>;
+const openPhaseSchema = z.enum(['preparing', 'progressing', 'promoting', 'rolling-back']);
+const phaseSchema = z.enum([...openPhaseSchema.options, 'promoted', 'rolled-back', 'halted', 'left']);
+export type Phase = Infer<typeof phaseSchema>;
+export type OpenPhase = Infer<typeof openPhaseSchema>;
 export type TerminalPhase = Exclude<Phase, OpenPhase>;
 
-/** The `retryAt` of a write that was refused for good: a number that JSON keeps. */
+/** The `retryAt` of a write that was permanently rejected. It is finite, because JSON cannot store Infinity. */
 export const NEVER: Ms = Number.MAX_SAFE_INTEGER;
 
-const stage = z.object({
+const stageSchema = z.object({
   name: z.enum(STAGE_NAMES),
   since: instant,
-  /** The write of this stage: not done yet, or done (and when). */
+  /** Whether this stage's write has succeeded yet, and when. */
   write: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('none') }),
     z.object({ kind: z.literal('done'), at: instant }),
   ]),
-  /** Whether the last poll began after this stage, and after its write was answered: an order of events, not of instants. */
+  /**
+   * True if the last poll started after this stage began and after its write got a response. The order of events
+   * decides this, not their timestamps.
+   */
   isSeen: z.boolean().default(false),
   attempts: count,
-  /** Why the last attempt failed. */
+  /** The error message of the stage's last failed attempt. */
   trouble: text.nullable(),
   troubleCode: reasonCode.nullable(),
-  /** No new attempt before. */
+  /** The earliest time for the next attempt. */
   retryAt: z.union([instant, z.literal(NEVER)]),
-  /** Since when the traffic wanted is verified; the clock of a bake starts here. */
+  /** When the desired traffic split was verified. A step's interval starts at this time. */
   verifiedAt: instant.nullable(),
-  /** Time that counted so far (waits excluded), and up to when. */
+  /**
+   * The part of the step's interval that has elapsed, excluding waits (`heldMs`), and the time up to which it was
+   * counted (`countedUntil`).
+   */
   heldMs: elapsed,
   countedUntil: instant,
 });
-export type Stage = Infer<typeof stage>;
+export type Stage = Infer<typeof stageSchema>;
 
-/** What a workload adapter does and reports on. */
+/** An operation that a workload adapter performs and reports progress on. */
 export type WorkloadStage =
   | { readonly kind: 'canary-service' }
-  /** Stable keeps its traffic, whatever is deployed next. */
+  /** Pins the traffic to the stable revision, so that deploying a new revision does not move it. */
   | { readonly kind: 'pin' }
   | { readonly kind: 'canary'; readonly replicas: number }
-  /** A pod and a Service for those who ask for the new version. */
+  /** Creates or deletes the pod and the Service that serve the preview to testers. */
   | { readonly kind: 'preview' | 'remove-preview' }
-  /** What was deployed before is deployed again, in place of the canary. */
+  /** Deploys the previous version again, to replace the canary revision. */
   | { readonly kind: 'withdraw' }
   | { readonly kind: 'update-stable' }
-  /** Stable gets its old images, or the pod template with this hash, where it has the new version. */
+  /** If stable has the new version, restores its old images or the pod template with this hash. */
   | { readonly kind: 'revert-stable'; readonly images: readonly ContainerImage[]; readonly template: string }
   | { readonly kind: 'remove-canary' }
-  /** The user's own canary Deployment gets its replicas back, and its images as they were `found`, or it keeps those released. */
+  /**
+   * Restores the replica count of the user's own canary Deployment. Its images are reset to the original ones
+   * (`found`), or stay at the new version (`released`).
+   */
   | { readonly kind: 'give-back'; readonly images: 'found' | 'released' }
   | { readonly kind: 'remove-service' }
-  /** `services`: only the copies of Services, or only the others; absent: all. */
+  /**
+   * Creates the canary's copies of the user's objects. With `services: true` only Services are copied, and with `false`
+   * only the other kinds. If unset, all are copied.
+   */
   | { readonly kind: 'companions'; readonly services?: boolean }
   | { readonly kind: 'remove-companions' }
   | { readonly kind: 'hold-autoscaler' | 'raise-autoscaler' | 'release-autoscaler' };
 
-/** What a write is for. The reconciler turns it into requests with the adapters, from a fresh read. */
+/**
+ * The purpose of a write. The reconciler reads the cluster, and uses the adapters to turn the intent into API requests.
+ */
 export type Intent =
   | { readonly kind: 'claim' }
-  /** Only the fencing token: a takeover past the point of no return must not re-enable rollback. */
+  /**
+   * Writes only the holder's fencing token, because a takeover past the point of no return must not re-enable rollback.
+   */
   | { readonly kind: 'hold' }
-  /** The dead man's switch in the cluster. */
+  /** Starts the watchdog Job, which returns traffic to stable if the runner dies. */
   | { readonly kind: 'watchdog' }
   | { readonly kind: 'workload'; readonly stage: WorkloadStage }
   | { readonly kind: 'application'; readonly step: ApplicationStep }
   | { readonly kind: 'traffic'; readonly want: Traffic }
   | { readonly kind: 'way-back' }
   | { readonly kind: 'last-resort' }
-  /** The way-back marks go, the canary Service's first: the point of no return. */
+  /** Removes the rollback tokens, starting with the canary Service's. This is the point of no return. */
   | { readonly kind: 'commit' }
   | { readonly kind: 'restore-route' }
   | { readonly kind: 'unclaim' };
 
-const wait = z.discriminatedUnion('kind', [
+const waitSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('evidence'), metric: text, why: text }),
   z.object({ kind: z.literal('no-data'), metric: text, since: instant, why: text }),
   z.object({ kind: z.literal('paused'), by: text, since: instant }),
   z.object({ kind: z.literal('approval'), since: instant }),
 ]);
-export type Wait = Infer<typeof wait>;
+export type Wait = Infer<typeof waitSchema>;
 
 // --- the rollout ------------------------------------------------------------
 
-const stepMetric = z.object({
+const stepMetricSchema = z.object({
   name: text,
   verdict: verdictSchema.shape.kind,
-  /** Failure ratio (0 to 1) or value of each arm. */
+  /** For each version, the failure ratio (0 to 1) or the value of the `query`. */
   canary: z.number().nullable(),
   stable: z.number().nullable(),
   unit: text.nullable(),
@@ -185,40 +204,43 @@ const stepMetric = z.object({
   odds: z.number().nullable(),
   explanation: text,
 });
-export type StepMetric = Infer<typeof stepMetric>;
+export type StepMetric = Infer<typeof stepMetricSchema>;
 
-const stepRecord = z.object({
+const stepRecordSchema = z.object({
   weight: basisPoints,
   intervalMs: duration,
   startedAt: instant,
   verifiedAt: instant.nullable(),
   endedAt: instant.nullable(),
-  /** Time the weight was held, waits excluded. */
+  /** How long the weight was held, excluding waits. */
   heldMs: elapsed,
   verification: verificationLevel.nullable(),
-  /** In basis points. */
+  /** The canary's measured share of the traffic, in basis points. */
   observedShare: z.number().nullable(),
   verdict: z.enum(['running', 'passed', 'failed', 'aborted', 'skipped']),
-  metrics: z.array(stepMetric).max(1000),
+  metrics: z.array(stepMetricSchema).max(1000),
 });
-/** What is known about one step, for the report. Filled while it runs, closed when the next begins. */
-export type StepRecord = Infer<typeof stepRecord>;
+/** The record of one step for the report. It is updated while the step runs, and closed when the step ends. */
+export type StepRecord = Infer<typeof stepRecordSchema>;
 
-const trafficState = z.object({
-  /** What the route should do now. Changing it is the decision to shift. */
+const trafficStateSchema = z.object({
+  /** The desired traffic split. Changing it is how the state machine shifts traffic. */
   wanted: trafficSchema,
-  /** Confirmed last. */
+  /** The traffic split that was last verified, and the verification level that it reached (`rung`). */
   verified: trafficSchema.nullable(),
   rung: verificationLevel.nullable(),
-  /** When the canary first could get a request; null: never. */
+  /** When the canary could first receive a user's request, or null if it never could. */
   firstAt: instant.nullable(),
-  /** Rolling back: when the request that returns traffic was sent, accepted, and seen to have worked. */
+  /**
+   * During a rollback: when the request that returns traffic to stable was sent, when it succeeded, and how often it
+   * was rejected.
+   */
   wayBackSentAt: instant.nullable(),
   wayBackDoneAt: instant.nullable(),
   wayBackRefusals: count,
 });
 
-const asked = widened<Asked>(
+const recordedCommandSchema = widened<Asked>(
   z.object({
     name: z.enum(ROLLOUT_COMMANDS),
     rolloutId: text.nullable(),
@@ -234,89 +256,125 @@ const asked = widened<Asked>(
 export const rolloutSchema = z.object({
   schemaVersion: z.literal(1),
   plan: widened<Plan>(planSchema),
-  phase,
-  stage,
-  /** Index of the current step, or of the last; -1 before the first. */
+  phase: phaseSchema,
+  stage: stageSchema,
+  /** The index of the current or most recent step, or -1 before the first step. */
   step: z.number().int().min(-1),
-  traffic: trafficState,
+  traffic: trafficStateSchema,
   metrics: z.array(widened<MetricState>(metricStateSchema)).max(1000),
-  steps: z.array(stepRecord).max(1000),
-  waits: z.array(wait).max(1000),
-  /** Time that steps were held on suspicion so far, which is bounded, and up to when it is counted. */
+  steps: z.array(stepRecordSchema).max(1000),
+  waits: z.array(waitSchema).max(1000),
+  /**
+   * The total time that steps were extended because a metric was suspicious, and the time up to which it was counted.
+   * The total has a limit.
+   */
   suspectedMs: elapsed,
   suspectedUntil: instant,
-  /** Why it rolls back, halted, or ended. null while all is well. */
+  /** Why the rollout is rolling back, has halted or has ended. It is null while the rollout proceeds normally. */
   reason: reasonSchema.nullable(),
   observation: widened<Observation>(observationSchema).nullable(),
-  /** When the last poll was answered, well or not. */
+  /** When the last poll of the cluster finished, whether or not it succeeded. */
   lookedAt: instant,
-  /** When removal of the rollback tokens was requested: from here on nothing returns traffic by itself to an arm without ready endpoints. */
+  /**
+   * The point of no return: when the removal of the rollback tokens was requested. From then on, traffic is never
+   * returned automatically to a version without ready endpoints.
+   */
   committedAt: instant.nullable(),
   startedAt: instant,
   finishedAt: instant.nullable(),
   warnings: z.array(text).max(1000),
-  /** Set with the warning that counters went down, which is given once. */
+  /** True once the warning about decreasing counters has been added, so that it appears only once. */
   countersFell: z.literal(true).exactOptional(),
-  /** Set when the route was restored a second time, which is done once. */
+  /** True once the route has been restored a second time. There is no third attempt. */
   restoredAgain: z.literal(true).exactOptional(),
-  /** The pre-flight warnings that it began with; absent: saved by a version that did not record them. */
+  /**
+   * The pre-flight warnings from the start of the rollout. Unset in a state from a version of the action that did not
+   * record them.
+   */
   findings: z
     .array(z.object({ rule: text, where: text, message: text, severity: z.literal('note').exactOptional() }))
     .max(1000)
     .exactOptional(),
-  /** The weight is stopped where it is, and still analysed while a job runs. `by`: `octocat`, `until: 20`, `the cancelled run`; hostile text. */
+  /**
+   * Set while the rollout is paused. The weight stays, and is still analysed while a job runs. `by` names the cause,
+   * such as `octocat`, `until: 20` or `the cancelled run`, and is untrusted text.
+   */
   paused: z.object({ by: text, since: instant }).nullable(),
-  /** The current step's approval: requested since, given by. */
+  /** The approval of the current step: when it was requested (`since`), and who gave it (`by`). */
   approval: z.object({ step: count, since: instant, by: text.nullable() }).nullable(),
-  /** `promote` was requested: what is left of the steps is skipped. */
+  /** True after a `promote` command, which skips the remaining steps. */
   skipsSteps: z.boolean(),
-  /** Every command that was found, oldest first: the audit, and what makes each act once. */
-  asked: z.array(asked).max(1000),
-  /** `until` was reached once: a resumed rollout goes past it. */
+  /**
+   * Every command that the rollout received, oldest first. The list is an audit trail, and ensures that each command
+   * takes effect only once.
+   */
+  asked: z.array(recordedCommandSchema).max(1000),
+  /** True once the rollout has stopped at `until`. When it is resumed, it continues past that point. */
   untilReached: z.boolean(),
-  /** Halted or left: the phase that a command or a new run goes on with. */
-  reopensAs: openPhase.nullable(),
-  /** `on-failure: hold`: when the failed canary was kept; null: it is not to be kept. */
+  /** For a halted or paused rollout, the phase in which a command or a new run resumes it. */
+  reopensAs: openPhaseSchema.nullable(),
+  /**
+   * With `on-failure: hold`, the period for which the failed canary is kept. It is null if the canary must not be kept.
+   */
   held: z.object({ since: instant, until: instant }).nullable().exactOptional(),
-  /** Why it halted past the point of no return, while the job that reopened it is at work; absent: it did not. */
+  /**
+   * Why the rollout halted past the point of no return. It is set while the job that reopened the halted rollout runs.
+   */
   haltedBy: reasonSchema.exactOptional(),
-  /** The images that the canary analysis began with; absent: no canary pod was seen ready yet. */
+  /** The image digests that the canary analysis began with. Unset until a canary pod has been seen ready. */
   analysed: digestsSchema.exactOptional(),
-  /** When the raised minimum of stable's autoscaler is to be written; absent: it is. */
+  /** When the raised `minReplicas` of stable's autoscaler must be written. Unset if no such write is pending. */
   resizeAt: instant.exactOptional(),
-  /** Past the point of no return, back to a stable without the new version: nothing is analysed, and it ends as rolled back. */
+  /**
+   * True while a promotion is being undone past the point of no return. Traffic returns to a stable without the new
+   * version, nothing is analysed, and the rollout ends as rolled back.
+   */
   undoes: z.boolean(),
-  /** Opened for one poll of the metrics only: it is left again when all is well. */
+  /**
+   * True while `sweep` re-checks a paused rollout. It samples the metrics once, then pauses again. Unrelated to the
+   * `checks` input.
+   */
   checks: z.boolean(),
-  /** Times in which nobody analysed the metrics: the job had ended on purpose, or its runner was lost. */
+  /** The periods in which no job analysed the metrics, because the job had ended on purpose or its runner was lost. */
   unwatched: z.array(z.object({ from: instant, to: instant })).max(1000),
-  /** What still reached stable while the canary had everything; null: nobody counted. */
+  /**
+   * The requests that still reached stable while the canary had all routed traffic. It is null if they were not
+   * counted.
+   */
   outside: outsideTally.nullable(),
-  /** Time in which no job was meant to run: it does not count towards `timeout`. */
+  /** The total time that the rollout was paused between jobs. It does not count towards `timeout`. */
   leftMs: elapsed,
-  /** What the canary answered last to the user's own checks; `why`: how it failed. Absent: none was sent. */
+  /**
+   * The latest result of the smoke tests. `why` is the failure message, or null if they passed. Unset if none has run.
+   */
   smoked: z.object({ at: instant, why: text.nullable() }).exactOptional(),
-  /** The user's own workflows that were requested, oldest first; absent: none was. */
+  /** The workflow and Job checks that were requested, oldest first. Unset if there were none. */
   workflows: z.array(askedWorkflowSchema).max(1000).exactOptional(),
-  /** Notifier state for the next job: what was sent, and where the message is; absent: there are no receivers. */
+  /**
+   * The notifiers' state for the next job: which notifications were sent, and where each message is. Unset if no
+   * notifications are configured.
+   */
   memos: z.record(text, text).exactOptional(),
-  /** The analysis of generated requests; absent: none was sent yet. */
+  /** The analysis of the generated requests. Unset until the first ones have been sent. */
   load: loadStateSchema.exactOptional(),
-  /** Restarts and failing probes of both arms; absent: no pods were read yet. */
+  /** The restarts and failing probes of both versions. Unset until the pods have been read. */
   pods: podsStateSchema.exactOptional(),
-  /** The tasks of a whole application; absent: none has run. */
+  /** The progress of a whole application's tasks. Unset until a task has run. */
   application: applicationProgressSchema.exactOptional(),
-  /** Effects that are open, which are never saved, and the number of the next. */
+  /** The effects in progress, which are never saved, and the id for the next effect. */
   open: widened<readonly Effect[]>(z.tuple([])),
   nextEffect: count,
-  /** Counts what must be saved before a forward write; and what is saved. */
+  /**
+   * `revision` increases with every change that must be saved before the next forward write. `savedRevision` is the
+   * last one that was saved.
+   */
   revision: count,
   savedRevision: count,
   savedAt: instant,
 });
 
 export interface Rollout extends Infer<typeof rolloutSchema> {
-  /** Where the plan has an external controller: what that said last. Not saved. */
+  /** The latest status from the external controller, if the plan has one. This field is not saved. */
   readonly followed?: Followed;
 }
 
@@ -324,19 +382,22 @@ export type Unwatched = Rollout['unwatched'][number];
 
 // --- events and effects -----------------------------------------------------
 
-/** A part of an application's step. The write is repeated once the progress is saved. */
+/** The result of running part of an application's step. The write is repeated once this progress has been saved. */
 export interface ApplicationAdvance {
   readonly progress: ApplicationProgress;
   readonly waitingFor: string | null;
-  /** Stable's pod template as Helm wrote it. */
+  /** Stable's pod template, as Helm wrote it. */
   readonly template?: Json;
-  /** Why stable cannot be updated. The promotion is undone. */
+  /** Why stable cannot be updated. If set, the promotion is undone. */
   readonly undoes?: Reason;
 }
 
 export type WriteOutcome =
   | { readonly kind: 'done'; readonly notes: readonly string[]; readonly advanced?: ApplicationAdvance }
-  /** `final`: asking again cannot help (the mark is gone, the request is invalid, a right is missing). */
+  /**
+   * The write was rejected. `final` is true if a retry cannot help, for example because the fencing token is gone, the
+   * request is invalid or an RBAC permission is missing.
+   */
   | { readonly kind: 'refused'; readonly code: ReasonCode; readonly reason: string; readonly final: boolean }
   | { readonly kind: 'failed'; readonly code: ReasonCode; readonly reason: string };
 
@@ -355,18 +416,24 @@ export type Event = { readonly now: Ms } & (
   | { readonly kind: 'commanded'; readonly command: Command }
   | { readonly kind: 'acknowledged'; readonly effect: number; readonly done: boolean }
   | { readonly kind: 'cancel-requested'; readonly wayBackSent: boolean }
-  /** Fewer canary pods are ready than a moment ago. */
+  /** The number of ready canary pods has just dropped. */
   | { readonly kind: 'pods-lost' }
   | { readonly kind: 'lock-lost'; readonly how: string }
 );
 
-/** Work that should be under way. An effect is opened once, has a number, and ends with the event that names it. */
+/**
+ * An action that the reconciler must perform, such as a write, a poll or a timer. An effect is opened once, has an id,
+ * and ends with the event that carries this id.
+ */
 export type Effect = { readonly id: number; readonly since: Ms } & (
   | {
       readonly kind: 'write';
       readonly intent: Intent;
       readonly lane: 'forward' | 'way-back';
-      /** A rollback started while this was in flight. Its response triggers the rollback again. */
+      /**
+       * True if the stage ended while this write was in flight. During a rollback, the write's response causes the
+       * rollback patch to be sent again.
+       */
       readonly superseded: boolean;
     }
   | {
@@ -377,15 +444,15 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
     }
   | ({ readonly kind: 'query' } & Question)
   | { readonly kind: 'save'; readonly revision: number }
-  /** Raises the minimum of stable's autoscaler, beside whatever the stage writes. */
+  /** Raises `minReplicas` of stable's autoscaler, independently of the stage's own write. */
   | { readonly kind: 'resize'; readonly replicas: number }
-  /** Asks the canary what the user's own checks ask. */
+  /** Runs the smoke tests from the `checks` input against the canary. */
   | { readonly kind: 'smoke' }
-  /** Sends one round of `load`. `share`: the canary's, from 0 to 1. */
+  /** Sends one round of generated requests. `share` is the canary's share of them, from 0 to 1. */
   | { readonly kind: 'load'; readonly share: number }
   /** Starts, finds, polls or cancels the run of a workflow check. */
   | { readonly kind: 'workflow'; readonly file: string; readonly step: number; readonly cancels: boolean }
-  /** Takes the annotation of a command away that was acted on and saved. */
+  /** Removes the annotation of a command that has been handled and saved. */
   | { readonly kind: 'acknowledge'; readonly command: Command }
   | { readonly kind: 'wake'; readonly at: Ms }
 );

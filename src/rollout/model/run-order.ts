@@ -1,73 +1,82 @@
-// Which workflow run a rollout belongs to, and which of two runs is the newer one.
+// Determines which workflow run a rollout belongs to, and which of two runs is newer.
 
 /**
- * A run's place among the runs of its workflow. A run that `workflow_run` started has the place of the run that started it:
- * its own number only tells which build finished first.
+ * A run's position among the runs of its workflow. A run triggered by `workflow_run` takes the position of the run that
+ * triggered it, because its own number only shows which build finished first.
  */
 export interface RunOrder {
-  /** `acme/shop/.github/workflows/release.yml`. Numbers of different workflows cannot be compared. */
+  /**
+   * The workflow's path, such as `acme/shop/.github/workflows/release.yml`. The run numbers of different workflows
+   * cannot be compared.
+   */
   readonly workflow: string;
   readonly number: number;
-  /** The event, with what tells its kinds apart: `push main`, `push tag`, `release published`, `pull_request 7`. */
+  /**
+   * The triggering event with a qualifier, such as `push main`, `push tag`, `release published` or `pull_request 7`.
+   */
   readonly trigger: string;
 }
 
-/** One attempt of one step of a workflow run. */
+/** Identifies one attempt of one step of a workflow run. */
 export interface RunAttempt {
-  /** Absent: the runner does not number its runs, or an earlier version of this action saved the run. */
+  /**
+   * The run's position in its workflow. Unset if the runner does not number its runs, or if an earlier version of this
+   * action saved the run.
+   */
   readonly order?: RunOrder;
-  /** From 1. Absent: as `order`. */
+  /** The number of the run attempt, starting at 1. Unset whenever `order` is unset. */
   readonly attempt?: number;
-  /** Tells the steps of a run apart, and is the same in each attempt. Absent: as `order`. */
+  /** Identifies the step within its workflow run, and is the same in every attempt. Unset whenever `order` is unset. */
   readonly step?: string;
 }
 
-/** Only the fields of a `RunAttempt`, from something that has more. */
+/** Copies only the fields of a `RunAttempt` from a larger object. */
 export const attemptIn = ({ order, attempt = 1, step = '' }: RunAttempt): RunAttempt =>
   order === undefined ? {} : { order, attempt, step };
 
-const eventOf = ({ trigger }: RunOrder): string => trigger.split(' ')[0] ?? '';
+const getTriggerEventName = ({ trigger }: RunOrder): string => trigger.split(' ')[0] ?? '';
 
-/** How many runs `run` came after `other`; null when they cannot be compared. */
-const distance = ({ order }: RunAttempt, { order: other }: RunAttempt): number | null =>
-  order !== undefined && order.workflow === other?.workflow ? order.number - other.number : null;
+/** Returns how many runs later than `other` the given run is, or null if the two cannot be compared. */
+const computeRunDistance = ({ order }: RunAttempt, { order: otherOrder }: RunAttempt): number | null =>
+  order !== undefined && order.workflow === otherOrder?.workflow ? order.number - otherOrder.number : null;
 
-export const isSameRun = (run: RunAttempt, other: RunAttempt): boolean => distance(run, other) === 0;
+export const isSameRun = (run: RunAttempt, other: RunAttempt): boolean => computeRunDistance(run, other) === 0;
 
 export const isRerun = ({ attempt = 1 }: RunAttempt): boolean => attempt > 1;
 
-/** Whether `run` is a later attempt of the very step that `other` was. */
+/** True if `run` is a later attempt of the same workflow step as `other`. */
 export const repeats = (run: RunAttempt, other: RunAttempt): boolean =>
   isSameRun(run, other) && run.step === other.step && (run.attempt ?? 1) > (other.attempt ?? 1);
 
 /**
- * What a release by `run` means for the release of `other`, which is open or was promoted last.
+ * Compares a release by `run` with the release by `other`, which is in progress or was promoted last.
  * - `in-order`: `run` is not older, or the two cannot be compared.
- * - `late`: an older run that was overtaken. It must not replace the newer version.
- * - `deliberate`: an older run that a person re-ran or dispatched, which is how people roll back.
+ * - `late`: `run` is older and was overtaken. It must not replace the newer version.
+ * - `deliberate`: `run` is older, but a person re-ran or dispatched it, which is a common way to roll back.
  */
 export const arrivalOf = (run: RunAttempt, other: RunAttempt): 'in-order' | 'late' | 'deliberate' => {
-  if (run.order === undefined || (distance(run, other) ?? 0) >= 0) return 'in-order';
-  return isRerun(run) || eventOf(run.order) === 'workflow_dispatch' ? 'deliberate' : 'late';
+  if (run.order === undefined || (computeRunDistance(run, other) ?? 0) >= 0) return 'in-order';
+  return isRerun(run) || getTriggerEventName(run.order) === 'workflow_dispatch' ? 'deliberate' : 'late';
 };
 
-/** Each of these events brings a version of its own, so a later run has a release of its own. */
+/** The GitHub events that each bring a new version, so that a later run has a release of its own. */
 const VERSION_EVENTS: ReadonlySet<string> = new Set(['push', 'merge_group', 'release']);
 
 /**
- * Whether a command from a job of `run` is meant for another rollout than the one that `owner` started. Both are runs of one
- * workflow, started in the same way. Other workflows, comments and later manual dispatches act on whatever is open.
+ * True if a command from a job of `run` is meant for a different rollout than the one that `owner` started. This
+ * applies only to runs of the same workflow and event. Other workflows, comments and later manual dispatches act on
+ * whichever rollout is in progress.
  */
 export const isOfAnotherRun = (run: RunAttempt, owner: RunAttempt): boolean => {
-  const after = distance(run, owner) ?? 0;
-  if (run.order === undefined || owner.order === undefined || after === 0) return false;
-  const event = eventOf(run.order);
-  if (event !== eventOf(owner.order) || event === 'issue_comment') return false;
+  const distance = computeRunDistance(run, owner) ?? 0;
+  if (run.order === undefined || owner.order === undefined || distance === 0) return false;
+  const event = getTriggerEventName(run.order);
+  if (event !== getTriggerEventName(owner.order) || event === 'issue_comment') return false;
   const isSameTrigger = run.order.trigger === owner.order.trigger;
-  // Merging or closing a pull request steers the rollout that an earlier run of the same pull request started.
-  if (event.startsWith('pull_request')) return after < 0 || !isSameTrigger;
-  return after < 0 || (isSameTrigger && VERSION_EVENTS.has(event));
+  // Merging or closing a pull request may control the rollout that an earlier run of the same pull request started.
+  if (event.startsWith('pull_request')) return distance < 0 || !isSameTrigger;
+  return distance < 0 || (isSameTrigger && VERSION_EVENTS.has(event));
 };
 
-/** `run 43`, for messages. */
+/** Names a workflow run for messages, as in `run 43`. */
 export const runText = ({ order }: RunAttempt): string => (order === undefined ? 'another run' : `run ${order.number}`);

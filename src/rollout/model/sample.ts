@@ -6,83 +6,116 @@ import type { Generated } from './load.ts';
 import type { ReasonCode } from './reason.ts';
 import type { Placeholder } from './spec.ts';
 
-/** One cumulative counter series. Points are as stored, with the store's own timestamps (epoch ms), oldest first; never rates. */
+/**
+ * The series of one cumulative counter. Its points are raw samples, never rates. They are ordered oldest first, and
+ * have the provider's own timestamps in epoch ms.
+ */
 export interface Series {
-  /** Stable over time: the labels, without the metric's name and without replica labels. Each id once. */
+  /**
+   * A unique id that stays the same over time. It consists of the series' labels, without the metric name and without
+   * replica labels.
+   */
   readonly id: string;
-  /** The `pod` label, where the series has one. */
+  /** The value of the `pod` label, or null if the series has none. */
   readonly pod: string | null;
   readonly points: readonly (readonly [at: Ms, value: number])[];
 }
 
-/** Requests that took at most `bound`, in the histogram's unit; Infinity: all of them. `id` is without `le`: one for all bounds of a series. */
+/**
+ * A histogram bucket's series, which counts the requests that took at most `bound` in the histogram's unit. A bound of
+ * Infinity counts all requests. `id` omits the `le` label, so all buckets of a histogram share it.
+ */
 export interface BucketSeries extends Series {
   readonly bound: number;
 }
 
-/** The labels of a series from Prometheus or from a pod. Other sources have other ids, and no labels. */
+/**
+ * Parses the labels from the id of a series that came from Prometheus or from a pod. The ids of other sources yield no
+ * labels.
+ */
 export const labelsOf = (id: string): ReadonlyMap<string, string> =>
   new Map(id.startsWith('[[') ? (JSON.parse(id) as [string, string][]) : []);
 
-/** What a source answered for one metric of one arm in one tick. */
+/** A metrics provider's response for one metric and one version in one poll. */
 export type Sample = {
   readonly metric: string;
   readonly arm: Arm;
-  /** Its pods are read beside the store: the next look brings news, however soon it is. */
+  /** True if the pods were also scraped directly. The next poll then returns new data, however soon it happens. */
   readonly isAhead?: true;
-  /** The recent requests of `load`, which its counters may include; absent: the plan has no `load`. */
+  /** The recent generated requests, which the sample's counters may include. Unset if the plan has no `load`. */
   readonly generated?: readonly Generated[];
 } & (
   | { readonly kind: 'counters'; readonly requests: readonly Series[]; readonly failures: readonly Series[] }
-  /** `sums`: the histogram's `_sum` series, where the source has them. */
+  /** The buckets of a latency histogram. `sums` has the histogram's `_sum` series, if the provider has them. */
   | { readonly kind: 'buckets'; readonly buckets: readonly BucketSeries[]; readonly sums?: readonly Series[] }
   | {
       readonly kind: 'value';
       readonly value: number;
       readonly at: Ms;
-      /** What was taken for granted to have a value, as a clause; absent: nothing. */
+      /** A clause that describes an assumption which was needed to get a value. Unset if there was none. */
       readonly assumed?: string;
-      /** The answer to the query's `cut`; absent: it has none, or that leaves nothing out. */
+      /**
+       * The result of the query with shortened ranges (`cut`). Unset if there is no such query, or if it excludes no
+       * data.
+       */
       readonly cut?: Sample;
     }
   | { readonly kind: 'no-data'; readonly why: 'empty' | 'nan' | 'stale' | 'several' }
   | { readonly kind: 'error'; readonly code: ReasonCode; readonly message: string; readonly retryAfterMs: Ms | null }
 );
 
-/** A query whose ranges begin `at` the earliest. `earlier`: the selectors with the ranges that it leaves out, which end then. */
+/**
+ * A query whose ranges were shortened so that none starts before `at`. `earlier` has the range selectors for the
+ * excluded part, which ends at `at`.
+ */
 export interface Cut {
   readonly query: string;
   readonly at: Ms;
   readonly earlier: readonly string[];
 }
 
-/** A metric of one arm with its placeholders filled in: what a source is asked. `pods`: where the arm's pods are listed. */
+/**
+ * A metric's query for one version, with its placeholders filled in, ready for a metrics provider. `pods` specifies how
+ * to list the version's pods.
+ */
 export type BoundQuery = {
   readonly metric: string;
   readonly arm: Arm;
   readonly replicaLabels: readonly string[];
   readonly pods: ListRef;
   readonly endpoint?: Endpoint;
-  /** It is for a store of buckets, which fills in `values` by the rules of its own language. */
+  /**
+   * Set if the query is for a provider with time buckets. That provider fills in `values` itself, by the rules of its
+   * own query language.
+   */
   readonly store?: PlannedProvider & { readonly values: Readonly<Record<Placeholder, string>> };
-} /** `named`: the ids of `requests` are the pairs of labels in JSON, with `__name__`. */ & (
+} /** With `named`, the ids of the `requests` series are their label pairs as JSON, including `__name__`. */ & (
   | { readonly kind: 'counted'; readonly requests: string; readonly failures: string; readonly named?: true }
-  /** `bound`: one that the histogram is asked to have, in its unit. */
+  /** A latency query. `bound` is a bucket boundary that the histogram should have, in the histogram's unit. */
   | { readonly kind: 'latency'; readonly histogram: string; readonly bound?: number | null }
-  /** `counters`: not its value is asked for, but what it counts; `points`: all that it reads, counted or not. */
+  /**
+   * A `query` metric. With `counters`, the provider returns the counters that the query reads instead of its value.
+   * With `points`, it returns the samples of every series that the query reads.
+   */
   | {
       readonly kind: 'measured';
       readonly query: string;
       readonly counters?: true;
       readonly points?: true;
       readonly cut?: Cut;
-      /** Selectors that show when the version is scraped, for when the query's own have no series. The best first. */
+      /**
+       * Selectors that show when the version is scraped, best first. They are used if the query's own selectors return
+       * no series.
+       */
       readonly targets?: readonly string[];
-      /** Its default value, such as `or vector(0)`, does not count until one of `targets` was scraped twice. */
+      /**
+       * True if the query's default value, such as `or vector(0)`, is ignored until one of `targets` has been scraped
+       * twice.
+       */
       readonly needsTarget?: true;
-      /** During a rollout: its `min` is above 0, so that 0 passes nothing. */
+      /** True during a rollout if the query's `min` is above 0, so that a value of 0 cannot pass. */
       readonly failsAtZero?: true;
-      /** Before the start: what the canary will be held to. */
+      /** The thresholds that will apply to the canary. They are set for the pre-flight validation of the query. */
       readonly limits?: {
         readonly min: number | null;
         readonly max: number | null;
@@ -91,11 +124,11 @@ export type BoundQuery = {
     }
 );
 
-/** What metrics are asked in one tick. */
+/** The metrics to query in one poll, with the query window and the start of the time range. */
 export interface Question {
   readonly metrics: readonly string[];
   readonly windowMs: Ms;
   readonly from: Ms;
-  /** Not for values: for when the pods that they are of were scraped. */
+  /** True if the poll reads the pods' scrape times instead of the metrics' values. */
   readonly points?: true;
 }

@@ -1,11 +1,13 @@
-// Who serves users while stable is updated, or has no ready pod. Advice, decisions and reports all ask this file.
+// Determines which version serves users while stable is updated or has no ready pod. Pre-flight advice, the state
+// machine and the reports all use this file, so that they agree.
 import type { Plan } from './plan.ts';
 import type { ArmStatus, Rollout } from './rollout.ts';
 import type { StableRequirement } from './traffic.ts';
 
 /**
- * Helm writes all its objects at once, and would overwrite the weights or fail on them. So traffic returns to stable and the
- * route and autoscaler are restored first, and stable takes an ordinary rolling update. The canary stays as a fallback.
+ * True if the Helm chart contains the route or the autoscaler. Helm writes all its objects at once, and would overwrite
+ * the weights or fail on them. So traffic returns to stable and the route and autoscaler are restored first, and stable
+ * does an ordinary rolling update. The canary stays as a fallback.
  */
 export const helmOwnsRoute = ({ target, yieldsToHelm }: Plan): boolean =>
   yieldsToHelm === true || target.application?.helm?.ownsRoute === true;
@@ -13,7 +15,7 @@ export const helmOwnsRoute = ({ target, yieldsToHelm }: Plan): boolean =>
 /** Why requests are routed to stable during its own update. */
 export type StableTrafficCause = 'replicas' | 'last-step' | 'helm';
 
-/** Returns null if the canary has all routed traffic while stable is updated. */
+/** Returns why stable has traffic during its update, or null if the canary has all routed traffic then. */
 export const findStableTrafficCause = (plan: Plan): StableTrafficCause | null => {
   if (!plan.abilities.allTraffic) return 'replicas';
   if (helmOwnsRoute(plan)) return 'helm';
@@ -29,14 +31,20 @@ export const findStableRequirement = ({ abilities }: Plan): StableRequirement | 
   return requirement == null || requirement.unless !== undefined ? null : requirement;
 };
 
-/** `ingress-nginx answers 503 to every request while stable has no ready pod, at any canary weight`. */
+/**
+ * Describes the router's need for a ready stable pod, as in `ingress-nginx answers 503 to every request while stable
+ * has no ready pod, at any canary weight`.
+ */
 export const describeStableRequirement = ({ controller, status, unless }: StableRequirement): string =>
   `${controller} answers ${status} to every request while stable has no ready pod, at any canary weight${unless === undefined ? '' : `, unless ${unless}`}`;
 
-/** Counts the ready pods that a request can reach. Without endpoints there are none. */
-export const servingPods = (arm: ArmStatus | null | undefined): number =>
-  arm == null || arm.endpoints === 0 ? 0 : arm.ready;
+/** Counts a version's ready pods that a request can reach. The count is 0 if its Service has no endpoints. */
+export const servingPods = (version: ArmStatus | null | undefined): number =>
+  version == null || version.endpoints === 0 ? 0 : version.ready;
 
-/** Returns the router's requirement if the last poll showed stable without a ready pod, so that no weight helps users. */
+/**
+ * Returns the router's need for a ready stable pod if the last poll showed stable without one, and otherwise null. In
+ * that state, no canary weight helps users.
+ */
 export const findUnmetRequirement = ({ plan, observation }: Rollout): StableRequirement | null =>
   observation !== null && servingPods(observation.stable) === 0 ? (plan.abilities.needsReadyStable ?? null) : null;

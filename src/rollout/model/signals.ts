@@ -1,41 +1,53 @@
 import { z } from 'zod';
 import { type Infer, pace, text } from './schema.ts';
 
-/** What a preset does beyond comparing error rate and latency. Each is a key of the preset, and `false` turns it off. */
+/**
+ * The checks that a preset runs in addition to comparing error rate and latency. Each is a key of the preset, and
+ * setting it to `false` disables the check.
+ */
 export const SIGNALS = ['client-errors', 'unanswered', 'per-route', 'overload', 'exclude-probes'] as const;
 export type Signal = (typeof SIGNALS)[number];
 
-/** Why a preset failed, where it was not the overall error rate or latency. */
+/** The reasons why a preset can fail, other than the overall error rate or latency. */
 export const CAUSES = ['client-errors', 'unanswered', 'no-users', 'per-route', 'overload'] as const;
 export type Cause = (typeof CAUSES)[number];
 
-const probe = z.object({
-  /** The route that it shares with users; null: not known. */
+const countedProbeSchema = z.object({
+  /** The HTTP route that the probe shares with user requests, or null if it is unknown. */
   route: text.nullable(),
   everyMs: pace,
-  /** It ends when the pod has started. */
+  /** True for a startup probe, which stops once the pod has started. */
   isStartup: z.boolean(),
 });
-export type Probe = Infer<typeof probe>;
+export type Probe = Infer<typeof countedProbeSchema>;
 
 export const signalsSchema = z.object({
   off: z.array(z.enum(SIGNALS)).max(SIGNALS.length),
-  /** The label with the HTTP status; null: there is none. */
+  /** The label that holds the HTTP status, or null if the series have none. */
   statusLabel: text.nullable(),
-  /** The label with the name of the app's pod; null: a router counts, not the app. */
+  /**
+   * The label that holds the name of the application's pod. It is null if a router counts the requests, and not the
+   * application.
+   */
   podLabel: text.nullable(),
-  /** The labels whose values name a route; []: there are none. */
+  /** The labels whose values identify an HTTP route. The list is empty if the series have none. */
   routeLabels: z.array(text).max(10),
-  /** Stable's busiest routes. */
+  /** The HTTP routes on which stable serves the most requests. */
   routes: z.array(text).max(100),
-  /** Probes that the counters include, and that no route label separates from users. */
-  probes: z.array(probe).max(100),
-  /** The same for scrapes. `maybe`: there was no history to tell. */
+  /** The kubelet probes that the request counters include, and that no route label separates from user requests. */
+  probes: z.array(countedProbeSchema).max(100),
+  /**
+   * Whether the request counters include the scrapes of the metrics endpoint. `maybe` means that there was no history
+   * to decide it.
+   */
   scrapes: z.enum(['counted', 'not-counted', 'maybe']),
-  /** By stream: the ratio of failed or slow requests that was normal for stable before the rollout; []: no history. */
+  /**
+   * For each stream of the metric, stable's usual ratio of failed or slow requests before the rollout. The list is
+   * empty if there was no history.
+   */
   baseline: z.array(z.number().min(0).max(1)).max(50),
 });
-/** How the series of a preset's metric are read. Fixed before the first request. */
+/** Describes how to interpret the series of a preset's metric. It is fixed before the canary gets its first request. */
 export type Signals = Infer<typeof signalsSchema>;
 
 export const isOn = (signals: Signals | undefined, signal: Signal): signals is Signals =>

@@ -14,35 +14,50 @@ import { basisPoints, count, duration, type Infer, name, pace, text, widened } f
 import { type Signal, signalsSchema } from './signals.ts';
 import type { Cohort } from './traffic.ts';
 
-/** What the user wrote, checked and with defaults. Everything that needs the cluster to be known is still open. */
+/**
+ * The user's configuration, validated and with defaults applied. Values that depend on the cluster are not resolved
+ * yet.
+ */
 export interface Spec extends FollowedSpec {
   readonly command: 'run' | 'plan' | 'rollback';
-  /** In the order given. Empty for `rollback`: what stable ran before. `container` null: the Deployment must have exactly one. */
+  /**
+   * The new images, in the order of the input. The list is empty for `rollback`, which releases stable's previous
+   * version. If `container` is null, the Deployment must have exactly one container.
+   */
   readonly images: readonly ImageChange[];
-  /** The new version as a whole template, instead of images; null: none. */
+  /** The manifest with the new version's complete pod template, or null if only images are released. */
   readonly manifest: Manifest | null;
-  /** Absent: only the Deployment is released. */
+  /** The inputs for releasing a whole application. If unset, only the Deployment is released. */
   readonly application?: ApplicationSpec;
-  /** Set once a Helm release is planned, for the pre-flight of its Deployment. */
+  /**
+   * The objects of the Helm chart. It is set once a Helm release has been planned, for the pre-flight checks of its
+   * Deployment.
+   */
   readonly chart?: PlannedChart;
   readonly deployment: string;
-  /** The adapter for what is released, by its name; absent: a Deployment. */
+  /** The name of the workload adapter to use. If unset, the workload is a Deployment. */
   readonly workload?: string;
-  /** An existing Deployment to be the canary; null: it is made. */
+  /** An existing Deployment to use as the canary. If null, the action creates one. */
   readonly canaryDeployment: string | null;
-  /** null: the namespace of the context. */
+  /** The Deployment's namespace. If null, the namespace of the kubeconfig context is used. */
   readonly namespace: string | null;
-  /** null: found by the pods' labels. */
+  /** The name of stable's Service. If null, the Service is found by the labels of stable's pods. */
   readonly service: string | null;
-  /** null: found when exactly one object routes to the Service. */
+  /** The route to split. If null, it is detected, provided that exactly one object routes to the Service. */
   readonly route: RouteChoice | null;
-  /** At least one, weights rising. */
+  /** The steps of the rollout, with ascending weights. There is at least one. */
   readonly steps: readonly Step[];
-  /** Blue-green with default weights and no `route`: if no route points to the Service, `route: selector` is used. */
+  /**
+   * True for a blue-green release with default weights and no `route`. If no route points to the Service, `route:
+   * selector` is used.
+   */
   readonly fallsBackToSelector?: true;
-  /** Absent: the canary has its weight's share of stable's pods. */
+  /**
+   * The configured number of canary pods, as a fixed size or as a minimum. If unset, the canary gets its weight's share
+   * of stable's pod count.
+   */
   readonly canarySize?: { readonly replicas: number; readonly isFixed: boolean };
-  /** `steps` is one short step, and nothing is analysed. */
+  /** True with `skip-analysis`. `steps` is then a single short step, and nothing is analysed. */
   readonly skipsAnalysis?: true;
   readonly metrics: readonly AskedMetric[];
   readonly sources: SourcesSpec;
@@ -53,43 +68,49 @@ export interface Spec extends FollowedSpec {
   readonly noDataTimeoutMs: Ms;
   readonly podLogs: 'summary' | 'comment' | 'off' | 'auto';
   readonly failOnRollback: boolean;
-  /** How long another rollout of the Deployment is waited for. */
+  /** How long to wait for another rollout of the same Deployment to finish. */
   readonly lockWaitMs: Ms;
-  /** What becomes of a rollout of the same images whose runner died. */
+  /** Whether to resume or roll back an earlier rollout of the same images whose runner died. */
   readonly onExpired: 'resume' | 'rollback';
   readonly conduct: RolloutPolicy;
-  /** null: none. */
+  /** The watchdog's settings, or null if no watchdog is configured. */
   readonly watchdog: WatchdogSpec | null;
   readonly surroundings: ClusterOptionsSpec;
   readonly smoke: readonly SmokeCheck[];
-  /** Requests that the action sends to both versions; absent: none. */
+  /** The requests that the action generates for both versions. Unset if `load` is not configured. */
   readonly load?: LoadSpec;
-  /** Of so many requests the canary gets copies before its first user; absent: of none. */
+  /** The share of requests that is mirrored to the canary before it gets users. If unset, nothing is mirrored. */
   readonly mirror?: BasisPoints;
-  /** Each client stays on one version. */
+  /** True if a cookie keeps each client on one version. */
   readonly sticky?: true;
-  /** Who gets the new version before and beside the users that the weights send; absent: nobody. */
+  /**
+   * The header or cookie with which testers get the new version, before and during the weighted steps. Unset if there
+   * is no preview.
+   */
   readonly preview?: Cohort;
-  /** Users who have it alone, during the step with the weight 0; absent: none. */
+  /**
+   * The header or cookie of the only users who get the canary during the step at weight 0. Unset if `match` is not
+   * configured.
+   */
   readonly match?: Cohort;
-  /** Absent: none. */
+  /** The workflow checks from the `checks` input. Unset if there are none. */
   readonly workflows?: readonly WorkflowCheck[];
   readonly jobs?: readonly JobCheck[];
 }
 
 export const promoteAtSchema = z.enum(['all-traffic', 'last-step']);
 
-/** Options that describe the cluster around the release. */
+/** The options that concern the cluster around the release, such as which objects are copied for the canary. */
 export interface ClusterOptionsSpec {
-  /** Checks that are warned of instead of refused, as `Finding.allow` names them. */
+  /** The pre-flight errors to downgrade to warnings, by the names in `Finding.allow`. */
   readonly allow: readonly string[];
-  /** Kinds of which the canary gets copies. */
+  /** The kinds of objects that are copied for the canary. */
   readonly copy: readonly CopiedKind[];
-  /** `last-step`: stable is updated in place while the canary has the last weight. */
+  /** When stable is updated. With `last-step`, it is updated in place while the canary keeps its last weight. */
   readonly promoteAt: Infer<typeof promoteAtSchema>;
 }
 
-/** Kinds that can be copied for the canary. */
+/** The kinds of objects that can be copied for the canary. */
 export const COPIED_KINDS = [
   'NetworkPolicy',
   'PodDisruptionBudget',
@@ -104,21 +125,21 @@ export const COPIED_KINDS = [
 ] as const;
 export type CopiedKind = (typeof COPIED_KINDS)[number];
 
-/** The new version as a file of the workspace. */
+/** A manifest file in the workspace that defines the new version. */
 export interface Manifest {
-  /** Path in the workspace, for messages. */
+  /** The file's path in the workspace, for messages. */
   readonly file: string;
   /** The Deployment from the manifest, with `image` applied. */
   readonly deployment: { readonly [member: string]: Json };
-  /** null: the file does not say. */
+  /** The namespace in the manifest, or null if it specifies none. */
   readonly namespace: string | null;
-  /** Positions of the Deployment's fields that the API server may reject. */
+  /** The positions in the file of those Deployment fields that the API server may reject. */
   readonly places: Readonly<Record<'deployment' | 'namespace' | 'selector' | 'template', FilePlace>>;
-  /** Everything else that the file has, which is not released. */
+  /** The other objects in the manifest file, which are not released. */
   readonly others: readonly ManifestObject[];
 }
 
-/** Both from 1. */
+/** A position in a file. Lines and columns start at 1. */
 export interface FilePlace {
   readonly line: number;
   readonly column: number;
@@ -130,67 +151,75 @@ export interface ManifestObject {
   readonly namespace: string | null;
   readonly name: string;
   readonly line: number;
-  /** The parts that can be compared with the cluster, of a ConfigMap or a Service; null: of all others. */
+  /**
+   * For a ConfigMap or a Service, the fields that can be compared with the live object. It is null for all other kinds.
+   */
   readonly content: { readonly [member: string]: Json } | null;
 }
 
 /** The objects that Helm writes at promotion. */
 export interface PlannedChart {
   readonly objects: readonly ObjectRef[];
-  /** Stable as Helm will leave it. Absent if that is unknown. */
+  /** The stable Deployment as it will be after the Helm upgrade. Unset if that is unknown. */
   readonly deployment?: KubeObject;
-  /** True with `--force`, which replaces each object instead of patching it. */
+  /** True if Helm runs with `--force`, which replaces each object instead of patching it. */
   readonly replacesObjects: boolean;
 }
 
-const until = z.discriminatedUnion('kind', [
+const untilSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('weight'), weight: basisPoints }),
   z.object({ kind: z.literal('promotion') }),
 ]);
-export type Until = Infer<typeof until>;
+export type Until = Infer<typeof untilSchema>;
 
-const approval = z.object({
-  /** Logins, lower case. Empty: whoever may send commands. */
+const approvalSchema = z.object({
+  /** The logins that may approve, in lower case. If the list is empty, any user who can send commands may approve. */
   approvers: z.array(text).max(1000),
-  /** Whether who started the rollout may approve. */
+  /** True if the user who started the rollout may also approve it. */
   selfApproval: z.boolean(),
   timeoutMs: duration,
 });
 
 export const policySchema = z.object({
-  /** Where the job ends on purpose, as `paused`; null: it goes through. */
-  until: until.nullable(),
-  /** How long the rollout may be paused, in a run or between two. */
+  /** The point at which the job ends and leaves the rollout `paused`. If null, the job runs the rollout to its end. */
+  until: untilSchema.nullable(),
+  /** How long the rollout may stay paused, whether during a run or between two runs. */
   holdMs: duration,
   onCancel: z.enum(['rollback', 'keep']),
-  /** Absent: a failed canary is deleted. */
+  /** With `hold`, a failed canary is kept without traffic. If unset, it is deleted. */
   onFailure: z.literal('hold').exactOptional(),
-  approval,
+  approval: approvalSchema,
 });
-/** What a rollout does where a person, or nobody, is in charge. */
+/** How a rollout handles pauses, approvals, cancellation and a failed canary. */
 export type RolloutPolicy = Infer<typeof policySchema>;
 
 export const watchdogSchema = z.object({
-  /** With kubectl and a shell, pinned by digest. */
+  /** An image that contains kubectl and a shell, pinned by digest. */
   image: text,
   serviceAccount: name,
   afterMs: duration,
 });
-/** A Job in the cluster that returns the traffic when the runner has been silent for `afterMs`. */
+/**
+ * The settings of the watchdog, a Job that returns traffic to stable once the runner has not renewed its Lease for
+ * `afterMs`.
+ */
 export type WatchdogSpec = Infer<typeof watchdogSchema>;
 
-/** A command on rollouts that are open, as the user wrote it. */
+/** The configuration of a command that acts on rollouts in progress, such as `abort` or `sweep`. */
 export interface ControlSpec extends FollowedControlSpec {
-  /** For a whole release that this command has to finish. */
+  /** The application inputs, in case this command has to finish the release of a whole application. */
   readonly application?: ApplicationSpec;
   readonly command: CommandName | 'status' | 'sweep';
-  /** null (`status`, `sweep`): every rollout of the namespace. */
+  /** The Deployment to act on. With `status` and `sweep`, null means every rollout in the namespace. */
   readonly deployment: string | null;
-  /** null: that of the context. `*` (`status`, `sweep`): all. */
+  /**
+   * The namespace to act in. If null, the kubeconfig context's namespace is used. With `status` and `sweep`, `*` means
+   * all namespaces.
+   */
   readonly namespace: string | null;
   /** The metrics settings for a rollout that this command has to take over. */
   readonly sources: SourcesSpec;
-  /** `resume`: where the job ends again; null: it goes through. */
+  /** With `resume`, the point at which the job pauses the rollout again. If null, the job sets no such point. */
   readonly until: Until | null;
   readonly load?: LoadSpec;
   readonly jobs?: readonly JobCheck[];
@@ -206,20 +235,20 @@ export interface ImageChange {
 export type RouteChoice =
   | { readonly kind: 'replicas' }
   | { readonly kind: 'selector' }
-  /** `KIND/NAME` as written, the kind in lower case: `httproute/checkout`. */
+  /** Routes that the user listed as `KIND/NAME`, with the kind in lower case, as in `httproute/checkout`. */
   | { readonly kind: 'objects'; readonly routes: readonly NamedRoute[] };
 
 export interface NamedRoute {
   readonly kind: string;
   readonly name: string;
-  /** Absent: the Deployment's. */
+  /** The route's namespace. If unset, it is the Deployment's namespace. */
   readonly namespace?: string;
 }
 
 export interface Step {
   readonly weight: BasisPoints;
   readonly intervalMs: Ms;
-  /** Its weight is held and analysed until it is approved. */
+  /** True if the step's weight is held and analysed until a user approves it. */
   readonly approval: boolean;
 }
 
@@ -228,125 +257,161 @@ export type MetricSpec = CountedSpec | LatencySpec | MeasuredSpec;
 /** An entry of `metrics`. Presets are expanded once the cluster and the metrics provider are known. */
 export type AskedMetric = MetricSpec | PresetSpec;
 
-const commonMetric = z.object({
+const commonMetricSchema = z.object({
   name: text,
   onNoData: z.enum(['wait', 'fail', 'ignore']),
-  /** Analysed and reported, but never decides. */
+  /** True if the metric is analysed and reported, but can never hold or fail the rollout. */
   dryRun: z.boolean(),
-  /** Labels by which the same series differ when several servers scrape the same pods. */
+  /** The labels that distinguish copies of the same series when several Prometheus replicas scrape the same pods. */
   replicaLabels: z.array(text).max(100),
   endpoint: endpointSchema.exactOptional(),
-  /** The provider with time buckets that answers it, in its own language; absent: none does. */
+  /**
+   * The provider with time buckets that evaluates this metric, in its own query language. Unset for all other metrics.
+   */
   store: providerSchema.exactOptional(),
 });
 
-/** A ratio that is a limit: at 0 or 1 its logarithm has no end. */
-const limit = z.number().gt(0).lt(1);
-const query = z.string().max(64 * 1024);
+/** A ratio that is used as a threshold. It excludes 0 and 1, at which the log-likelihood ratio would be infinite. */
+const ratioLimitSchema = z.number().gt(0).lt(1);
+const querySchema = z.string().max(64 * 1024);
 
-/** What is analysed on evidence: requests of which some fail, or are too slow. */
-const evidenceMetric = commonMetric.extend({
-  /** Above this failure ratio it is rolled back, where it is worse than stable too; while both are above it, the weight is held. */
-  ceiling: limit.nullable(),
-  /** Below this failure ratio nothing is rolled back. */
-  floor: limit.nullable(),
-  /** Where the ceiling comes from: `burnRate` times what the objective (0.999) lets fail. */
-  slo: z.object({ objective: limit, burnRate: z.number().positive().finite() }).nullable(),
+/**
+ * The common fields of the metrics that use the sequential test. They count requests, of which some fail or are too
+ * slow.
+ */
+const evidenceMetricSchema = commonMetricSchema.extend({
+  /**
+   * Above this failure ratio, the canary is rolled back if it is also worse than stable. While both versions are above
+   * it, the weight does not rise.
+   */
+  ceiling: ratioLimitSchema.nullable(),
+  /** The failure ratio below which the canary is never rolled back. */
+  floor: ratioLimitSchema.nullable(),
+  /**
+   * The SLO from which `ceiling` is derived. The ceiling is `burnRate` times the error budget of the objective, such as
+   * 0.999.
+   */
+  slo: z.object({ objective: ratioLimitSchema, burnRate: z.number().positive().finite() }).nullable(),
 });
 
-const counted = evidenceMetric.extend({
+const countedMetricSchema = evidenceMetricSchema.extend({
   kind: z.literal('counted'),
-  requests: query,
-  failures: query,
-  /** Of the canary, where it has other labels than stable. */
-  canary: z.object({ requests: query, failures: query }).exactOptional(),
-  /** Absent: the user wrote the selectors, or 8f64e29 made the plan. */
+  requests: querySchema,
+  failures: querySchema,
+  /** Separate selectors for the canary, if its series have different labels than stable's. */
+  canary: z.object({ requests: querySchema, failures: querySchema }).exactOptional(),
+  /**
+   * How a preset interprets this metric's series. Unset if the user wrote the selectors, or if the action at commit
+   * 8f64e29 made the plan.
+   */
   signals: signalsSchema.exactOptional(),
 });
-/** Two selectors of cumulative counters, with placeholders. */
-export type CountedSpec = Infer<typeof counted>;
+/** An error metric, defined by two selectors of cumulative counters that may contain placeholders. */
+export type CountedSpec = Infer<typeof countedMetricSchema>;
 
-const latency = evidenceMetric.extend({
+const latencyMetricSchema = evidenceMetricSchema.extend({
   kind: z.literal('latency'),
-  histogram: query,
-  /** Of the canary, where it has other labels than stable. */
-  canaryHistogram: query.exactOptional(),
-  /** As in `CountedSpec`. */
+  histogram: querySchema,
+  /** A separate histogram selector for the canary, if its series have different labels than stable's. */
+  canaryHistogram: querySchema.exactOptional(),
+  /**
+   * How a preset interprets this metric's series. Unset if the user wrote the selector, or if an early version of the
+   * action made the plan.
+   */
   signals: signalsSchema.exactOptional(),
-  /** One of the histogram's own bounds, in its unit; null: those that are informative by stable's history. */
+  /**
+   * The latency limit, which must be one of the histogram's bucket bounds, in its unit. If null, informative bounds are
+   * chosen from stable's history.
+   */
   bound: z.number().finite().nullable(),
   unit: text.nullable(),
 });
-/** A selector of the `_bucket` series of a classic histogram, with placeholders. Requests above a bound count as failures. */
-export type LatencySpec = Infer<typeof latency>;
+/**
+ * A latency metric, defined by a selector for the `_bucket` series of a classic histogram. Requests slower than a bound
+ * count as failures.
+ */
+export type LatencySpec = Infer<typeof latencyMetricSchema>;
 
-const measured = commonMetric.extend({
+const measuredMetricSchema = commonMetricSchema.extend({
   kind: z.literal('measured'),
-  query,
+  query: querySchema,
   min: z.number().nullable(),
   max: z.number().nullable(),
-  /** 0.2 is "20 % above stable". */
+  /** How far the canary's value may exceed stable's, as a fraction. 0.2 means 20% above stable. */
   maxIncrease: z.number().nullable(),
-  /** 0.2 is "20% below stable". */
+  /** How far the canary's value may fall below stable's, as a fraction. 0.2 means 20% below stable. */
   maxDecrease: z.number().exactOptional(),
   unit: text.nullable(),
-  /** Failed measurements tolerated in a step. */
+  /** The number of failed measurements that one step tolerates. */
   failureLimit: count,
-  /** Failed measurements of the whole rollout at which it is rolled back; the weight is held while one fails. null: off. */
+  /**
+   * The number of failed measurements in the whole rollout that triggers a rollback. The weight does not rise while
+   * measurements fail. If null, this limit is off.
+   */
   failedChecks: count.nullable(),
   everyMs: pace,
 });
 
-export const metricSpecSchema = widened<MetricSpec>(z.discriminatedUnion('kind', [counted, latency, measured]));
+export const metricSpecSchema = widened<MetricSpec>(
+  z.discriminatedUnion('kind', [countedMetricSchema, latencyMetricSchema, measuredMetricSchema]),
+);
 
-/** `auto` or the name of a preset; becomes its metrics, each named `NAME: …`. */
-export interface PresetSpec extends Infer<typeof evidenceMetric> {
+/**
+ * A `metrics` entry with `auto` or the name of a preset. It expands into the preset's metrics, which are each named
+ * `NAME: …`.
+ */
+export interface PresetSpec extends Infer<typeof evidenceMetricSchema> {
   readonly kind: 'preset';
   readonly preset: string;
-  /** For the preset's latency, in `boundUnit`, else in its histogram's unit. */
+  /** The latency limit for the preset, in `boundUnit` if that is set, and otherwise in the histogram's unit. */
   readonly bound: number | null;
   readonly boundUnit?: 's';
-  /** The signals that the user turned off; absent: none. */
+  /** The preset's signals that the user turned off. Unset if all are on. */
   readonly off?: readonly Signal[];
 }
 
-/** A PromQL expression, with placeholders, that gives one number. At least one limit is set. */
-export interface MeasuredSpec extends Infer<typeof measured> {
-  /** Limits that were written with a unit, such as `99%`, for the plan. */
+/** A `query` metric: a PromQL expression with placeholders that returns one number. At least one threshold is set. */
+export interface MeasuredSpec extends Infer<typeof measuredMetricSchema> {
+  /** The thresholds that the user wrote with a unit, such as `99%`, for display in the plan. */
   readonly written?: { readonly min?: string; readonly max?: string };
-  /** Preflight runs and removes them. */
+  /** Checks of the query against stable's data. Pre-flight runs them and then removes them from the spec. */
   readonly stableChecks?: readonly StableCheck[];
 }
 
-/** Whether the query has a threshold relative to stable. */
+/** True if the query has a threshold relative to stable. */
 export const isRelative = ({ maxIncrease, maxDecrease }: Pick<MeasuredSpec, 'maxIncrease' | 'maxDecrease'>): boolean =>
   maxIncrease !== null || maxDecrease !== undefined;
 
-/** A suspicion about a query or its limits that only stable's data can confirm. */
+/** A possible mistake in a query or its thresholds, which only stable's data can confirm. */
 export interface StableCheck {
-  /** Stable's value lies in this interval, or this other query returns nothing. */
+  /**
+   * The condition that confirms the mistake: stable's value lies in this interval, or this other query returns no data.
+   */
   readonly when: { readonly above: number; readonly upTo: number | null } | { readonly isEmpty: string };
   readonly severity: 'error' | 'warning';
   readonly message: string;
   readonly advice: string | null;
 }
 
-/** How evidence becomes a verdict. */
+/** The user's settings for the canary analysis, which determine how evidence becomes a verdict. */
 export interface AnalysisSpec {
   readonly odds: 'strict' | 'balanced' | 'fast';
-  /** How many times worse the canary must be excluded to be, before it is promoted; null: no such gate. */
+  /**
+   * Before promotion, the evidence must rule out that the canary is this many times worse than stable. If null, no such
+   * evidence is required.
+   */
   readonly requireEvidence: number | null;
   /** A pod's requests in this period after it was first seen are not analysed. */
   readonly ignoreFirstMs: Ms;
-  /** Canary requests that a step needs. */
+  /** The minimum number of canary requests that a step needs. */
   readonly minRequests: number;
-  /** The user set `min-requests`: it holds for every step, however little traffic there is. */
+  /** True if the user set `min-requests`. It then applies to every step, however low the traffic is. */
   readonly isPerStep?: true;
   readonly mode: 'decide' | 'dry-run';
-  /** What `preset: pods` says, where it is listed. */
+  /** The mode of the `preset: pods` entry, if `metrics` has one. */
   readonly pods?: 'decide' | 'dry-run';
 }
 
-/** The placeholders of queries, without their braces. `config` checks them, `metrics` fills them in. */
+/** The names of the placeholders that queries may use, without their braces. */
 export const PLACEHOLDERS = ['namespace', 'deployment', 'service', 'route', 'arm', 'pods', 'window'] as const;
 export type Placeholder = (typeof PLACEHOLDERS)[number];

@@ -10,37 +10,44 @@ export const trafficSchema = z.object({
   canary: basisPoints,
   cohort: cohortSchema.nullable(),
   mirror: basisPoints,
-  /** A cookie keeps each client on its version. */
+  /** True if a cookie keeps each client on its version. */
   sticky: flag,
 });
-/** What the route should do, or does. */
+/** A desired or actual traffic split: the canary's weight, the cohort rule and the mirrored share. */
 export type Traffic = Infer<typeof trafficSchema>;
 
-/** An observation only counts for the traffic that it was made for. */
-export const isSameTraffic = (one: Traffic, other: Traffic): boolean =>
-  one.canary === other.canary &&
-  one.mirror === other.mirror &&
-  one.sticky === other.sticky &&
-  one.cohort?.kind === other.cohort?.kind &&
-  one.cohort?.name === other.cohort?.name &&
-  one.cohort?.value === other.cohort?.value;
+/** True if two traffic splits are equal. A poll's result is valid only for the split that it was made for. */
+export const isSameTraffic = (a: Traffic, b: Traffic): boolean =>
+  a.canary === b.canary &&
+  a.mirror === b.mirror &&
+  a.sticky === b.sticky &&
+  a.cohort?.kind === b.cohort?.kind &&
+  a.cohort?.name === b.cohort?.name &&
+  a.cohort?.value === b.cohort?.value;
 
 export const weightOnly = (canary: BasisPoints): Traffic => ({ canary, cohort: null, mirror: 0 });
 
 export const verificationLevel = z.enum(['V0', 'V1', 'V2', 'V3', 'V4']);
 /**
- * How surely a weight is known to be in force. V0 written: a read shows it. V1 accepted: the router's status names it.
- * V2 programmed: the data plane is known to have it. V3 observed in traffic. V4 drained: the old path is empty.
+ * How certain it is that a weight is in effect:
+ * - V0: written, and a read of the route shows it.
+ * - V1: accepted, according to the route's status.
+ * - V2: programmed in the data plane.
+ * - V3: confirmed by metrics.
+ * - V4: drained, so that the old path has no traffic.
  */
 export type VerificationLevel = Infer<typeof verificationLevel>;
 
-const levelWithoutTraffic = verificationLevel.extract(['V0', 'V1', 'V2']);
+const levelWithoutTrafficSchema = verificationLevel.extract(['V0', 'V1', 'V2']);
 
 export const verificationSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('reached'), rung: levelWithoutTraffic }),
-  /** `taken`: the router works with what was written, and complains of something else (a backend that is not there). */
+  z.object({ kind: z.literal('reached'), rung: levelWithoutTrafficSchema }),
+  /**
+   * The router has not confirmed the split yet. `taken` is true if it has applied the weights but reports another
+   * problem, such as a missing backend.
+   */
   z.object({ kind: z.literal('pending'), waitingFor: text, taken: z.boolean().optional() }),
-  /** The router says that it will not apply this. */
+  /** The router reports that it will not apply the split. */
   z.object({ kind: z.literal('refused'), code: reasonCode, reason: text }),
 ]);
 export type Verification = Infer<typeof verificationSchema>;
@@ -48,35 +55,38 @@ export type Verification = Infer<typeof verificationSchema>;
 const stableRequirementSchema = z.object({
   /** The controller's name, for messages. */
   controller: text,
-  /** The HTTP status that every request gets. */
+  /** The HTTP status that every request gets while stable has no ready pod. */
   status: count,
-  /** A clause about a controller setting that lifts the requirement, and that the action cannot read. */
+  /** A clause that names a controller setting which lifts the requirement, and which the action cannot read. */
   unless: text.exactOptional(),
 });
-/** How a controller fails while stable has no ready pod. */
+/** Describes how an ingress controller fails while stable has no ready pod. */
 export type StableRequirement = Infer<typeof stableRequirementSchema>;
 
 export const capabilitiesSchema = z.object({
-  /** `requests` are split by the proxy, `pods` by how many there are. */
+  /** How traffic is split: by a proxy for each request (`requests`), or by the number of pods (`pods`). */
   unit: z.enum(['requests', 'pods']),
-  /** The smallest difference between two weights that it can express. */
+  /** The smallest difference between two weights that the router supports. */
   granularity: basisPoints,
-  /** The highest verification level that it can reach without traffic. */
-  rung: levelWithoutTraffic,
-  /** How long after a write the data plane may need, where it reports no status. */
+  /** The highest verification level that the router can reach without traffic. */
+  rung: levelWithoutTrafficSchema,
+  /** How long the data plane may need to apply a write, if the router reports no status. */
   settleMs: duration,
-  /** Whether the route may hold an entry with weight 0 for a canary that is up. */
+  /** True if the route may have a backend with weight 0 for a running canary. */
   zeroWeightEntry: z.boolean(),
-  /** Whether a rollout can end with all traffic on the canary while stable is updated; else stable is updated in place. */
+  /** True if the canary can take all traffic while stable is updated. Otherwise stable is updated in place. */
   allTraffic: z.boolean(),
   /**
-   * Set if the controller cannot reach the canary while stable has no ready pod, even at weight 100. It is null if the router
-   * has such controllers, and the route's status names another.
+   * Set if the controller cannot reach the canary while stable has no ready pod, even at weight 100. It is null if only
+   * some controllers of this router have that limit, and the route's status names a different one.
    */
   needsReadyStable: stableRequirementSchema.nullable().exactOptional(),
   header: z.boolean(),
   cookie: z.boolean(),
   mirror: z.boolean(),
 });
-/** What a router can do, as data: plan, preflight, tables and tests read it. */
+/**
+ * The features and limits of a router, as data. The plan, the pre-flight checks, the docs tables and the tests read
+ * them.
+ */
 export type Capabilities = Infer<typeof capabilitiesSchema>;

@@ -1,18 +1,25 @@
-// What differs between the kinds of workload. Code outside a kind's adapter asks this table, and does not test for the kind.
+// The differences between the kinds of workload. Code outside a kind's adapter reads this table instead of testing for
+// the kind.
 import type { Target } from './plan.ts';
 
 export interface WorkloadKind {
-  /** Who provides the canary's pods: a Deployment that the rollout creates, the user's own, or a revision of the workload. */
+  /**
+   * The source of the canary's pods: a Deployment that the rollout creates, the user's own Deployment, or a revision of
+   * the workload.
+   */
   readonly canary: 'created' | 'borrowed' | 'revision';
-  /** Stable is a Deployment that gets the new version, and the traffic returns to it. Otherwise the canary is the next stable. */
+  /**
+   * True if stable is a Deployment that is updated to the new version and gets the traffic back. Otherwise the canary
+   * becomes the next stable.
+   */
   readonly updatesStable: boolean;
-  /** What runs the canary's pods, for messages. */
+  /** The noun that messages use for the canary's workload, such as `Deployment`. */
   readonly canaryNoun: string;
-  /** `starting the Deployment checkout-canary with app:2.0`. */
+  /** Builds the log line for starting the canary, such as `Creating canary Deployment checkout-canary with app:2.0`. */
   readonly starting: (canary: string, images: string) => string;
 }
 
-const KINDS = {
+const WORKLOAD_KINDS = {
   deployment: {
     canary: 'created',
     updatesStable: true,
@@ -33,19 +40,19 @@ const KINDS = {
   },
 } satisfies Record<string, WorkloadKind>;
 
-type Kinded = Pick<Target, 'pair' | 'succeeds'>;
+type WorkloadKindFields = Pick<Target, 'pair' | 'succeeds'>;
 
-export const kindOf = ({ pair, succeeds }: Kinded): WorkloadKind =>
-  succeeds !== undefined ? KINDS.knative : pair !== null ? KINDS.pair : KINDS.deployment;
+export const kindOf = ({ pair, succeeds }: WorkloadKindFields): WorkloadKind =>
+  succeeds !== undefined ? WORKLOAD_KINDS.knative : pair !== null ? WORKLOAD_KINDS.pair : WORKLOAD_KINDS.deployment;
 
-type Named = Kinded & Pick<Target, 'deployment' | 'canaryDeployment'>;
+type WorkloadNames = WorkloadKindFields & Pick<Target, 'deployment' | 'canaryDeployment'>;
 
-/** `Deployment checkout`: what users deploy, by what they call it. */
-export const stableText = ({ deployment, succeeds }: Named): string =>
+/** Names the stable workload for messages, as in `Deployment checkout`. */
+export const stableText = ({ deployment, succeeds }: WorkloadNames): string =>
   `${succeeds?.title ?? 'Deployment'} ${deployment}`;
 
-/** `Deployment checkout-canary`. */
-export const canaryText = (target: Named): string => `${kindOf(target).canaryNoun} ${target.canaryDeployment}`;
+/** Names the canary's workload for messages, as in `Deployment checkout-canary`. */
+export const canaryText = (target: WorkloadNames): string => `${kindOf(target).canaryNoun} ${target.canaryDeployment}`;
 
-export const startingText = (target: Named & Pick<Target, 'images'>): string =>
+export const startingText = (target: WorkloadNames & Pick<Target, 'images'>): string =>
   kindOf(target).starting(canaryText(target), target.images.map(({ image }) => image).join(', '));

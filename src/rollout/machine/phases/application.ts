@@ -1,4 +1,5 @@
-// The stages that a whole application adds to a rollout. Its `promote` and `revert` steps run inside stable's own stages.
+// The stages that releasing a whole application adds to a rollout. The application's `promote` and `revert` steps run
+// inside the stages that update and revert stable.
 
 import type { Ms } from '../../../util/units.ts';
 import type { ApplicationStep } from '../../model/application.ts';
@@ -17,9 +18,12 @@ import {
 
 export const hasApplication = ({ plan }: Rollout): boolean => plan.target.application !== undefined;
 
-/** Each task has a time limit of its own. */
-export const applicationDeadline = ({ target, timings }: Plan, otherwise: Ms = 60_000): Ms =>
-  target.application === undefined ? otherwise : Math.max(otherwise, timings.timeoutMs);
+/**
+ * Returns the time limit of a stage that may run application tasks. With an application it is at least the rollout's
+ * `timeout`, because each task has its own limit.
+ */
+export const applicationDeadline = ({ target, timings }: Plan, defaultMs: Ms = 60_000): Ms =>
+  target.application === undefined ? defaultMs : Math.max(defaultMs, timings.timeoutMs);
 
 export const stepOf = (intent: Intent): ApplicationStep | null => {
   if (intent.kind === 'application') return intent.step;
@@ -27,40 +31,46 @@ export const stepOf = (intent: Intent): ApplicationStep | null => {
   return intent.stage.kind === 'update-stable' ? 'promote' : intent.stage.kind === 'revert-stable' ? 'revert' : null;
 };
 
-/** How long no task has been answered. A task that waits is answered every second, and Helm is one write that stays open. */
+/**
+ * Returns how long the application's tasks have gone without a response. A waiting task responds every second. A Helm
+ * upgrade is a single open write, and never counts as stalled.
+ */
 export const stalledMs = (rollout: Rollout, intent: Intent | null, now: Ms): Ms => {
   const isDue =
     hasApplication(rollout) && intent !== null && stepOf(intent) !== null && rollout.stage.write.kind === 'none';
   return isDue && !rollout.open.some(({ kind }) => kind === 'write') ? now - rollout.stage.countedUntil : 0;
 };
 
-const step = (name: StageName, step: ApplicationStep, rule: Partial<StageRule>): StageRule =>
+const defineApplicationStage = (name: StageName, step: ApplicationStep, overrides: Partial<StageRule>): StageRule =>
   stage(name, step === 'prepare' ? 'migration-failed' : 'release-incomplete', {
     applies: hasApplication,
     intent: () => ({ kind: 'application', step }),
     waitingFor: (rollout) => notWritten(rollout) && (rollout.stage.trouble ?? 'the objects of the release'),
     deadlineMs: (plan) => applicationDeadline(plan),
-    ...rule,
+    ...overrides,
   });
 
-export const prepareApplication = step('prepare-application', 'prepare', {});
+export const prepareApplication = defineApplicationStage('prepare-application', 'prepare', {});
 
-/** After the route and the autoscaler are restored, because the release may change both. */
-export const finishApplication = step('finish-application', 'finish', {
+/**
+ * Applies the rest of the application. This runs after the route and the autoscaler are restored, because the release
+ * may change both.
+ */
+export const finishApplication = defineApplicationStage('finish-application', 'finish', {
   applies: (rollout) => hasApplication(rollout) && rollout.phase === 'promoting' && !rollout.undoes,
   onFailure: 'halt',
 });
 
-export const cleanUpApplication = step('clean-up-application', 'clean-up', {
+export const cleanUpApplication = defineApplicationStage('clean-up-application', 'clean-up', {
   deadlineMs: () => 5 * 60_000,
   onFailure: 'go-on',
 });
 
-const yieldsRoute = (rollout: Rollout): boolean => helmOwnsRoute(rollout.plan) && splitsRequests(rollout);
+const shouldRestoreRouteForHelm = (rollout: Rollout): boolean => helmOwnsRoute(rollout.plan) && splitsRequests(rollout);
 
 export const yieldingToHelm: readonly StageRule[] = [
   stage('yield-traffic', 'promote-failed', {
-    applies: yieldsRoute,
+    applies: shouldRestoreRouteForHelm,
     wants: (rollout) => ({ ...trafficWith(rollout, 0), cohort: null }),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: unverified,
@@ -68,7 +78,7 @@ export const yieldingToHelm: readonly StageRule[] = [
     onFailure: 'halt',
   }),
   stage('yield-route', 'promote-failed', {
-    applies: yieldsRoute,
+    applies: shouldRestoreRouteForHelm,
     intent: () => ({ kind: 'restore-route' }),
     waitingFor: (rollout) =>
       notWritten(rollout) ?? (freshObservation(rollout)?.restored === true ? null : 'the route to be restored'),
@@ -81,12 +91,19 @@ export const yieldingToHelm: readonly StageRule[] = [
   }),
 ];
 
-export const isYieldingToHelm = (name: StageName): boolean => yieldingToHelm.some((rule) => rule.name === name);
+export const isYieldingToHelm = (name: StageName): boolean =>
+  yieldingToHelm.some((definition) => definition.name === name);
 
-/** Helm is not interrupted, and neither is the way to it: that would leave the release pending or failed. */
+/**
+ * True during the Helm upgrade and the stages that prepare it. They are not interrupted, because that would leave the
+ * Helm release pending or failed.
+ */
 export const isUpgrading = ({ plan, stage }: Rollout): boolean =>
   plan.target.application?.helm !== undefined && (stage.name === 'update-stable' || isYieldingToHelm(stage.name));
 
-/** Stable has the new version and all traffic, and the rest of the release failed. No state is kept: the next run starts afresh. */
+/**
+ * True if stable has the new version and all traffic, but the rest of the release failed. Such a rollout cannot be
+ * reopened, so the next run starts from scratch.
+ */
 export const isIncomplete = ({ phase, stage, application }: Rollout): boolean =>
   phase === 'halted' && stage.name === 'unclaim' && application?.failure !== undefined;

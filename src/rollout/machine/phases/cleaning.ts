@@ -12,36 +12,41 @@ import {
   workloadPending,
 } from './rule.ts';
 
-const restored = (rollout: Parameters<StageRule['applies']>[0]): string | null => {
-  const unwritten = notWritten(rollout);
-  if (unwritten !== null) return unwritten;
+const describeRouteRestoreWait = (rollout: Parameters<StageRule['applies']>[0]): string | null => {
+  const writeWait = notWritten(rollout);
+  if (writeWait !== null) return writeWait;
   if (freshObservation(rollout)?.restored !== true) return 'the route to be restored';
-  // What is deployed and what splits it are one object, which is whole again when the router has taken it.
+  // On Knative, one object holds both the template and the traffic split. It is restored only once the router has
+  // accepted it.
   return canaryBecomesStable(rollout) ? unreached(rollout) : null;
 };
 
-const canaryLeft = (rollout: Parameters<StageRule['applies']>[0]): string | null => {
-  const unwritten = notWritten(rollout);
-  if (unwritten !== null) return unwritten;
-  const observed = freshObservation(rollout);
-  return observed !== null && observed.canary === null ? null : 'the canary Deployment to be deleted';
+const describeCanaryDeletionWait = (rollout: Parameters<StageRule['applies']>[0]): string | null => {
+  const writeWait = notWritten(rollout);
+  if (writeWait !== null) return writeWait;
+  const observation = freshObservation(rollout);
+  return observation !== null && observation.canary === null ? null : 'the canary Deployment to be deleted';
 };
 
-/** After a promotion the pair keeps the version that stable has now: the old one beside it would be a step back for its users. */
-const givenBack = ({ phase, undoes }: Rollout): WorkloadStage => ({
+/**
+ * Builds the stage that restores the user's own canary Deployment. After a promotion it keeps the new version, because
+ * the old one would be a downgrade for its users.
+ */
+const buildCanaryRestoreStage = ({ phase, undoes }: Rollout): WorkloadStage => ({
   kind: 'give-back',
   images: phase === 'promoting' && !undoes ? 'released' : 'found',
 });
 
 /**
- * The end of every rollout. The Service goes last, and only after the route names it no more: a route to a missing
- * Service answers 500 (Gateway API). A route that cannot be put back stops here; what else stays behind is a warning.
+ * The stages that end every rollout. The canary Service is deleted only after the route has stopped referring to it,
+ * because a route to a missing Service returns 500 (Gateway API). If the route cannot be restored, the rollout halts.
+ * Any other object that is left behind causes only a warning.
  */
 export const cleaning: readonly StageRule[] = [
   stage('restore-route', 'promote-failed', {
     applies: splitsRequests,
     intent: () => ({ kind: 'restore-route' }),
-    waitingFor: restored,
+    waitingFor: describeRouteRestoreWait,
     onFailure: 'halt',
   }),
   stage('remove-preview', 'promote-failed', {
@@ -52,14 +57,14 @@ export const cleaning: readonly StageRule[] = [
   stage('remove-canary', 'promote-failed', {
     applies: (rollout) => kindOf(rollout.plan.target).canary === 'created',
     intent: () => ({ kind: 'workload', stage: { kind: 'remove-canary' } }),
-    waitingFor: canaryLeft,
+    waitingFor: describeCanaryDeletionWait,
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'go-on',
   }),
   stage('give-back', 'promote-failed', {
     applies: ({ plan }) => kindOf(plan.target).canary === 'borrowed',
-    intent: (rollout) => ({ kind: 'workload', stage: givenBack(rollout) }),
-    watches: givenBack,
+    intent: (rollout) => ({ kind: 'workload', stage: buildCanaryRestoreStage(rollout) }),
+    watches: buildCanaryRestoreStage,
     waitingFor: (rollout) => notWritten(rollout) ?? workloadPending(rollout, 'the status of the canary Deployment'),
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'go-on',
@@ -84,5 +89,6 @@ export const cleaning: readonly StageRule[] = [
   stage('unclaim', 'promote-failed', { intent: () => ({ kind: 'unclaim' }), onFailure: 'go-on' }),
 ];
 
-/** Whether all traffic is where it belongs, so that only what was added is left to remove. */
-export const isCleaning = (name: StageName): boolean => name === 'drain' || cleaning.some((rule) => rule.name === name);
+/** True for the stages that run once all traffic is in its final place, and that only remove what the rollout added. */
+export const isCleaning = (name: StageName): boolean =>
+  name === 'drain' || cleaning.some((definition) => definition.name === name);

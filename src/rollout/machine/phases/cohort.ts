@@ -4,40 +4,52 @@ import type { Rollout } from '../../model/rollout.ts';
 import { weightOnly } from '../../model/traffic.ts';
 import { type StageRule, stage, unverified } from './rule.ts';
 
-/** The first may still have requests that were under way when the rule went. */
-const SCRAPES = 2;
+/**
+ * Two scrapes are needed, because the first may still include requests that were in flight when the cohort's route rule
+ * was removed.
+ */
+const MIN_SCRAPES_AFTER_COHORT = 2;
 
-/** Cohort requests that the provider has not reported yet would count as evidence for the first weight. */
-const unreported = ({ plan, metrics }: Rollout): string | null => {
-  const late = metrics.find(
+/**
+ * Describes the wait for a metric to report the cohort's last requests, or returns null. Requests that are reported
+ * late would count as evidence for the first weight.
+ */
+const describeCohortDataWait = ({ plan, metrics }: Rollout): string | null => {
+  const laggingMetric = metrics.find(
     ({ name, total, shareScrapes, unshared, noDataSince }) =>
       total.canary.requests > 0 &&
-      shareScrapes + unshared.scrapes < SCRAPES &&
-      // The next step waits for data that is missing.
+      shareScrapes + unshared.scrapes < MIN_SCRAPES_AFTER_COHORT &&
+      // A metric without data is not awaited here, because the next step waits for it.
       noDataSince === null &&
       plan.metrics.some((spec) => spec.name === name && spec.kind !== 'measured' && !spec.dryRun),
   );
-  return late === undefined ? null : `${late.name} to report the last requests of the cohort`;
+  return laggingMetric === undefined ? null : `${laggingMetric.name} to report the last requests of the cohort`;
 };
 
-/** Between the cohort's step and the first weight: its rule goes, and the canary has nobody. */
+/**
+ * The stage between the cohort's step and the first weight. It removes the cohort's route rule, so that the canary has
+ * no traffic.
+ */
 export const endCohort: StageRule = stage('end-cohort', 'weight-not-confirmed', {
   applies: (rollout) => countsCohort(rollout) && rollout.step === rollout.steps.length,
   wants: () => weightOnly(0),
   intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
   waitingFor: (rollout, now) => {
-    const isPatient = now - (rollout.stage.verifiedAt ?? now) < rollout.plan.timings.noDataMs;
-    return unverified(rollout, now) ?? (isPatient ? unreported(rollout) : null);
+    const isWithinNoDataTimeout = now - (rollout.stage.verifiedAt ?? now) < rollout.plan.timings.noDataMs;
+    return unverified(rollout, now) ?? (isWithinNoDataTimeout ? describeCohortDataWait(rollout) : null);
   },
   deadlineMs: ({ timings }) => timings.verifyMs + timings.noDataMs,
 });
 
-/** A header that is misspelt, or dropped by a proxy in front, would look like a cohort that met no trouble. */
+/**
+ * Warns if the canary got no request from the `match` cohort. Otherwise a header that is misspelt, or dropped by an
+ * upstream proxy, would look like a successful test.
+ */
 export const withUnseenCohort = (rollout: Rollout): Rollout => {
   const { plan, metrics, stage, warnings } = rollout;
-  const counted = metrics.filter(({ streams }) => streams.length > 0);
-  const isUnseen = counted.length > 0 && counted.every(({ total }) => total.canary.requests === 0);
-  if (stage.name !== 'end-cohort' || !isUnseen || plan.target.preview === undefined) return rollout;
+  const countedMetrics = metrics.filter(({ streams }) => streams.length > 0);
+  const hadNoRequests = countedMetrics.length > 0 && countedMetrics.every(({ total }) => total.canary.requests === 0);
+  if (stage.name !== 'end-cohort' || !hadNoRequests || plan.target.preview === undefined) return rollout;
   const text = `The canary received no request with ${cohortText(plan.target.preview.cohort)}, so the \`match\` step tested nothing. Check that requests reach the router with exactly that value`;
   return { ...rollout, warnings: [...warnings, text] };
 };

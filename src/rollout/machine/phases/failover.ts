@@ -1,4 +1,5 @@
-// Past the point of no return, users never stay on a side without pods while the other side has some.
+// Failover past the point of no return: if one version has traffic but no pods, and the other has pods, all traffic
+// moves to the other.
 
 import { ALL_TRAFFIC } from '../../../util/units.ts';
 import type { ArmStatus, Rollout, StageName } from '../../model/rollout.ts';
@@ -8,39 +9,48 @@ import { canaryBecomesStable, type StageRule, stage, trafficWith, unverified } f
 
 export type Failover = 'without-canary' | 'without-stable';
 
-type Arms = Readonly<Record<'stable' | 'canary', ArmStatus | null>>;
+type VersionStatuses = Readonly<Record<'stable' | 'canary', ArmStatus | null>>;
 
-/** Which side has traffic and no pods while the other has some; null when users are served, or nothing can be done. */
-export const failoverFor = (rollout: Rollout, arms: Arms): Failover | null => {
+/**
+ * Returns the failover that is needed if one version has traffic but no pods, while the other has pods. Returns null if
+ * all users are served, or if no failover is possible.
+ */
+export const failoverFor = (rollout: Rollout, versions: VersionStatuses): Failover | null => {
   if (rollout.committedAt === null || !rollout.plan.abilities.allTraffic || canaryBecomesStable(rollout)) return null;
-  const [weight, stable, canary] = [rollout.traffic.wanted.canary, servingPods(arms.stable), servingPods(arms.canary)];
-  if (weight > 0 && canary === 0 && stable > 0) return 'without-canary';
-  return weight < ALL_TRAFFIC && stable === 0 && canary > 0 ? 'without-stable' : null;
+  const [weight, stablePods, canaryPods] = [
+    rollout.traffic.wanted.canary,
+    servingPods(versions.stable),
+    servingPods(versions.canary),
+  ];
+  if (weight > 0 && canaryPods === 0 && stablePods > 0) return 'without-canary';
+  return weight < ALL_TRAFFIC && stablePods === 0 && canaryPods > 0 ? 'without-stable' : null;
 };
 
-/** The stages that wait for stable, which can take minutes. The others check their own traffic. */
-const WAITING: readonly StageName[] = ['read-stable', 'await-stable', 'stable-ready', 'revert-stable'];
+/** The stages that wait for stable, which can take minutes. The other stages check their own traffic. */
+const STAGES_AWAITING_STABLE: readonly StageName[] = ['read-stable', 'await-stable', 'stable-ready', 'revert-stable'];
 
 export const failoverNow = (rollout: Rollout): Failover | null => {
   const { observation, stage, plan } = rollout;
-  const due = observation !== null && WAITING.includes(stage.name) ? failoverFor(rollout, observation) : null;
-  // An update in place that leaves stable without pods is a failure: it halts, and the canary is scaled up first.
-  return due === 'without-stable' && stage.name === 'stable-ready' && isInPlace(plan) ? null : due;
+  const failover =
+    observation !== null && STAGES_AWAITING_STABLE.includes(stage.name) ? failoverFor(rollout, observation) : null;
+  // If an in-place update leaves stable without pods, that is handled as a failure instead: the canary is scaled up,
+  // and the rollout halts.
+  return failover === 'without-stable' && stage.name === 'stable-ready' && isInPlace(plan) ? null : failover;
 };
 
 export const isFailover = (name: StageName): name is Failover => name === 'without-canary' || name === 'without-stable';
 
-export const failoverWarning = ({ plan }: Rollout, failover: Failover, arms: Arms | null): string => {
-  const [lost, other] =
+export const failoverWarning = ({ plan }: Rollout, failover: Failover, versions: VersionStatuses | null): string => {
+  const [lostVersion, otherVersion] =
     failover === 'without-canary' ? (['canary', 'stable'] as const) : (['stable', 'canary'] as const);
-  const problem = arms?.[lost]?.problem ?? null;
-  const state = `The ${lost} Deployment had no ready pods${problem === null ? '' : ` (${problem})`}`;
-  if (lost === 'stable' && findStableRequirement(plan) !== null)
+  const problem = versions?.[lostVersion]?.problem ?? null;
+  const state = `The ${lostVersion} Deployment had no ready pods${problem === null ? '' : ` (${problem})`}`;
+  if (lostVersion === 'stable' && findStableRequirement(plan) !== null)
     return `${state}. The canary's weight was set to 100%, which takes effect once a stable pod is ready`;
-  return `${state}. All traffic was moved to the ${other} Deployment`;
+  return `${state}. All traffic was moved to the ${otherVersion} Deployment`;
 };
 
-const to = (name: Failover, weight: number): StageRule =>
+const defineFailoverStage = (name: Failover, weight: number): StageRule =>
   stage(name, 'promote-failed', {
     wants: (rollout) => trafficWith(rollout, weight),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
@@ -49,5 +59,8 @@ const to = (name: Failover, weight: number): StageRule =>
     onFailure: 'halt',
   });
 
-/** Entered by name. */
-export const failovers: readonly StageRule[] = [to('without-canary', 0), to('without-stable', ALL_TRAFFIC)];
+/** The failover stages. They are not part of the normal sequence, and are entered only by name. */
+export const failovers: readonly StageRule[] = [
+  defineFailoverStage('without-canary', 0),
+  defineFailoverStage('without-stable', ALL_TRAFFIC),
+];

@@ -21,11 +21,14 @@ import {
 import { smoke } from './smoke.ts';
 import { workflows } from './workflows.ts';
 
-const firstReplicas = (rollout: Parameters<StageRule['applies']>[0]): number =>
+const getInitialCanaryReplicas = (rollout: Parameters<StageRule['applies']>[0]): number =>
   splitsRequests(rollout) ? (rollout.plan.steps[0]?.canaryReplicas ?? 1) : 0;
 
-/** Scaled down in the moment between the check and the hold: its minimum brings it back. */
-const stableShrunk = (rollout: Rollout): string | null => {
+/**
+ * Describes the wait for stable to regain its replicas, or returns null. Its autoscaler may have scaled it down between
+ * pre-flight and pinning, and the pinned minimum scales it back up.
+ */
+const describeStableScaleUpWait = (rollout: Rollout): string | null => {
   const replicas = freshObservation(rollout)?.stable?.replicas;
   if (replicas === undefined) return 'the status of stable';
   const { stableReplicas } = rollout.plan;
@@ -34,52 +37,55 @@ const stableShrunk = (rollout: Rollout): string | null => {
 
 const hasPreviewPod = ({ plan }: Rollout): boolean => plan.target.preview?.own != null;
 
-/** The new version beside the stable one, without a request on it yet. */
+/** The stages that start the new version next to stable, before it gets any user traffic. */
 export const preparing: readonly StageRule[] = [
   stage('claim', 'refused-by-cluster', { intent: () => ({ kind: 'claim' }) }),
-  // Before anything is held or counted on: a migration can take long.
+  // The application is prepared before the autoscaler is pinned, because a migration can take a long time.
   prepareApplication,
-  // Before pods are counted on: from here on stable is not scaled below its start.
+  // The autoscaler is pinned before the rollout relies on stable's pods. From here on, stable is not scaled below its
+  // initial size.
   stage('hold-autoscaler', 'autoscaler', {
     applies: ({ plan }) => plan.target.autoscaler !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'hold-autoscaler' } }),
-    waitingFor: (rollout) => notWritten(rollout) ?? stableShrunk(rollout),
+    waitingFor: (rollout) => notWritten(rollout) ?? describeStableScaleUpWait(rollout),
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
   stage('canary-service', 'refused-by-cluster', {
     applies: ({ plan }) => plan.target.canaryService !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'canary-service' } }),
   }),
-  // Before the pods that they are for.
+  // The copied objects, such as NetworkPolicies, must exist before the canary's pods start.
   stage('companions', 'refused-by-cluster', {
     applies: ({ plan }) => copiedResourcesOf(plan.target, false).length > 0,
     intent: () => ({ kind: 'workload', stage: { kind: 'companions', services: false } }),
   }),
-  // A quota that could not be read may have had room for the canary's Service alone. Missing data is never a pass.
+  // Copying these Services may fail, because a quota that could not be read may allow only the canary's own Service.
+  // Continuing is safe, because missing data never passes the analysis.
   stage('scraped-services', 'refused-by-cluster', {
     applies: ({ plan }) => copiedResourcesOf(plan.target, true).length > 0,
     intent: () => ({ kind: 'workload', stage: { kind: 'companions', services: true } }),
     onFailure: 'go-on',
   }),
-  // Before the canary: what is deployed last may get all traffic as soon as it is ready.
+  // Traffic is pinned before the canary is deployed, because the latest revision may otherwise get all traffic as soon
+  // as it is ready.
   stage('pin', 'refused-by-cluster', {
     applies: canaryBecomesStable,
     intent: () => ({ kind: 'workload', stage: { kind: 'pin' } }),
     watches: () => ({ kind: 'pin' }),
     waitingFor: unfinished,
   }),
-  // Its pod starts beside the canary's.
+  // The preview pod is created here, so that it starts in parallel with the canary's pods.
   stage('preview', 'refused-by-cluster', {
     applies: hasPreviewPod,
     intent: () => ({ kind: 'workload', stage: { kind: 'preview' } }),
   }),
   stage('canary', 'canary-not-ready', {
-    intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: firstReplicas(rollout) } }),
-    watches: (rollout) => ({ kind: 'canary', replicas: firstReplicas(rollout) }),
-    waitingFor: (rollout) => notWritten(rollout) ?? podsMissing(rollout, firstReplicas(rollout)),
+    intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getInitialCanaryReplicas(rollout) } }),
+    watches: (rollout) => ({ kind: 'canary', replicas: getInitialCanaryReplicas(rollout) }),
+    waitingFor: (rollout) => notWritten(rollout) ?? podsMissing(rollout, getInitialCanaryReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
-  // Where pods are the weight there is none before the first step.
+  // With `route: replicas`, the canary has no pod to test before the first step.
   { ...smoke, applies: (rollout) => splitsRequests(rollout) && smoke.applies(rollout) },
   stage('preview-ready', 'canary-not-ready', {
     applies: hasPreviewPod,
@@ -91,21 +97,23 @@ export const preparing: readonly StageRule[] = [
     applies: (rollout) => splitsRequests(rollout) && rollout.plan.abilities.zeroWeightEntry,
     wants: () => weightOnly(0),
     intent: () => ({ kind: 'traffic', want: weightOnly(0) }),
-    // Waits for at least the router's settle time.
+    // The router's settle time is not awaited here, because the next stage waits at least that long.
     waitingFor: unreached,
     deadlineMs: ({ timings }) => timings.verifyMs,
   }),
-  // A controller that reverts foreign fields is found here, before any traffic was moved.
+  // This wait detects a controller that reverts the route change, before any traffic has moved.
   stage('settle', 'route-changed', {
     applies: (rollout) => splitsRequests(rollout) && rollout.plan.abilities.zeroWeightEntry,
     waitingFor: (rollout, now) => {
-      const over = rollout.stage.since + rollout.plan.timings.standMs;
-      const observed = freshObservation(rollout);
-      return now >= over && observed !== null && observed.at >= over ? null : 'the route change to settle';
+      const settledAt = rollout.stage.since + rollout.plan.timings.standMs;
+      const observation = freshObservation(rollout);
+      return now >= settledAt && observation !== null && observation.at >= settledAt
+        ? null
+        : 'the route change to settle';
     },
     deadlineMs: ({ timings }) => timings.standMs + timings.verifyMs,
   }),
-  // Its pod has been ready throughout the settle time, so the proxies know it by now.
+  // The preview pod has been ready throughout the settle time, so the proxies know its endpoint.
   stage('open-preview', 'weight-not-confirmed', {
     applies: ({ plan }) => plan.target.preview !== undefined && !hasMatch(plan.target),
     wants: (rollout) => trafficWith(rollout, 0),
@@ -114,11 +122,12 @@ export const preparing: readonly StageRule[] = [
     waitingFor: unverified,
     deadlineMs: ({ timings }) => timings.verifyMs,
   }),
-  // After the preview is open, which `load-url` needs.
+  // The load test runs after the preview is open, because `load-url` reaches the canary through it.
   loadStage,
-  // When the canary can be reached by all ways that it will have.
+  // The workflow checks run once every way of reaching the canary is in place.
   workflows,
-  // The first weight waits until it has read the Lease: from here on the runner may die.
+  // The first weight waits until the watchdog has read the Lease. From then on, the rollout is safe even if the runner
+  // dies.
   stage('watchdog', 'watchdog-not-ready', {
     applies: ({ plan }) => plan.watchdog !== null,
     intent: () => ({ kind: 'watchdog' }),

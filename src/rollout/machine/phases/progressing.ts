@@ -20,60 +20,77 @@ import {
 import { smoke } from './smoke.ts';
 import { untested } from './workflows.ts';
 
-/** The step that runs; the plan has at least one. */
+/** Returns the current step, or the first one if none has started. Every plan has at least one step. */
 export const currentStep = (rollout: Rollout): PlannedStep => {
   const step = rollout.plan.steps[Math.max(0, rollout.step)];
   if (step === undefined) throw new Error(`the plan has no step ${rollout.step}`);
   return step;
 };
 
-/** Pods that the step's weight needs: of what stable had at the start, or has ready now when somebody scaled it up. */
-export const stepReplicas = (rollout: Rollout): number => replicasFor(rollout, currentStep(rollout));
+/**
+ * Returns the number of canary pods that the current weight needs. It is based on stable's initial replicas, or on its
+ * ready pods if stable has been scaled up since.
+ */
+export const stepReplicas = (rollout: Rollout): number => computeStepReplicas(rollout, currentStep(rollout));
 
-const replicasFor = ({ plan, observation }: Rollout, { weight, canaryReplicas, isFixedSize }: PlannedStep): number => {
+const computeStepReplicas = (
+  { plan, observation }: Rollout,
+  { weight, canaryReplicas, isFixedSize }: PlannedStep,
+): number => {
   if (isFixedSize) return canaryReplicas;
-  const ready = observation?.stable?.ready ?? 0;
-  return Math.max(canaryReplicas, Math.ceil((weight * Math.max(plan.stableReplicas, ready)) / ALL_TRAFFIC));
+  const readyStablePods = observation?.stable?.ready ?? 0;
+  return Math.max(canaryReplicas, Math.ceil((weight * Math.max(plan.stableReplicas, readyStablePods)) / ALL_TRAFFIC));
 };
 
-/** Pods for the next weight start this long before the current step ends. */
-const AHEAD_MS: Ms = 30_000;
+/** The canary's pods for the next weight start this long before the current step ends. */
+const PRESCALE_LEAD_MS: Ms = 30_000;
 
-/** What comes next needs more pods than this step does: whether they are there already has to be seen. */
-const needsMore = ({ plan }: Rollout, step: number): boolean =>
+/**
+ * True if the given step needs more canary pods than the previous one. An index past the last step stands for the
+ * promotion.
+ */
+const needsMorePodsThanPreviousStep = ({ plan }: Rollout, step: number): boolean =>
   (plan.steps[step]?.canaryReplicas ?? plan.stableReplicas) > (plan.steps[step - 1]?.canaryReplicas ?? 0);
 
-/** Whether the weight is about to rise: no approval is needed, no metric is suspicious, and the job does not end here. */
-const risesSoon = (rollout: Rollout): boolean => {
+/**
+ * True if the weight is about to rise: the step is nearly over, needs no approval, has no suspicious metric, and is not
+ * where the job ends.
+ */
+const isWeightAboutToRise = (rollout: Rollout): boolean => {
   const { intervalMs, approval, asked } = currentStep(rollout);
   const { until } = rollout.plan.conduct;
-  const ends = until?.kind === 'weight' && !rollout.untilReached && asked >= until.weight;
-  const isNear = rollout.stage.heldMs >= intervalMs - AHEAD_MS;
-  const isWell = !clockStands(rollout) && !isSuspected(rollout) && untested(rollout) === null;
-  return isNear && !approval && !ends && !rollout.checks && isWell;
+  const pausesHere = until?.kind === 'weight' && !rollout.untilReached && asked >= until.weight;
+  const isNearEnd = rollout.stage.heldMs >= intervalMs - PRESCALE_LEAD_MS;
+  const isHealthy = !clockStands(rollout) && !isSuspected(rollout) && untested(rollout) === null;
+  return isNearEnd && !approval && !pausesHere && !rollout.checks && isHealthy;
 };
 
-/** Capacity for the next weight, while this one is still analysed. */
-const capacityAhead = (rollout: Rollout): Intent | null => {
+/**
+ * Returns the write that scales the canary up for the next weight while the current one is still analysed. Returns null
+ * if none is due.
+ */
+const buildPrescaleIntent = (rollout: Rollout): Intent | null => {
   const { plan, step, observation } = rollout;
-  if (!splitsRequests(rollout) || !needsMore(rollout, step + 1) || !risesSoon(rollout)) return null;
-  const next = plan.steps[step + 1];
-  if (next === undefined && isInPlace(plan)) return null;
-  const replicas = next === undefined ? fullReplicas(rollout) : replicasFor(rollout, next);
+  if (!splitsRequests(rollout) || !needsMorePodsThanPreviousStep(rollout, step + 1) || !isWeightAboutToRise(rollout))
+    return null;
+  const nextStep = plan.steps[step + 1];
+  if (nextStep === undefined && isInPlace(plan)) return null;
+  const replicas = nextStep === undefined ? fullReplicas(rollout) : computeStepReplicas(rollout, nextStep);
   return (observation?.canary?.replicas ?? replicas) < replicas
     ? { kind: 'workload', stage: { kind: 'canary', replicas } }
     : null;
 };
 
-/** One step: scale up, shift the weight, then hold and analyse it. */
+/** The stages of one step: scale the canary, shift the weight, then hold and analyse it. */
 export const progressing: readonly StageRule[] = [
   stage('scale', 'canary-not-ready', {
     applies: (rollout) =>
       splitsRequests(rollout) &&
       (canaryScalesItself(rollout) ||
-        // Its watchdog may have pointed the canary's Service away.
+        // With `match`, the watchdog may have pointed the canary's Service at stable, and this stage's write restores
+        // it.
         hasMatch(rollout.plan.target) ||
-        (rollout.step > 0 && needsMore(rollout, rollout.step)) ||
+        (rollout.step > 0 && needsMorePodsThanPreviousStep(rollout, rollout.step)) ||
         (rollout.observation?.canary?.replicas ?? 0) < stepReplicas(rollout)),
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: stepReplicas(rollout) } }),
     watches: (rollout) => ({ kind: 'canary', replicas: stepReplicas(rollout) }),
@@ -84,25 +101,25 @@ export const progressing: readonly StageRule[] = [
   stage('shift', 'weight-not-confirmed', {
     wants: (rollout) => trafficWith(rollout, currentStep(rollout).weight, currentStep(rollout).mirror),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
-    // Where pods are the weight, it is they who keep it waiting, and their problem is what to tell.
+    // With `route: replicas`, the shift waits for canary pods, so their problem is the one to report.
     waitingFor: (rollout, now) =>
       (splitsRequests(rollout)
         ? null
         : (notWritten(rollout) ?? podsMissing(rollout, currentStep(rollout).canaryReplicas))) ??
       unverified(rollout, now),
-    // Where pods are the weight, a new one has to become ready first.
+    // With `route: replicas`, a new pod must become ready before the weight takes effect.
     deadlineMs: ({ abilities, timings }) => (abilities.unit === 'pods' ? timings.readyMs : timings.verifyMs),
   }),
   smoke,
   stage('bake', 'metric-no-data', {
-    intent: capacityAhead,
+    intent: buildPrescaleIntent,
     waitingFor: (rollout, now) => {
       if (rollout.skipsSteps)
         return (
           loadUnanalysed(rollout) ?? (wasAnalysed(rollout) || isUnmet(rollout) ? null : 'the first canary analysis')
         );
-      const left = currentStep(rollout).intervalMs - rollout.stage.heldMs;
-      if (left > 0) return 'the step interval';
+      const remainingMs = currentStep(rollout).intervalMs - rollout.stage.heldMs;
+      if (remainingMs > 0) return 'the step interval';
       const why =
         bakeWaits(rollout)[0]?.why ?? untested(rollout) ?? loadPending(rollout, rollout.stage.countedUntil, now);
       return why ?? (endUnseen(rollout) || missesPods(rollout) ? 'metrics for the end of the step' : null);

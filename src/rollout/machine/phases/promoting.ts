@@ -24,91 +24,107 @@ import {
   unverified,
 } from './rule.ts';
 
-/** Everything goes to the canary before stable is updated. */
-const takesAll = ({ plan }: Rollout): boolean => !updatesUnderTraffic(plan);
-/** Stable is a Deployment of its own. Else the canary, which has all traffic, is stable from the point of no return on. */
-const isUpdated = (rollout: Rollout): boolean => !canaryBecomesStable(rollout);
-/** The updated stable is analysed before it gets all traffic back. */
-const returnsInSteps = ({ plan }: Rollout): boolean => plan.abilities.allTraffic;
+/** True if all traffic moves to the canary before stable is updated. */
+const shouldCanaryTakeAllTraffic = ({ plan }: Rollout): boolean => !updatesUnderTraffic(plan);
+/**
+ * True if stable is a separate Deployment that must be updated. Otherwise the canary, which has all traffic, becomes
+ * stable at the point of no return.
+ */
+const needsStableUpdate = (rollout: Rollout): boolean => !canaryBecomesStable(rollout);
+/** True if the updated stable is analysed before it gets all traffic back. */
+const shouldReturnTrafficInSteps = ({ plan }: Rollout): boolean => plan.abilities.allTraffic;
 
-/** The first part of the traffic that returns to the updated stable. */
-const SOME_ON_STABLE = ALL_TRAFFIC - 2_000;
+/** The canary's weight during the first return step, which sends 20% of the traffic to the updated stable. */
+const FIRST_RETURN_CANARY_WEIGHT = ALL_TRAFFIC - 2_000;
 
-/** After an update in place or a failover stable has traffic already: it is analysed with that, and none is taken from it. */
-const someOnStable = (rollout: Rollout): Traffic =>
-  trafficWith(rollout, Math.min(rollout.traffic.wanted.canary, SOME_ON_STABLE));
+/**
+ * Returns the traffic split for the first return step. After an in-place update or a failover, stable may already have
+ * more traffic, and then keeps it.
+ */
+const buildFirstReturnTraffic = (rollout: Rollout): Traffic =>
+  trafficWith(rollout, Math.min(rollout.traffic.wanted.canary, FIRST_RETURN_CANARY_WEIGHT));
 
-const revert = ({ plan }: Rollout): WorkloadStage => ({
+const buildRevertStableStage = ({ plan }: Rollout): WorkloadStage => ({
   kind: 'revert-stable',
   images: plan.fromImages,
   template: plan.stableTemplate,
 });
 
-// A rolling update may bring pods up one after the other, and the canary serves all users meanwhile. One that is stuck is
-// found by the Deployment's own progress deadline.
-const rollingUpdateMs = ({ timings, stableReplicas }: Plan): Ms => timings.readyMs * Math.max(1, stableReplicas);
+// A rolling update may start its pods one at a time, while the canary serves all users, so the timeout grows with the
+// replicas. The Deployment's own progress deadline detects a stuck update.
+const getRollingUpdateTimeoutMs = ({ timings, stableReplicas }: Plan): Ms =>
+  timings.readyMs * Math.max(1, stableReplicas);
 
 const HELM_ROLLBACK_MS: Ms = 10 * 60_000;
 
-const stableMissing = (rollout: Rollout): string | null => {
-  const observed = freshObservation(rollout);
-  if (observed === null) return 'the status of stable';
-  return observed.progress?.kind === 'pending'
-    ? observed.progress.waitingFor
-    : observed.progress === null
+const describeStableRolloutWait = (rollout: Rollout): string | null => {
+  const observation = freshObservation(rollout);
+  if (observation === null) return 'the status of stable';
+  return observation.progress?.kind === 'pending'
+    ? observation.progress.waitingFor
+    : observation.progress === null
       ? 'stable'
       : null;
 };
 
-/** A metric that says nothing about the updated stable, in words; null when all that decide have data. */
+/**
+ * Describes a metric that has no data about the updated stable. Returns null if every metric that can fail the rollout
+ * has data.
+ */
 export const silentMetric = (rollout: Rollout): string | null =>
-  bakeWaits(rollout).find(({ kind, metric }) => kind === 'no-data' || isUnmeasured(rollout, metric))?.why ??
+  bakeWaits(rollout).find(({ kind, metric }) => kind === 'no-data' || lacksQueryMeasurement(rollout, metric))?.why ??
   unreportedByProvider(rollout) ??
   uncountedStable(rollout);
 
-const isUnmeasured = ({ plan, metrics }: Rollout, name: string): boolean =>
+const lacksQueryMeasurement = ({ plan, metrics }: Rollout, name: string): boolean =>
   plan.metrics.some((spec) => spec.name === name && spec.kind === 'measured') &&
   metrics.some((metric) => metric.name === name && metric.measurements === 0);
 
-/** What was asked at the last moment may be answered. */
-const SAMPLED_MS: Ms = 15_000;
+/** Extra time for the response to a query that was sent at the last moment. */
+const FINAL_QUERY_GRACE_MS: Ms = 15_000;
 
-/** New pods take a store a moment to find. Past the point of no return a store that stays silent must not hold users up for ever. */
-const unjudged = (rollout: Rollout, now: Ms): string | null => {
-  // The old version had all traffic before.
+/**
+ * Describes the wait for the analysis of the updated stable, or returns null once it is over. A metrics provider needs
+ * some time to discover new pods. The wait is limited, so that a provider without data cannot block a promotion for
+ * ever.
+ */
+const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null => {
+  // An undone promotion is not analysed, because the old version had all traffic before.
   if (rollout.undoes) return null;
   const { noDataMs, minWindowMs } = rollout.plan.timings;
-  // A store that scrapes every few minutes has its first number only after `noDataMs`.
-  const least = heldAtLeast(rollout.plan, 'return') + 2 * bucketSlack(rollout.plan);
-  const patience = Math.max(least + SAMPLED_MS, Math.min(noDataMs, Math.max(60_000, 2 * minWindowMs)));
-  const stood = now - (rollout.stage.verifiedAt ?? now);
-  // What is measured is waited for until it has a value.
-  if (stood < rollout.plan.timings.returnMs) return 'the analysis of the updated stable';
-  return stood < patience && !canaryGone(rollout) ? silentMetric(rollout) : null;
+  // A provider that scrapes only every few minutes may have its first value after `noDataMs`, so the wait has a lower
+  // bound.
+  const minWaitMs = heldAtLeast(rollout.plan, 'return') + 2 * bucketSlack(rollout.plan);
+  const maxWaitMs = Math.max(minWaitMs + FINAL_QUERY_GRACE_MS, Math.min(noDataMs, Math.max(60_000, 2 * minWindowMs)));
+  const waitedMs = now - (rollout.stage.verifiedAt ?? now);
+  // After this minimum time, the stage keeps waiting while a metric has no value.
+  if (waitedMs < rollout.plan.timings.returnMs) return 'the analysis of the updated stable';
+  return waitedMs < maxWaitMs && !canaryGone(rollout) ? silentMetric(rollout) : null;
 };
 
-const returnDeadline = (plan: Plan): Ms =>
+const getTrafficReturnTimeoutMs = (plan: Plan): Ms =>
   plan.timings.verifyMs + heldAtLeast(plan, 'return') + 2 * bucketSlack(plan) + plan.timings.noDataMs;
 
-/** The user's own deploy step put the route back as it was: our entry is gone, and the traffic with it. */
-const wasReset = ({ plan, observation }: Rollout): boolean =>
+/** True if the user's deploy step reset the route, which removed the canary's backend and its traffic. */
+const wasRouteResetByDeploy = ({ plan, observation }: Rollout): boolean =>
   plan.conduct.until?.kind === 'promotion' && !updatesUnderTraffic(plan) && observation?.restored === true;
 
-/** Stable got all traffic back before Helm ran. */
-const wasYielded = ({ plan, traffic }: Rollout): boolean => helmOwnsRoute(plan) && traffic.wanted.canary === 0;
+/** True if stable got all traffic back before Helm ran. */
+const wasTrafficReturnedForHelm = ({ plan, traffic }: Rollout): boolean =>
+  helmOwnsRoute(plan) && traffic.wanted.canary === 0;
 
-/** The stages in which the updated stable gets traffic for the first time. */
+/** True for the stages in which traffic shifts back to the updated stable. */
 export const isReturning = (name: StageName): boolean => name === 'return-some' || name === 'return-all';
 
 /**
- * The canary takes over, stable is updated, the traffic returns. From `commit` on there is no rollback to the old
- * version: failures halt, and the healthy copy keeps serving. With `promote-at: last-step` the canary takes over no more
- * than it has, and stable's own rolling update keeps the others.
+ * The stages of a promotion: the canary takes all traffic, stable is updated, and the traffic returns. From `commit` on
+ * there is no automatic rollback. A failure then halts the rollout, and the healthy version keeps serving. With
+ * `promote-at: last-step`, the canary keeps its last weight, and stable serves the rest during its rolling update.
  */
 export const promoting: readonly StageRule[] = [
   stage('capacity', 'canary-not-ready', {
     applies: (rollout) =>
-      takesAll(rollout) &&
+      shouldCanaryTakeAllTraffic(rollout) &&
       (canaryScalesItself(rollout) ||
         (rollout.plan.steps.at(-1)?.canaryReplicas ?? 0) < fullReplicas(rollout) ||
         (rollout.observation?.canary?.replicas ?? 0) < fullReplicas(rollout)),
@@ -118,7 +134,7 @@ export const promoting: readonly StageRule[] = [
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
   stage('all-traffic', 'weight-not-confirmed', {
-    applies: takesAll,
+    applies: shouldCanaryTakeAllTraffic,
     wants: (rollout) => trafficWith(rollout, ALL_TRAFFIC),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: unverified,
@@ -127,12 +143,12 @@ export const promoting: readonly StageRule[] = [
   stage('commit', 'promote-failed', { intent: () => ({ kind: 'commit' }), onFailure: 'halt' }),
   ...yieldingToHelm,
   stage('update-stable', 'promote-failed', {
-    applies: isUpdated,
+    applies: needsStableUpdate,
     intent: () => ({ kind: 'workload', stage: { kind: 'update-stable' } }),
     deadlineMs: (plan) => applicationDeadline(plan),
     onFailure: 'halt',
   }),
-  // After `until: promotion` somebody else updates stable; the two are entered by name.
+  // After `until: promotion`, the user's deploy step updates stable. The next two stages are entered only by name.
   stage('read-stable', 'stable-not-updated', {
     watches: () => ({ kind: 'update-stable' }),
     waitingFor: () => 'the status of stable',
@@ -141,50 +157,57 @@ export const promoting: readonly StageRule[] = [
   }),
   stage('await-stable', 'stable-not-updated', {
     watches: () => ({ kind: 'update-stable' }),
-    waitingFor: stableMissing,
+    waitingFor: describeStableRolloutWait,
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'halt',
   }),
   ...failovers,
   stage('stable-ready', 'promote-failed', {
-    applies: isUpdated,
+    applies: needsStableUpdate,
     watches: () => ({ kind: 'update-stable' }),
-    waitingFor: (rollout, now) => stableMissing(rollout) ?? stableTooSmall(rollout, now),
-    deadlineMs: rollingUpdateMs,
+    waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? stableTooSmall(rollout, now),
+    deadlineMs: getRollingUpdateTimeoutMs,
     onFailure: 'halt',
   }),
-  // Entered by name, to undo a promotion. A hotfix that stable has already stays, and is waited for.
+  // This stage undoes a promotion, and is entered only by name. If stable already has a hotfix, the hotfix stays and
+  // its rollout is awaited.
   stage('revert-stable', 'promote-failed', {
-    intent: (rollout) => (isDeployedByUser(rollout) ? null : { kind: 'workload', stage: revert(rollout) }),
-    watches: revert,
-    waitingFor: (rollout, now) => stableMissing(rollout) ?? stableTooSmall(rollout, now),
-    deadlineMs: (plan) => rollingUpdateMs(plan) + (plan.target.application?.helm === undefined ? 0 : HELM_ROLLBACK_MS),
+    intent: (rollout) =>
+      isDeployedByUser(rollout) ? null : { kind: 'workload', stage: buildRevertStableStage(rollout) },
+    watches: buildRevertStableStage,
+    waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? stableTooSmall(rollout, now),
+    deadlineMs: (plan) =>
+      getRollingUpdateTimeoutMs(plan) + (plan.target.application?.helm === undefined ? 0 : HELM_ROLLBACK_MS),
     onFailure: 'halt',
   }),
   stage('return-some', 'promote-failed', {
     applies: (rollout) =>
-      isUpdated(rollout) &&
-      returnsInSteps(rollout) &&
+      needsStableUpdate(rollout) &&
+      shouldReturnTrafficInSteps(rollout) &&
       rollout.plan.abilities.granularity < ALL_TRAFFIC &&
       !canaryGone(rollout) &&
-      !wasReset(rollout) &&
-      someOnStable(rollout).canary > 0,
-    wants: someOnStable,
+      !wasRouteResetByDeploy(rollout) &&
+      buildFirstReturnTraffic(rollout).canary > 0,
+    wants: buildFirstReturnTraffic,
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
-    waitingFor: (rollout, now) => (canaryGone(rollout) ? null : (unverified(rollout, now) ?? unjudged(rollout, now))),
-    deadlineMs: returnDeadline,
+    waitingFor: (rollout, now) =>
+      canaryGone(rollout) ? null : (unverified(rollout, now) ?? describeStableAnalysisWait(rollout, now)),
+    deadlineMs: getTrafficReturnTimeoutMs,
     onFailure: 'halt',
   }),
   stage('return-all', 'promote-failed', {
-    applies: (rollout) => isUpdated(rollout) && !wasReset(rollout) && !wasYielded(rollout),
+    applies: (rollout) =>
+      needsStableUpdate(rollout) && !wasRouteResetByDeploy(rollout) && !wasTrafficReturnedForHelm(rollout),
     wants: (rollout) => trafficWith(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
-    waitingFor: (rollout, now) => unverified(rollout, now) ?? (returnsInSteps(rollout) ? unjudged(rollout, now) : null),
-    deadlineMs: returnDeadline,
+    waitingFor: (rollout, now) =>
+      unverified(rollout, now) ??
+      (shouldReturnTrafficInSteps(rollout) ? describeStableAnalysisWait(rollout, now) : null),
+    deadlineMs: getTrafficReturnTimeoutMs,
     onFailure: 'halt',
   }),
   stage('drain', 'promote-failed', {
-    applies: isUpdated,
+    applies: needsStableUpdate,
     waitingFor: (rollout, now) => isDrained(rollout, now),
     deadlineMs: () => Number.POSITIVE_INFINITY,
     onFailure: 'go-on',
@@ -193,8 +216,9 @@ export const promoting: readonly StageRule[] = [
 ];
 
 /**
- * Only after a failure past the point of no return: everything goes to the copy that is known to be good, then it halts.
- * After an update in place the canary gets what its pods can take at once, and the rest when there are pods for it.
+ * The stages that run after a failure past the point of no return. All traffic moves to the canary, which is known to
+ * be good, and then the rollout halts. After an in-place update, the canary first gets the weight that its pods can
+ * serve, and the rest once it has scaled up.
  */
 export const keeping: readonly StageRule[] = [
   stage('keep-canary', 'promote-failed', {
@@ -213,4 +237,4 @@ export const keeping: readonly StageRule[] = [
   }),
 ];
 
-export const isKeeping = (name: StageName): boolean => keeping.some((rule) => rule.name === name);
+export const isKeeping = (name: StageName): boolean => keeping.some((definition) => definition.name === name);

@@ -6,32 +6,32 @@ import type { Intent, Rollout, StageName, WorkloadStage } from '../../model/roll
 import { isSameTraffic, type Traffic, weightOnly } from '../../model/traffic.ts';
 import { kindOf } from '../../model/workload-kind.ts';
 
-/** One stage as data: what it writes, when it is over, and what its failure means. */
+/** Defines one stage of a rollout: its write, its end condition and the effect of its failure. */
 export interface StageRule {
   readonly name: StageName;
-  /** A stage that does not apply is passed over. */
+  /** Returns false if the stage must be skipped. */
   readonly applies: (rollout: Rollout) => boolean;
-  /** Traffic that is wanted from here on; null leaves it. */
+  /** Returns the desired traffic split from this stage on, or null to keep the current one. */
   readonly wants: (rollout: Rollout) => Traffic | null;
-  /** What it writes; null for a stage that only waits. */
+  /** Returns the stage's write, or null for a stage that only waits. */
   readonly intent: (rollout: Rollout) => Intent | null;
-  /** What the workload adapter is asked to report on meanwhile. */
+  /** Returns the workload operation whose progress is polled during the stage, or null. */
   readonly watches: (rollout: Rollout) => WorkloadStage | null;
-  /** null: over. Otherwise what it waits for, in words. */
+  /** Returns a phrase that completes "waiting for …", or null once the stage is finished. */
   readonly waitingFor: (rollout: Rollout, now: Ms) => string | null;
   readonly deadlineMs: (plan: Plan) => Ms;
-  /** `go-on`: a leftover is reported as a warning and nothing more. */
+  /** The reaction to a failure of the stage. With `go-on`, the failure becomes a warning and the rollout continues. */
   readonly onFailure: 'roll-back' | 'halt' | 'go-on';
   readonly code: ReasonCode;
 }
 
-const SHORT: Ms = 60_000;
+const DEFAULT_STAGE_TIMEOUT_MS: Ms = 60_000;
 
-/** A stage with everything that most have in common. */
+/** Defines a stage, with defaults for every field that `overrides` leaves out. */
 export const stage = (
   name: StageName,
   code: ReasonCode,
-  rule: Partial<Omit<StageRule, 'name' | 'code'>>,
+  overrides: Partial<Omit<StageRule, 'name' | 'code'>>,
 ): StageRule => ({
   name,
   code,
@@ -40,9 +40,9 @@ export const stage = (
   intent: () => null,
   watches: () => null,
   waitingFor: (rollout) => notWritten(rollout),
-  deadlineMs: () => SHORT,
+  deadlineMs: () => DEFAULT_STAGE_TIMEOUT_MS,
   onFailure: 'roll-back',
-  ...rule,
+  ...overrides,
 });
 
 export const notWritten = (rollout: Rollout): string | null =>
@@ -50,101 +50,125 @@ export const notWritten = (rollout: Rollout): string | null =>
     ? null
     : `the API server to accept the change${rollout.stage.trouble === null ? '' : ` (${rollout.stage.trouble})`}`;
 
-/** The last look, if it can show this stage's write, and asked about the traffic that is wanted now. */
+/**
+ * Returns the last poll's result if it started after this stage's write and checked the currently desired traffic
+ * split. Returns null otherwise.
+ */
 export const freshObservation = (rollout: Rollout): NonNullable<Rollout['observation']> | null => {
   const { stage, traffic, observation } = rollout;
   return stage.isSeen && observation !== null && isSameTraffic(observation.asked, traffic.wanted) ? observation : null;
 };
 
 /**
- * Clients are pinned while two versions have traffic. When it returns to the updated stable, both sides run the same version,
- * and the cookies would keep stable from getting its planned share.
+ * True if a cookie must keep clients on their version, which is while two different versions have traffic. When traffic
+ * returns to the updated stable, both Deployments run the same version, and cookies would keep stable from getting its
+ * planned share.
  */
-const pinsClients = ({ plan, committedAt, undoes }: Rollout, canary: BasisPoints): boolean =>
+const needsStickyCookie = ({ plan, committedAt, undoes }: Rollout, canaryWeight: BasisPoints): boolean =>
   plan.target.sticky !== undefined &&
-  canary > 0 &&
-  canary < ALL_TRAFFIC &&
+  canaryWeight > 0 &&
+  canaryWeight < ALL_TRAFFIC &&
   (committedAt === null || undoes || plan.promoteAt === 'last-step');
 
-/** This share for the canary, and the new version for those who ask for it, until they would meet one that is given up. */
-export const trafficWith = (rollout: Rollout, canary: BasisPoints, mirror: BasisPoints = 0): Traffic => {
+/**
+ * Builds the traffic split for a canary weight, with the cohort rule and the sticky cookie where they apply. The cohort
+ * rule is dropped when the promotion is undone, and a `match` rule applies only during its own step.
+ */
+export const trafficWith = (rollout: Rollout, canaryWeight: BasisPoints, mirror: BasisPoints = 0): Traffic => {
   const { plan, step, undoes } = rollout;
   return {
-    ...weightOnly(canary),
+    ...weightOnly(canaryWeight),
     mirror,
     cohort:
       undoes || (hasMatch(plan.target) && plan.steps[step]?.match !== true)
         ? null
         : (plan.target.preview?.cohort ?? null),
-    ...(pinsClients(rollout, canary) && { sticky: true }),
+    ...(needsStickyCookie(rollout, canaryWeight) && { sticky: true }),
   };
 };
 
-/** Whether the traffic wanted is written, and the router has no more to say of it. */
+/**
+ * Describes the wait for the route to be written and for the router's status to confirm it. Returns null once the
+ * router has nothing more to report.
+ */
 export const unreached = (rollout: Rollout): string | null => {
-  const unwritten = notWritten(rollout);
-  if (unwritten !== null) return unwritten;
-  const observed = freshObservation(rollout);
-  if (observed === null) return 'the status of the route';
-  const { verification } = observed;
+  const writeWait = notWritten(rollout);
+  if (writeWait !== null) return writeWait;
+  const observation = freshObservation(rollout);
+  if (observation === null) return 'the status of the route';
+  const { verification } = observation;
   if (verification === null || verification.kind === 'pending') return verification?.waitingFor ?? 'the router';
   return verification.kind === 'refused' ? verification.reason : null;
 };
 
 /**
- * Canary pods that a rollback still waits for where pods are the weight. A pod that has left the Service's endpoints keeps
- * serving its open connections until it exits.
+ * Counts the canary pods that a rollback with `route: replicas` still waits for. A pod that has left the Service's
+ * endpoints keeps serving its open connections until it exits.
  */
 export const lingeringPods = (rollout: Rollout): number =>
   rollout.stage.name === 'way-back' && !splitsRequests(rollout) ? (freshObservation(rollout)?.canaryPods ?? 0) : 0;
 
-/** Whether the wanted traffic is applied: verified at the highest level the router offers without traffic, or settled. */
+/**
+ * Describes the wait for the desired traffic split to take effect. Returns null once it is verified at the router's
+ * highest level, or once the settle time has passed.
+ */
 export const unverified = (rollout: Rollout, now: Ms): string | null => {
-  const open = unreached(rollout);
+  const routerWait = unreached(rollout);
   const verification = freshObservation(rollout)?.verification;
-  if (open !== null || verification?.kind !== 'reached') return open ?? 'the router';
+  if (routerWait !== null || verification?.kind !== 'reached') return routerWait ?? 'the router';
   if (lingeringPods(rollout) > 0) return 'the canary pods to terminate';
-  // A router that only shows what was written tells nothing about its proxies.
+  // Level V0 only shows that the route was written, not that the proxies have applied it, so it always needs the settle
+  // time.
   if (verification.rung === rollout.plan.abilities.rung && verification.rung !== 'V0') return null;
   const writtenAt = rollout.stage.write.kind === 'done' ? rollout.stage.write.at : now;
   return now - writtenAt >= rollout.plan.timings.settleMs ? null : 'the router to apply the change';
 };
 
-/** What was wanted is written and as sure as the router can tell: only time has to pass. */
+/** True if the router has confirmed the desired traffic split as far as it can, so that only waiting remains. */
 export const isSettling = (rollout: Rollout, now: Ms): boolean =>
   unreached(rollout) === null &&
   freshObservation(rollout)?.verification?.kind === 'reached' &&
   unverified(rollout, now) !== null;
 
-/** Pods ready and, where there is a Service, in its endpoints. */
-export const podsMissing = (rollout: Rollout, wanted: number): string | null => {
-  const observed = freshObservation(rollout);
-  if (observed === null) return 'the status of the pods';
-  const { canary } = observed;
-  // Pods of the user's own canary Deployment may be those of the version before: only the adapter tells.
-  if (kindOf(rollout.plan.target).canary === 'borrowed' && observed.progress?.kind === 'pending')
-    return observed.progress.waitingFor;
+/**
+ * Describes the wait for canary pods. Returns null once enough are ready and, if there is a Service, among its
+ * endpoints.
+ */
+export const podsMissing = (rollout: Rollout, desiredReplicas: number): string | null => {
+  const observation = freshObservation(rollout);
+  if (observation === null) return 'the status of the pods';
+  const { canary } = observation;
+  // The user's own canary Deployment may still have ready pods of its previous version, which only the workload adapter
+  // can detect.
+  if (kindOf(rollout.plan.target).canary === 'borrowed' && observation.progress?.kind === 'pending')
+    return observation.progress.waitingFor;
   if (canary === null) return 'the canary Deployment';
-  const ready = canary.endpoints === null ? canary.ready : Math.min(canary.ready, canary.endpoints);
-  if (ready >= wanted && canary.replicas >= wanted) return null;
+  const readyPods = canary.endpoints === null ? canary.ready : Math.min(canary.ready, canary.endpoints);
+  if (readyPods >= desiredReplicas && canary.replicas >= desiredReplicas) return null;
   const problem = canary.problem === null ? '' : `: ${canary.problem}`;
-  return `canary pods (${ready}/${wanted} ready)${problem}`;
+  return `canary pods (${readyPods}/${desiredReplicas} ready)${problem}`;
 };
 
-/** What is released keeps its versions itself, and the canary is the next stable. */
+/** True if the workload manages its own revisions, as on Knative, so that the canary becomes the next stable. */
 export const canaryBecomesStable = ({ plan }: Rollout): boolean => !kindOf(plan.target).updatesStable;
 
-/** What the workload still waits for in the stage that it was asked about. `unobserved`: until a poll tells. */
-export const workloadPending = (rollout: Rollout, unobserved: string): string | null => {
+/**
+ * Describes the wait for the workload operation that the stage watches, or returns null once it is done. `fallbackText`
+ * is returned until a poll reports progress.
+ */
+export const workloadPending = (rollout: Rollout, fallbackText: string): string | null => {
   const progress = freshObservation(rollout)?.progress ?? null;
   if (progress?.kind === 'done') return null;
-  return progress?.kind === 'pending' ? progress.waitingFor : unobserved;
+  return progress?.kind === 'pending' ? progress.waitingFor : fallbackText;
 };
 
 export const unfinished = (rollout: Rollout): string | null =>
   notWritten(rollout) ?? workloadPending(rollout, 'the status of the workload');
 
-/** The canary has an autoscaler of its own, whose minimum has to follow what is needed, however many pods there are now. */
+/**
+ * True if the canary has its own HorizontalPodAutoscaler. Its minimum must then follow each step's needs, however many
+ * pods the canary currently has.
+ */
 export const canaryScalesItself = ({ plan }: Rollout): boolean =>
   plan.target.companions.some(({ ref }) => ref.kind === 'HorizontalPodAutoscaler');
 

@@ -6,49 +6,59 @@ import type { Effect, Rollout } from '../../model/rollout.ts';
 import { isUnmet } from '../step-gate.ts';
 import { type StageRule, splitsRequests, stage } from './rule.ts';
 
-/** The workflows that have to pass before more users get the canary: before the first, or at the weight of this step. */
-const wanted = (rollout: Rollout): readonly PlannedWorkflow[] => {
+/**
+ * Returns the workflow and Job checks that must pass before the canary gets more users: before its first user, or at
+ * the current step's weight.
+ */
+const listRequiredChecks = (rollout: Rollout): readonly PlannedWorkflow[] => {
   const { plan, phase, step, skipsSteps } = rollout;
-  const all = plan.workflows ?? [];
-  if (phase === 'preparing') return splitsRequests(rollout) ? all : [];
-  // What has passed before the first user holds for a first step without any.
+  const plannedChecks = plan.workflows ?? [];
+  if (phase === 'preparing') return splitsRequests(rollout) ? plannedChecks : [];
+  // The checks that passed during preparation also cover a first step at weight 0.
   if (phase !== 'progressing' || isUnmet(rollout)) return [];
-  // Where pods are the weight there is no canary before the first one.
+  // With `route: replicas`, there is no canary to test before the first step, so all checks run in that step.
   const isFirst = step === 0 && !splitsRequests(rollout);
-  return all.filter(({ at }) => isFirst || (at === 'weights' && !skipsSteps));
+  return plannedChecks.filter(({ at }) => isFirst || (at === 'weights' && !skipsSteps));
 };
 
-const requestedFor = ({ workflows = [], step }: Rollout, { file }: PlannedWorkflow): AskedWorkflow | null =>
-  workflows.find((one) => one.file === file && one.step === step) ?? null;
+const findRequestedCheck = ({ workflows = [], step }: Rollout, { file }: PlannedWorkflow): AskedWorkflow | null =>
+  workflows.find((check) => check.file === file && check.step === step) ?? null;
 
-const plannedFor = (rollout: Rollout, asked: AskedWorkflow): PlannedWorkflow | null =>
-  asked.step === rollout.step ? (wanted(rollout).find(({ file }) => file === asked.file) ?? null) : null;
+const findRequiredCheck = (rollout: Rollout, check: AskedWorkflow): PlannedWorkflow | null =>
+  check.step === rollout.step ? (listRequiredChecks(rollout).find(({ file }) => file === check.file) ?? null) : null;
 
-/** What still has to pass, in words; null: nothing. */
+/** Names the first required workflow or Job check that has not passed yet, or returns null if all have. */
 export const untested = (rollout: Rollout): string | null => {
-  const open = wanted(rollout).find((one) => requestedFor(rollout, one)?.state !== 'passed');
-  return open === undefined ? null : `the ${testKind(open)} ${open.file}`;
+  const pendingCheck = listRequiredChecks(rollout).find(
+    (plannedCheck) => findRequestedCheck(rollout, plannedCheck)?.state !== 'passed',
+  );
+  return pendingCheck === undefined ? null : `the ${testKind(pendingCheck)} ${pendingCheck.file}`;
 };
 
-/** Before the first user, and after all that is quicker to fail. */
+/**
+ * The stage that runs the workflow and Job checks before the canary gets users. It comes after all checks that fail
+ * faster.
+ */
 export const workflows: StageRule = stage('workflows', 'check-failed', {
-  applies: (rollout) => wanted(rollout).length > 0,
+  applies: (rollout) => listRequiredChecks(rollout).length > 0,
   waitingFor: untested,
-  // Each check has its own deadline, which a rate limit moves.
+  // The stage needs no deadline, because each check has its own, which a GitHub rate limit extends.
   deadlineMs: () => Number.POSITIVE_INFINITY,
 });
 
-// --- asking GitHub or the cluster ---------------------------------------------
+// --- requests to GitHub or the cluster ----------------------------------------
 
-const isBegin = ({ stage: { name }, checks, paused }: Rollout): boolean =>
+const canStartChecks = ({ stage: { name }, checks, paused }: Rollout): boolean =>
   name === 'workflows' || (name === 'bake' && !(checks && paused !== null));
 
-/** With those that are to be started now, as asked for. */
+/** Adds the workflow and Job checks that must start now to the state, as requested. */
 export const withRequested = (rollout: Rollout, now: Ms): Rollout => {
-  const fresh = isBegin(rollout) ? wanted(rollout).filter((one) => requestedFor(rollout, one) === null) : [];
-  if (fresh.length === 0) return rollout;
+  const dueChecks = canStartChecks(rollout)
+    ? listRequiredChecks(rollout).filter((plannedCheck) => findRequestedCheck(rollout, plannedCheck) === null)
+    : [];
+  if (dueChecks.length === 0) return rollout;
   const { step, workflows: before = [] } = rollout;
-  const asked = fresh.map(
+  const newChecks = dueChecks.map(
     ({ file }): AskedWorkflow => ({
       file,
       step,
@@ -60,58 +70,70 @@ export const withRequested = (rollout: Rollout, now: Ms): Rollout => {
       nextAt: now,
     }),
   );
-  return { ...rollout, workflows: [...before, ...asked], revision: rollout.revision + 1 };
+  return { ...rollout, workflows: [...before, ...newChecks], revision: rollout.revision + 1 };
 };
 
-const isSame = (asked: AskedWorkflow, effect: Effect): boolean =>
-  effect.kind === 'workflow' && effect.file === asked.file && effect.step === asked.step;
+const isEffectForCheck = (check: AskedWorkflow, effect: Effect): boolean =>
+  effect.kind === 'workflow' && effect.file === check.file && effect.step === check.step;
 
-const unanswered = ({ workflows: all = [], open }: Rollout): readonly AskedWorkflow[] =>
-  all.filter((one) => one.endedAt === null && !open.some((effect) => isSame(one, effect)));
+const listChecksToPoll = ({ workflows: checks = [], open }: Rollout): readonly AskedWorkflow[] =>
+  checks.filter((check) => check.endedAt === null && !open.some((effect) => isEffectForCheck(check, effect)));
 
 export type WorkflowRequest = Omit<Extract<Effect, { kind: 'workflow' }>, 'id' | 'since'>;
 
-/** What GitHub should be asked now. A run that decides nothing any more is cancelled. */
+/** Returns the checks to start, poll or cancel now. A check whose result is not needed any more is cancelled. */
 export const workflowRequests = (rollout: Rollout, now: Ms): readonly WorkflowRequest[] =>
-  unanswered(rollout)
-    .filter((one) => one.nextAt <= now || plannedFor(rollout, one) === null)
-    .map((one) => ({
+  listChecksToPoll(rollout)
+    .filter((check) => check.nextAt <= now || findRequiredCheck(rollout, check) === null)
+    .map((check) => ({
       kind: 'workflow',
-      file: one.file,
-      step: one.step,
-      cancels: plannedFor(rollout, one) === null,
+      file: check.file,
+      step: check.step,
+      cancels: findRequiredCheck(rollout, check) === null,
     }));
 
-/** `within` counts from here. */
-const countedFrom = ({ askedAt, rateLimitedMs = 0 }: AskedWorkflow): Ms => askedAt + rateLimitedMs;
+/** Returns the time from which a check's `within` limit counts. Time lost to GitHub's rate limit is excluded. */
+const getCheckTimeoutStart = ({ askedAt, rateLimitedMs = 0 }: AskedWorkflow): Ms => askedAt + rateLimitedMs;
 
-/** When GitHub is asked next, and when a run has taken too long. */
+/** Returns the times at which a check must be polled next, or will time out. */
 export const workflowInstants = (rollout: Rollout): readonly Ms[] => [
-  ...unanswered(rollout).map(({ nextAt }) => nextAt),
-  ...wanted(rollout).flatMap((one) => {
-    const asked = requestedFor(rollout, one);
-    return asked === null || asked.endedAt !== null
+  ...listChecksToPoll(rollout).map(({ nextAt }) => nextAt),
+  ...listRequiredChecks(rollout).flatMap((plannedCheck) => {
+    const check = findRequestedCheck(rollout, plannedCheck);
+    return check === null || check.endedAt !== null
       ? []
-      : [one.withinMs, UNSEEN_MS].map((ms) => countedFrom(asked) + ms);
+      : [plannedCheck.withinMs, RUN_APPEAR_TIMEOUT_MS].map((ms) => getCheckTimeoutStart(check) + ms);
   }),
 ];
 
-// --- what comes of it -----------------------------------------------------------
+// --- check results --------------------------------------------------------------
 
-/** Polls are conditional requests: only one that finds a change counts against the rate limit. */
-const retryAfter = (goneMs: Ms): Ms => Math.min(30_000, Math.max(5_000, goneMs / 20));
+/**
+ * Returns the time between two polls of a workflow run. Polls are conditional requests, so only those that find a
+ * change count against GitHub's rate limit.
+ */
+const getWorkflowPollIntervalMs = (ageMs: Ms): Ms => Math.min(30_000, Math.max(5_000, ageMs / 20));
 
-/** A run that was just dispatched is still queued, and each state that a poll finds costs a request. */
-const FIRST_POLL_MS: Ms = 10_000;
+/**
+ * The first poll of a workflow run is delayed, because a new run is still queued and each status change that a poll
+ * finds costs a request.
+ */
+const FIRST_POLL_DELAY_MS: Ms = 10_000;
 
-/** For the first requests after a rate limit has ended. */
-const ANSWER_MS: Ms = 30_000;
+/** Extra time that a check gets for its first requests after a rate limit has ended. */
+const RATE_LIMIT_GRACE_MS: Ms = 30_000;
 
-/** At a Job: users have the canary while its failure is not seen. */
-const pollAgainAfter = (goneMs: Ms): Ms => Math.min(5_000, Math.max(1_000, goneMs / 20));
+/**
+ * Returns the time between two polls of a Job check. It is short, because users stay on the canary until a failure is
+ * noticed.
+ */
+const getJobPollIntervalMs = (ageMs: Ms): Ms => Math.min(5_000, Math.max(1_000, ageMs / 20));
 
-/** GitHub's own words for an end: github/docs@1509b28, workflow-run-statuses.md. */
-const ENDS: Readonly<Record<string, string>> = {
+/**
+ * The message for each conclusion of a workflow run. The keys are GitHub's values, from github/docs@1509b28,
+ * workflow-run-statuses.md.
+ */
+const CONCLUSION_TEXT: Readonly<Record<string, string>> = {
   failure: 'failed',
   startup_failure: 'could not start because its workflow file is invalid',
   cancelled: 'was cancelled',
@@ -120,33 +142,42 @@ const ENDS: Readonly<Record<string, string>> = {
   action_required: 'requires manual action',
 };
 
-const withOutcome = (asked: AskedWorkflow, outcome: WorkflowOutcome, now: Ms): AskedWorkflow => {
-  const nextAt = now + (isJob(asked) ? pollAgainAfter : retryAfter)(now - asked.askedAt);
+const withCheckOutcome = (check: AskedWorkflow, outcome: WorkflowOutcome, now: Ms): AskedWorkflow => {
+  const nextAt = now + (isJob(check) ? getJobPollIntervalMs : getWorkflowPollIntervalMs)(now - check.askedAt);
   switch (outcome.kind) {
     case 'job': {
       const { state, why } = outcome;
-      return { ...asked, state, why, nextAt, endedAt: state === 'asked' || state === 'started' ? null : now };
+      return { ...check, state, why, nextAt, endedAt: state === 'asked' || state === 'started' ? null : now };
     }
     case 'running': {
-      const pollAt = asked.state === 'asked' ? now + FIRST_POLL_MS : nextAt;
-      return { ...asked, state: 'started', run: outcome.run ?? asked.run, why: outcome.waitsFor, nextAt: pollAt };
+      const pollAt = check.state === 'asked' ? now + FIRST_POLL_DELAY_MS : nextAt;
+      return { ...check, state: 'started', run: outcome.run ?? check.run, why: outcome.waitsFor, nextAt: pollAt };
     }
     case 'over': {
       const { run, conclusion } = outcome;
       return conclusion === 'success'
-        ? { ...asked, state: 'passed', run, why: null, endedAt: now }
-        : { ...asked, state: 'failed', run, why: ENDS[conclusion] ?? 'did not succeed', endedAt: now };
+        ? { ...check, state: 'passed', run, why: null, endedAt: now }
+        : { ...check, state: 'failed', run, why: CONCLUSION_TEXT[conclusion] ?? 'did not succeed', endedAt: now };
     }
     case 'unasked': {
       const { why, final, retryAt } = outcome;
-      if (final) return { ...asked, state: 'unasked', why, endedAt: now };
-      const silent: AskedWorkflow = { ...asked, state: asked.state === 'asked' ? 'asked' : 'unheard', why, nextAt };
-      if (retryAt === undefined) return silent;
+      if (final) return { ...check, state: 'unasked', why, endedAt: now };
+      const unreachedCheck: AskedWorkflow = {
+        ...check,
+        state: check.state === 'asked' ? 'asked' : 'unheard',
+        why,
+        nextAt,
+      };
+      if (retryAt === undefined) return unreachedCheck;
       const until = Math.max(retryAt, nextAt);
-      return { ...silent, nextAt: until, rateLimitedMs: (asked.rateLimitedMs ?? 0) + until - now + ANSWER_MS };
+      return {
+        ...unreachedCheck,
+        nextAt: until,
+        rateLimitedMs: (check.rateLimitedMs ?? 0) + until - now + RATE_LIMIT_GRACE_MS,
+      };
     }
     case 'cancelled':
-      return { ...asked, state: 'dropped', why: null, endedAt: now };
+      return { ...check, state: 'dropped', why: null, endedAt: now };
   }
 };
 
@@ -156,69 +187,76 @@ export const recordWorkflow = (
   outcome: WorkflowOutcome,
   now: Ms,
 ): Rollout => {
-  const all = (rollout.workflows ?? []).map((one) => {
-    if (one.file !== file || one.step !== step) return one;
-    if (!cancels) return withOutcome(one, outcome, now);
-    // Whether it could be cancelled or not: nothing waits for it.
+  const checks = (rollout.workflows ?? []).map((check) => {
+    if (check.file !== file || check.step !== step) return check;
+    if (!cancels) return withCheckOutcome(check, outcome, now);
+    // The check is dropped even if cancelling it failed, because nothing waits for its result.
     const why = outcome.kind === 'unasked' ? outcome.why : null;
-    return { ...one, state: 'dropped' as const, why, endedAt: now };
+    return { ...check, state: 'dropped' as const, why, endedAt: now };
   });
-  const isNews = all.some(({ state, run, rateLimitedMs }, index) => {
-    const before = rollout.workflows?.[index];
-    return state !== before?.state || run?.id !== before.run?.id || rateLimitedMs !== before.rateLimitedMs;
+  const hasChanged = checks.some(({ state, run, rateLimitedMs }, index) => {
+    const previous = rollout.workflows?.[index];
+    return state !== previous?.state || run?.id !== previous.run?.id || rateLimitedMs !== previous.rateLimitedMs;
   });
-  // Who takes over has to find the run.
-  return { ...rollout, workflows: all, revision: rollout.revision + (isNews ? 1 : 0) };
+  // A change is saved, so that a job which takes over can find the workflow run.
+  return { ...rollout, workflows: checks, revision: rollout.revision + (hasChanged ? 1 : 0) };
 };
 
-/** So long after GitHub took a request its run has to be seen. */
-const UNSEEN_MS: Ms = 180_000;
+/** A workflow run must appear within this time after it was requested from GitHub. */
+const RUN_APPEAR_TIMEOUT_MS: Ms = 180_000;
 
-const withRun = ({ run }: AskedWorkflow): string => (run === null ? '' : `: ${run.url}`);
+const formatRunUrlSuffix = ({ run }: AskedWorkflow): string => (run === null ? '' : `: ${run.url}`);
 
-const failureOf = (one: PlannedWorkflow, asked: AskedWorkflow, now: Ms): string | null => {
-  const name = `${testKind(one)} ${one.file}`;
-  if (asked.state === 'failed') return `Check failed: ${name} ${asked.why}${withRun(asked)}`;
-  if (asked.state === 'unasked') return `Check could not run (${name}): ${asked.why}`;
-  if (asked.endedAt !== null) return null;
-  const isUnseen = asked.state === 'started' && asked.run === null && !isJob(asked);
-  if (isUnseen && now - countedFrom(asked) >= UNSEEN_MS) return `Check could not run (${name}): ${asked.why}`;
-  if (now - countedFrom(asked) < one.withinMs) return null;
-  const why = asked.why === null ? '' : `, ${asked.why}`;
-  const within = `within ${formatDuration(one.withinMs)}${why}`;
-  if (asked.state === 'asked') return `Check could not run: ${name} did not start ${within}`;
-  return asked.state === 'unheard'
-    ? `Check has no result: ${name} did not report its status ${within}${withRun(asked)}`
-    : `Check failed: ${name} did not finish ${within}${withRun(asked)}`;
+const describeCheckFailure = (plannedCheck: PlannedWorkflow, check: AskedWorkflow, now: Ms): string | null => {
+  const name = `${testKind(plannedCheck)} ${plannedCheck.file}`;
+  if (check.state === 'failed') return `Check failed: ${name} ${check.why}${formatRunUrlSuffix(check)}`;
+  if (check.state === 'unasked') return `Check could not run (${name}): ${check.why}`;
+  if (check.endedAt !== null) return null;
+  const isRunMissing = check.state === 'started' && check.run === null && !isJob(check);
+  if (isRunMissing && now - getCheckTimeoutStart(check) >= RUN_APPEAR_TIMEOUT_MS)
+    return `Check could not run (${name}): ${check.why}`;
+  if (now - getCheckTimeoutStart(check) < plannedCheck.withinMs) return null;
+  const why = check.why === null ? '' : `, ${check.why}`;
+  const within = `within ${formatDuration(plannedCheck.withinMs)}${why}`;
+  if (check.state === 'asked') return `Check could not run: ${name} did not start ${within}`;
+  return check.state === 'unheard'
+    ? `Check has no result: ${name} did not report its status ${within}${formatRunUrlSuffix(check)}`
+    : `Check failed: ${name} did not finish ${within}${formatRunUrlSuffix(check)}`;
 };
 
-/** What the workflows say against the canary, or that nobody could ask them; null: nothing yet. */
+/**
+ * Returns the failure of the first required workflow or Job check that failed, timed out or could not run. Returns null
+ * if there is none.
+ */
 export const badWorkflow = (rollout: Rollout, now: Ms): Reason | null => {
-  for (const one of wanted(rollout)) {
-    const asked = requestedFor(rollout, one);
-    const text = asked === null ? null : failureOf(one, asked, now);
+  for (const plannedCheck of listRequiredChecks(rollout)) {
+    const check = findRequestedCheck(rollout, plannedCheck);
+    const text = check === null ? null : describeCheckFailure(plannedCheck, check, now);
     if (text !== null) return { code: 'check-failed', text, metric: null };
   }
   return null;
 };
 
-/** The check that `badWorkflow` reports; also once the rollback has begun, when none is wanted any more. */
+/**
+ * Returns the workflow or Job check that failed in the current step. It also works during the rollback, when no check
+ * is required any more.
+ */
 export const failedWorkflow = (rollout: Rollout, now: Ms): AskedWorkflow | null => {
-  for (const one of rollout.plan.workflows ?? []) {
-    const asked = requestedFor(rollout, one);
-    if (asked !== null && failureOf(one, asked, now) !== null) return asked;
+  for (const plannedCheck of rollout.plan.workflows ?? []) {
+    const check = findRequestedCheck(rollout, plannedCheck);
+    if (check !== null && describeCheckFailure(plannedCheck, check, now) !== null) return check;
   }
   return null;
 };
 
-/** Taken up after `gone`, in which nobody could hear of an end: that time does not count. */
-export const takenUp = ({ workflows: all }: Rollout, gone: Ms, now: Ms): Pick<Rollout, 'workflows'> =>
-  all === undefined
+/** Extends the deadlines of unfinished checks after a takeover by `gapMs`, the time in which no job could poll them. */
+export const takenUp = ({ workflows: checks }: Rollout, gapMs: Ms, now: Ms): Pick<Rollout, 'workflows'> =>
+  checks === undefined
     ? {}
     : {
-        workflows: all.map((one) => ({
-          ...one,
-          askedAt: one.askedAt + (one.endedAt === null ? gone : 0),
+        workflows: checks.map((check) => ({
+          ...check,
+          askedAt: check.askedAt + (check.endedAt === null ? gapMs : 0),
           nextAt: now,
         })),
       };
