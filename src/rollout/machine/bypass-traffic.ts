@@ -130,7 +130,7 @@ export const outsideText = (rollout: Rollout): string | null => {
   return `${rate} ${explanation}. These requests were not split, and got the new version only when stable was updated. The figure includes health checks if the metric counts them`;
 };
 
-const describeRoutedTraffic = ({ routes, selectors }: Target): string =>
+const formatAllRouteTrafficPhrase = ({ routes, selectors }: Target): string =>
   `all traffic on the ${routes.length === 0 || selectors !== undefined ? 'Service' : routes.length === 1 ? 'route' : 'routes'}`;
 
 /**
@@ -138,11 +138,11 @@ const describeRoutedTraffic = ({ routes, selectors }: Target): string =>
  * reaches stable's pods.
  */
 export const allOfPlan = ({ beside, target }: Pick<Plan, 'beside' | 'target'>): string =>
-  beside.length === 0 ? 'all traffic' : describeRoutedTraffic(target);
+  beside.length === 0 ? 'all traffic' : formatAllRouteTrafficPhrase(target);
 
 /**
  * Returns the phrase for a weight of 100% in a running rollout. It is "all traffic on the route" if requests are known
  * to bypass the route.
  */
 export const allTrafficOf = (rollout: Rollout): string =>
-  outsideOf(rollout) === null ? allOfPlan(rollout.plan) : describeRoutedTraffic(rollout.plan.target);
+  outsideOf(rollout) === null ? allOfPlan(rollout.plan) : formatAllRouteTrafficPhrase(rollout.plan.target);

@@ -65,13 +65,13 @@ const hasOpenEffect = (rollout: Rollout, kind: Effect['kind']): boolean =>
  * Returns when the state must next be saved. A failed save shares the stage's retry time with the writes. While a
  * rollback returns traffic, the save has its own retry delay, so that it never delays the rollback.
  */
-const getSaveDueTime = ({ stage, revision, savedRevision, savedAt }: Rollout): Ms => {
+const getStateSaveDueTime = ({ stage, revision, savedRevision, savedAt }: Rollout): Ms => {
   const retryAt = stage.name === 'way-back' ? savedAt + SAVE_RETRY_MS : stage.retryAt === NEVER ? 0 : stage.retryAt;
   return Math.max(retryAt, savedRevision < revision ? 0 : savedAt + SAVE_INTERVAL_MS);
 };
 
 const scheduleStateSave = (rollout: Rollout, now: Ms): Rollout => {
-  if (now < getSaveDueTime(rollout) || hasOpenEffect(rollout, 'save')) return rollout;
+  if (now < getStateSaveDueTime(rollout) || hasOpenEffect(rollout, 'save')) return rollout;
   return addEffect(rollout, { kind: 'save', revision: rollout.revision }, now);
 };
 
@@ -274,7 +274,7 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
     stage.retryAt,
     resizeDue(rollout),
     ...workflowInstants(rollout),
-    hasOpenEffect(rollout, 'save') ? Number.POSITIVE_INFINITY : getSaveDueTime(rollout),
+    hasOpenEffect(rollout, 'save') ? Number.POSITIVE_INFINITY : getStateSaveDueTime(rollout),
     needsClusterPoll(rollout) && !hasOpenEffect(rollout, 'observe')
       ? getPollDueTime(rollout, now)
       : Number.POSITIVE_INFINITY,
@@ -283,7 +283,7 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
       : [...listMetricDueTimes(rollout), ...listScrapeTimeQueryDueTimes(rollout)].map(([, due]) => due)),
     ...(stage.name === 'bake'
       ? [
-          // A stopped step clock needs no timer.
+          // A paused step, or one without metric data, needs no timer for its end, because its clock is stopped.
           clockStands(rollout) ? Number.POSITIVE_INFINITY : now + currentStep(rollout).intervalMs - stage.heldMs,
           analysableAt(rollout) + timings.noDataMs,
         ]

@@ -20,7 +20,11 @@ import { badVerdict } from './step-gate.ts';
 import { movedCanary, movedImage } from './tag-drift.ts';
 import { approvalOver, holdOver } from './waiting.ts';
 
-const createReason = (code: ReasonCode, text: string, metric: string | null = null): Reason => ({ code, text, metric });
+const createFailureReason = (code: ReasonCode, text: string, metric: string | null = null): Reason => ({
+  code,
+  text,
+  metric,
+});
 
 /**
  * Returns why the rollout cannot continue, or null. Timeouts and changes by other clients are checked first, then
@@ -53,7 +57,7 @@ const checkRolloutTimeout = (rollout: Rollout, now: Ms): Reason | null => {
   // Time spent paused between jobs does not count, because `hold` limits it.
   return now - rollout.startedAt - rollout.leftMs < timeoutMs
     ? null
-    : createReason('timeout', `The rollout exceeded its timeout of ${formatDuration(timeoutMs)}`);
+    : createFailureReason('timeout', `The rollout exceeded its timeout of ${formatDuration(timeoutMs)}`);
 };
 
 /**
@@ -83,13 +87,13 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
   if (observation === null) return null;
   const { target } = rollout.plan;
   if (observation.stable === null)
-    return createReason('stable-changed', `${stableText(target)} was deleted during the rollout`);
+    return createFailureReason('stable-changed', `${stableText(target)} was deleted during the rollout`);
   if (!isOldVersion(rollout.plan, observation.stable)) {
     const earlyUpdateHint =
       observation.stable.isReleased === true && kindOf(target).updatesStable
         ? '. Stable now runs the new version, and keeps it. To update stable from a deploy step, use `until: promotion`'
         : '';
-    return createReason(
+    return createFailureReason(
       'stable-changed',
       `The pod template of ${stableText(target)} was changed during the rollout${earlyUpdateHint}`,
     );
@@ -97,26 +101,29 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
   const { stableReplicas } = rollout.plan;
   if (observation.stable.replicas < stableReplicas && !isAutoscalerPinPending(rollout)) {
     const scaleText = `from ${stableReplicas} to ${observation.stable.replicas} pods`;
-    return createReason('stable-changed', `${stableText(target)} was scaled down ${scaleText} during the rollout`);
+    return createFailureReason(
+      'stable-changed',
+      `${stableText(target)} was scaled down ${scaleText} during the rollout`,
+    );
   }
   const hasCanary = rollout.phase !== 'preparing' || ['settle', 'load', 'workflows'].includes(rollout.stage.name);
   if (hasCanary && observation.canary === null)
-    return createReason('canary-not-ready', `${canaryText(target)} was deleted during the rollout`);
+    return createFailureReason('canary-not-ready', `${canaryText(target)} was deleted during the rollout`);
   if (hasCanary && observation.canary !== null && hasUnexpectedCanaryImage(rollout, observation.canary))
-    return createReason('canary-not-ready', `The image of ${canaryText(target)} was changed during the rollout`);
+    return createFailureReason('canary-not-ready', `The image of ${canaryText(target)} was changed during the rollout`);
   const driftedImage = movedCanary(rollout, observation);
   if (driftedImage !== null)
-    return createReason('image-moved', `A canary pod runs ${driftedImage}, which is not the analysed image`);
+    return createFailureReason('image-moved', `A canary pod runs ${driftedImage}, which is not the analysed image`);
   const stagesWithFixedRoute: readonly StageName[] = ['settle', 'bake'];
   if (stagesWithFixedRoute.includes(rollout.stage.name) && freshObservation(rollout)?.asWanted === false) {
-    return createReason('route-changed', routeChanged(observation.changedBy, observation.trafficProblem));
+    return createFailureReason('route-changed', routeChanged(observation.changedBy, observation.trafficProblem));
   }
   return null;
 };
 
 const checkSmokeTestResult = (rollout: Rollout): Reason | null => {
   const failureText = answered(rollout)?.why ?? null;
-  return failureText === null ? null : createReason('check-failed', `Check failed: ${failureText}`);
+  return failureText === null ? null : createFailureReason('check-failed', `Check failed: ${failureText}`);
 };
 
 const STAGES_WITH_CANARY_TRAFFIC: readonly StageName[] = ['scale', 'shift', 'smoke', 'bake', 'capacity', 'all-traffic'];
@@ -138,11 +145,11 @@ const checkVersionHealth = (rollout: Rollout): Reason | null => {
   const observation = freshObservation(rollout);
   if (observation === null) return null;
   if (observation.progress?.kind === 'failed')
-    return createReason(observation.progress.code, observation.progress.reason);
+    return createFailureReason(observation.progress.code, observation.progress.reason);
   if (observation.verification?.kind === 'refused')
-    return createReason(observation.verification.code, observation.verification.reason);
+    return createFailureReason(observation.verification.code, observation.verification.reason);
   if (isCanaryServingUsers(rollout) && observation.canary?.ready === 0) {
-    return createReason(
+    return createFailureReason(
       'canary-not-ready',
       `The canary has no ready pods${observation.canary.problem === null ? '' : `: ${observation.canary.problem}`}`,
     );
@@ -150,14 +157,14 @@ const checkVersionHealth = (rollout: Rollout): Reason | null => {
   const endpointsFailure = isCanaryServingUsers(rollout) ? checkServiceEndpoints(rollout, observation) : null;
   if (endpointsFailure !== null) return endpointsFailure;
   if (isReturning(rollout.stage.name) && observation.stable?.ready === 0) {
-    return createReason('promote-failed', 'The updated stable has no ready pods');
+    return createFailureReason('promote-failed', 'The updated stable has no ready pods');
   }
   if (rollout.stage.name === 'stable-ready') {
     if (isInPlace(rollout.plan) && stableGone(rollout))
-      return createReason('promote-failed', 'Stable lost all ready pods during its update');
+      return createFailureReason('promote-failed', 'Stable lost all ready pods during its update');
     const driftedImage = movedImage(observation, rollout.analysed);
     if (driftedImage !== null && observation.progress?.kind === 'done') {
-      return createReason('image-moved', `Stable runs ${driftedImage}, which is not the analysed image`);
+      return createFailureReason('image-moved', `Stable runs ${driftedImage}, which is not the analysed image`);
     }
   }
   return null;
@@ -173,13 +180,14 @@ const checkServiceEndpoints = (
 ): Reason | null => {
   const { canaryService, service } = plan.target;
   if (canaryService === null) return null;
-  if (canary?.endpoints === 0) return createReason('canary-not-ready', `Service ${canaryService} has no endpoints`);
+  if (canary?.endpoints === 0)
+    return createFailureReason('canary-not-ready', `Service ${canaryService} has no endpoints`);
   if (stage.name !== 'bake' || verification?.kind !== 'pending' || verification.taken !== true) return null;
   // A light poll does not show which Service is missing. A full poll follows at once.
   if (canary?.endpoints === null) return null;
   return stable?.endpoints === 0
-    ? createReason('stable-changed', `Service ${service ?? ''} no longer selects any stable pod`)
-    : createReason(
+    ? createFailureReason('stable-changed', `Service ${service ?? ''} no longer selects any stable pod`)
+    : createFailureReason(
         'weight-not-confirmed',
         `The router has not applied the route. Still waiting for ${verification.waitingFor}`,
       );
@@ -248,10 +256,13 @@ const getStageTimeoutStart = (rollout: Rollout): Ms => {
 const checkStageFailure = (rollout: Rollout, definition: StageRule, now: Ms): Reason | null => {
   const { stage } = rollout;
   if (stage.retryAt === NEVER)
-    return createReason(stage.troubleCode ?? definition.code, stage.trouble ?? `Stage ${definition.name} was rejected`);
+    return createFailureReason(
+      stage.troubleCode ?? definition.code,
+      stage.trouble ?? `Stage ${definition.name} was rejected`,
+    );
   const stallLimitMs = shouldWaitOutApiOutage(rollout) ? MAX_API_OUTAGE_MS : MAX_TASK_STALL_MS;
   if (stalledMs(rollout, definition.intent(rollout), now) >= stallLimitMs)
-    return createReason(
+    return createFailureReason(
       stage.troubleCode ?? 'cluster-unreachable',
       `No progress for ${formatDuration(stallLimitMs)}: ${stage.trouble ?? stage.name}`,
     );
@@ -262,5 +273,5 @@ const checkStageFailure = (rollout: Rollout, definition: StageRule, now: Ms): Re
     stage.troubleCode === 'cluster-unreachable' ? stage.troubleCode : getStageTimeoutReasonCode(rollout, definition);
   return waitingFor === null
     ? null
-    : createReason(code, `Timed out after ${formatDuration(timeoutMs)} waiting for ${waitingFor}`);
+    : createFailureReason(code, `Timed out after ${formatDuration(timeoutMs)} waiting for ${waitingFor}`);
 };

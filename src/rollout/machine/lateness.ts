@@ -23,13 +23,14 @@ const getFirstBucketEndAtWeight = ({ stage }: Rollout, provider: Buckets): Ms =>
   firstWhole(provider, stage.verifiedAt ?? stage.since);
 
 /** Returns the time up to which the metrics provider must have data before the stage may end. */
-const getRequiredDataEnd = (rollout: Rollout, provider: Buckets): Ms =>
+const getRequiredMetricDataEndTime = (rollout: Rollout, provider: Buckets): Ms =>
   Math.max(
     getFirstBucketEndAtWeight(rollout, provider),
     rollout.stage.name === 'bake' ? nextBorder(provider, rollout.stage.countedUntil) : 0,
   );
 
-const getReportedDataEnd = (rollout: Rollout, { toldUntil }: MetricState): Ms => toldUntil?.[subjectOf(rollout)] ?? 0;
+const getLastReportedBucketEnd = (rollout: Rollout, { toldUntil }: MetricState): Ms =>
+  toldUntil?.[subjectOf(rollout)] ?? 0;
 
 /**
  * Returns when the metrics provider should have the data for the end of the step, or 0 if no provider with time buckets
@@ -37,7 +38,7 @@ const getReportedDataEnd = (rollout: Rollout, { toldUntil }: MetricState): Ms =>
  */
 export const settledAt = (rollout: Rollout): Ms => {
   const provider = awaitedProvider(rollout.plan);
-  return provider === null ? 0 : getRequiredDataEnd(rollout, provider) + provider.delayMs;
+  return provider === null ? 0 : getRequiredMetricDataEndTime(rollout, provider) + provider.delayMs;
 };
 
 /** True if a provider with time buckets has not been queried for the end of the step yet. */
@@ -50,7 +51,8 @@ export const isSettlingStill = (rollout: Rollout, { store }: MetricSpec, { nextA
  */
 export const unreported = (rollout: Rollout, spec: MetricSpec, state: MetricState): string | null => {
   const { store, name, onNoData } = spec;
-  if (store === undefined || getReportedDataEnd(rollout, state) >= getRequiredDataEnd(rollout, store)) return null;
+  if (store === undefined || getLastReportedBucketEnd(rollout, state) >= getRequiredMetricDataEndTime(rollout, store))
+    return null;
   if (isSettlingStill(rollout, spec, state))
     return `${name}: the metrics provider lags by ${formatDuration(store.delayMs)}, so data for this step is complete at ${formatTime(settledAt(rollout))}`;
   return onNoData === 'ignore'
@@ -63,7 +65,7 @@ export const unreported = (rollout: Rollout, spec: MetricSpec, state: MetricStat
  * bucket for that.
  */
 export const hasDataOfWeight = (rollout: Rollout, { store }: MetricSpec, state: MetricState): boolean =>
-  store === undefined || getReportedDataEnd(rollout, state) >= getFirstBucketEndAtWeight(rollout, store);
+  store === undefined || getLastReportedBucketEnd(rollout, state) >= getFirstBucketEndAtWeight(rollout, store);
 
 const getNewestSampleTime = (sample: Sample | undefined): Ms => {
   if (sample?.kind === 'value') return sample.at;
@@ -135,7 +137,7 @@ export const foldLate = (
   // Each time bucket counts as one measurement, even if several polls return it.
   const isOld =
     subjectSample?.kind === 'value' &&
-    (subjectSample.at < firstBucketEnd || subjectSample.at <= getReportedDataEnd(rollout, before));
+    (subjectSample.at < firstBucketEnd || subjectSample.at <= getLastReportedBucketEnd(rollout, before));
   const { metric, dropped } = isOld
     ? { metric: before, dropped: [] }
     : fold((version) => dropDataBeforeCanaryStart(rollout, provider, of, version));

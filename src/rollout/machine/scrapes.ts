@@ -22,7 +22,7 @@ const DISCOVERY_RETRY_MS: Ms = 3_000;
 
 const getScrapeIntervalMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timings.minWindowMs / 4);
 
-const getCurrentStepOrReturn = ({ stage, step }: Rollout): Hold => (isReturning(stage.name) ? 'return' : step);
+const getStepIndexOrReturnStage = ({ stage, step }: Rollout): Hold => (isReturning(stage.name) ? 'return' : step);
 
 /** The timestamps of a pod's two newest samples, newest first. A `query` metric stores them in its `cursors`. */
 type ScrapeTimes = readonly [last: Ms, before: Ms];
@@ -101,7 +101,7 @@ const getScrapeMarginMs = ({ points }: Needed): Ms => (points === 1 ? 1_000 : 20
  */
 const findScrapeRequirement = (rollout: Rollout, spec: MeasuredSpec, verifiedAt: Ms): ScrapeRequirement | null => {
   const { plan } = rollout;
-  const hold = getCurrentStepOrReturn(rollout);
+  const hold = getStepIndexOrReturnStage(rollout);
   const intervalMs = hold === 'return' ? plan.timings.returnMs : currentStep(rollout).intervalMs;
   const needed = firstAsked(plan, hold, spec.query) > intervalMs ? neededOf(plan, hold, spec.query) : null;
   if (needed === null) return null;
@@ -150,7 +150,7 @@ export const pointsFrom = (rollout: Rollout, now: Ms): Ms => now - 2 * getScrape
 export const valueDue = (rollout: Rollout, spec: MeasuredSpec, metric: MetricState, verifiedAt: Ms): Ms => {
   if (spec.store !== undefined) return firstWhole(spec.store, verifiedAt) + spec.store.delayMs;
   if (metric.measurements > 0) return verifiedAt;
-  const latest = verifiedAt + firstAsked(rollout.plan, getCurrentStepOrReturn(rollout), spec.query);
+  const latest = verifiedAt + firstAsked(rollout.plan, getStepIndexOrReturnStage(rollout), spec.query);
   const requirement = findScrapeRequirement(rollout, spec, verifiedAt);
   if (requirement === null || !wereAllPodsScraped(rollout, metric, requirement)) return latest;
   return Math.min(latest, verifiedAt + requirement.needed.leastMs);
@@ -169,4 +169,4 @@ export const pointsDue = (rollout: Rollout, spec: MeasuredSpec, metric: MetricSt
 
 /** True if the metric's query window must contain no data from before the current weight. */
 export const isAlone = (rollout: Rollout, spec: MetricSpec): boolean =>
-  spec.kind === 'measured' && neededOf(rollout.plan, getCurrentStepOrReturn(rollout), spec.query)?.isAlone === true;
+  spec.kind === 'measured' && neededOf(rollout.plan, getStepIndexOrReturnStage(rollout), spec.query)?.isAlone === true;

@@ -20,7 +20,7 @@ const findCanaryAutoscalerSpec = ({ companions }: Target): Fields | null => {
  * False if the autoscaler uses `Object` or `External` metrics. These show the total load to both versions, so their pod
  * counts must not be added up.
  */
-const isScaledByOwnLoad = (spec: Fields): boolean =>
+const usesOnlyPerPodMetrics = (spec: Fields): boolean =>
   listOf(spec['metrics']).every((metric) => !['Object', 'External'].includes(String(fieldsOf(metric)['type'])));
 
 const findPinnedMinReplicas = ({ autoscaler }: Target): Autoscaler['fields'][number] | undefined =>
@@ -38,7 +38,7 @@ const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout,
   const [stable, canary] = [observation?.stable?.replicas ?? 0, observation?.canary?.replicas ?? 0];
   const weight = traffic.wanted.canary;
   const hasGrown = stable > Math.max(loadReplicas(plan), plan.target.hpa?.minimum ?? 0);
-  if (!hasGrown || weight === ALL_TRAFFIC || !isScaledByOwnLoad(spec)) return canary;
+  if (!hasGrown || weight === ALL_TRAFFIC || !usesOnlyPerPodMetrics(spec)) return canary;
   return stable + Math.min(canary, Math.ceil((stable * weight) / (ALL_TRAFFIC - weight)));
 };
 

@@ -63,10 +63,10 @@ type MetricWait = Extract<Wait, { metric: string }>;
  */
 export const bakeWaits = (rollout: Rollout): readonly MetricWait[] => [
   ...baselineWaits(rollout),
-  ...listMetricWaits(rollout),
+  ...listMetricsDelayingStep(rollout),
 ];
 
-const listMetricWaits = (rollout: Rollout): readonly MetricWait[] =>
+const listMetricsDelayingStep = (rollout: Rollout): readonly MetricWait[] =>
   listDecidingMetrics(rollout).flatMap(([spec, state]): readonly MetricWait[] => {
     if (countsCohort(rollout)) return [];
     if (state.noDataSince !== null) {

@@ -113,7 +113,7 @@ const formatImageWithPlatforms = ({ stable }: Observation, id: string): string =
 };
 
 /** Lists the first three items and counts the rest, to keep the report short. */
-const formatFirstThree = (texts: readonly string[]): string =>
+const formatTruncatedList = (texts: readonly string[]): string =>
   [...texts.slice(0, 3), ...(texts.length > 3 ? [`${texts.length - 3} more`] : [])].join(', ');
 
 const INCOMPARABLE_REASON_TEXT: Readonly<Record<IncomparableReason, string>> = {
@@ -134,7 +134,7 @@ export const withUncompared = (rollout: Rollout): Rollout => {
     return matchingImages.length === 0
       ? []
       : [
-          `Image digests were not compared because ${INCOMPARABLE_REASON_TEXT[why]}: ${formatFirstThree(matchingImages.map(({ id }) => formatImageWithPlatforms(observation, id)))}`,
+          `Image digests were not compared because ${INCOMPARABLE_REASON_TEXT[why]}: ${formatTruncatedList(matchingImages.map(({ id }) => formatImageWithPlatforms(observation, id)))}`,
         ];
   });
   const newWarnings = texts.filter((text) => !warnings.includes(text));

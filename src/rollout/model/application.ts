@@ -157,7 +157,7 @@ export type GeneratedDocument = Infer<typeof generatedDocumentsSchema>[number];
 
 export const releaseRecordSchema = z.object({
   ...applicationSchema.pick({ via: true, digest: true, isFirst: true }).shape,
-  /** Identifies stable's pod template. Unset while stable is still being created. */
+  /** The digest of stable's pod template. Unset while stable is still being created. */
   template: text.exactOptional(),
   changes: z.array(changeSchema.pick({ ref: true, action: true, when: true })).max(MOST_CHANGES),
   migrations: z.array(text).max(200),

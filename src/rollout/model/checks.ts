@@ -94,13 +94,16 @@ export const askedWorkflowSchema = z.object({
   /** The workflow run. It is null until the run exists and has been found. */
   run: workflowRunSchema.nullable(),
   /**
-   * Explains what the check is waiting for, how it ended, or why it could not start. It is null if there is nothing to
+   * The reason why a workflow or Job check is waiting, has ended or could not start. It is null if there is nothing to
    * report.
    */
   why: text.nullable(),
   /** The earliest time at which the check is polled again. */
   nextAt: instant,
-  /** Time in which GitHub's rate limit kept the check from being started or polled. It does not count towards `within`. */
+  /**
+   * The time for which GitHub's rate limit kept the check from being started or polled. It does not count towards the
+   * check's `within` limit.
+   */
   rateLimitedMs: z.number().min(0).exactOptional(),
 });
 /** One requested execution of a workflow or Job check, with its result so far. */

@@ -30,6 +30,7 @@ export type MetricForecast = { readonly name: string; readonly dryRun: boolean }
 
 export interface Known {
   readonly kind: 'known';
+  /** The dispersion factor: the approximate number of failures in one burst. */
   readonly phi: number;
   readonly tolerance: number;
   /** The time between the first and the last sample of the history. */
@@ -95,11 +96,9 @@ export type Backtest =
       /** The number of A/A runs: one for each combination of a time window and a pod that had data in it. */
       readonly releases: number;
       readonly rolledBack: number;
+      /** The number of A/A runs in which a suspicious metric extended a step, without a rollback. */
       readonly held: number;
-      /**
-       * For each metric, the number of A/A runs in which it gave the strongest evidence against the canary. Dry-run
-       * metrics are included.
-       */
+      /** For each metric, the number of A/A runs in which it failed. Dry-run metrics are included. */
       readonly byMetric: Readonly<Record<string, number>>;
       /**
        * Settings that would have reduced the false positive rate to 1 in 30 or less. The list is empty unless the rate

@@ -114,7 +114,7 @@ export interface LoadRound {
 /** A generated request that a pod responded to. The pod's own request counters may include it. */
 export interface Generated {
   readonly pod: string;
-  /** When the response arrived. */
+  /** The time at which the pod's response to the generated request arrived. */
   readonly at: Ms;
   /** The request's sequence number among those that this process sent to the pod, starting at 1. */
   readonly nth: number;

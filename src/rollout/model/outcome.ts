@@ -46,7 +46,9 @@ export type Outcome =
     }
   | { readonly kind: 'planned'; readonly reason: Reason; readonly details: PlanDetails }
   | FirstRelease
-  /** The rollout has reached a terminal phase. */
+  /**
+   * The rollout has reached a terminal phase. `signs` has the pods' resource usage and logged errors for the report.
+   */
   | { readonly kind: 'finished'; readonly rollout: Rollout; readonly signs?: PodDiagnostics };
 
 /**

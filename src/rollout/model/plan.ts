@@ -47,7 +47,7 @@ const copiedResourceSchema = z.object({
     (ref) => COPIED_RESOURCES.some((kind) => isSameResourceKind(ref, kind)),
     'is not a resource that is copied for the canary',
   ),
-  /** The object to create, without the fencing tokens. */
+  /** The manifest of the copy to create for the canary, without its fencing tokens. */
   body: json,
 });
 export type CopiedResource = Infer<typeof copiedResourceSchema>;
@@ -238,7 +238,7 @@ const targetFieldsSchema = z.object({
    * stable is a Deployment that gets updated.
    */
   succeeds: revisionStrategySchema.exactOptional(),
-  /** The rest of the release, with `helm`, `apply` or `followers`. */
+  /** The other objects of the application, if it is released with `helm`, `apply` or `followers`. */
   application: applicationSchema.exactOptional(),
   /** The annotations for every object that the rollout creates: the run URL and the commit. */
   annotations: strings,
@@ -292,7 +292,7 @@ const runSchema = z.object({
   commit: text.nullable(),
   repository: text.nullable(),
   actor: text.nullable(),
-  /** Comments on this pull request, and on no other, may send commands to the rollout. */
+  /** The only pull request whose comments may send commands to the rollout. */
   pullRequest: count.nullable(),
   /**
    * The cluster's name in reports, whichever run writes them. Unset if the cluster has no name. The input's pattern is

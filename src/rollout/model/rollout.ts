@@ -265,8 +265,8 @@ export const rolloutSchema = z.object({
   steps: z.array(stepRecordSchema).max(1000),
   waits: z.array(waitSchema).max(1000),
   /**
-   * The total time that steps were extended because a metric was suspicious, and the time up to which it was counted.
-   * The total has a limit.
+   * The total time by which suspicious metrics have extended the steps (`suspectedMs`), and the time up to which it was
+   * counted (`suspectedUntil`). The total has a limit.
    */
   suspectedMs: elapsed,
   suspectedUntil: instant,
@@ -361,7 +361,7 @@ export const rolloutSchema = z.object({
   pods: podsStateSchema.exactOptional(),
   /** The progress of a whole application's tasks. Unset until a task has run. */
   application: applicationProgressSchema.exactOptional(),
-  /** The effects in progress, which are never saved, and the id for the next effect. */
+  /** The effects in progress (`open`), which are never saved, and the id for the next effect (`nextEffect`). */
   open: widened<readonly Effect[]>(z.tuple([])),
   nextEffect: count,
   /**

@@ -61,6 +61,7 @@ export interface Spec extends FollowedSpec {
   readonly skipsAnalysis?: true;
   readonly metrics: readonly AskedMetric[];
   readonly sources: SourcesSpec;
+  /** The settings of the canary analysis. */
   readonly judgement: AnalysisSpec;
   readonly timeoutMs: Ms;
   readonly readyTimeoutMs: Ms;
@@ -72,10 +73,12 @@ export interface Spec extends FollowedSpec {
   readonly lockWaitMs: Ms;
   /** Whether to resume or roll back an earlier rollout of the same images whose runner died. */
   readonly onExpired: 'resume' | 'rollback';
+  /** How the rollout handles pauses, approvals, cancellation and a failed canary. */
   readonly conduct: RolloutPolicy;
   /** The watchdog's settings, or null if no watchdog is configured. */
   readonly watchdog: WatchdogSpec | null;
   readonly surroundings: ClusterOptionsSpec;
+  /** The HTTP smoke tests from the `checks` input. */
   readonly smoke: readonly SmokeCheck[];
   /** The requests that the action generates for both versions. Unset if `load` is not configured. */
   readonly load?: LoadSpec;
@@ -401,7 +404,7 @@ export interface AnalysisSpec {
    * evidence is required.
    */
   readonly requireEvidence: number | null;
-  /** A pod's requests in this period after it was first seen are not analysed. */
+  /** The warm-up period: a pod's requests are not analysed for this long after the pod is first seen. */
   readonly ignoreFirstMs: Ms;
   /** The minimum number of canary requests that a step needs. */
   readonly minRequests: number;

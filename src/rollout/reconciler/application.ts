@@ -2,7 +2,10 @@ import { stepOf } from '../machine/phases/application.ts';
 import type { Intent, Rollout, WriteOutcome } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 
-/** The application's part of a write. null: it has none, or has done it, and the write itself is next. */
+/**
+ * Runs the application's tasks that belong to a write. Returns null if there are none or all are done, in which case
+ * the write itself follows.
+ */
 export const advanceApplication = async (
   { application, clock, log }: ReconcileContext,
   rollout: Rollout,

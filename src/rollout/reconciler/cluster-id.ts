@@ -4,37 +4,41 @@ import type { Cluster } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
 
 /**
- * Each cluster puts it into each namespace itself, so that its uid is of one cluster only, outlives Deployments, and can be
- * read with the right that the state needs anyway. The server's address and certificate are others behind a proxy.
- * k8s.io/kubernetes pkg/controller/certificates/rootcacertpublisher/publisher.go, `RootCACertConfigMapName`
+ * The uid of this ConfigMap identifies a cluster. Kubernetes publishes it in every namespace, it outlives Deployments,
+ * and the RBAC permission for the state is enough to read it. The API server's address and certificate would not work,
+ * because they differ behind a proxy. Source: `RootCACertConfigMapName` in k8s.io/kubernetes
+ * pkg/controller/certificates/rootcacertpublisher/publisher.go.
  */
-const PUBLISHED = 'kube-root-ca.crt';
-const READ_MS: Ms = 5_000;
+const ROOT_CA_CONFIG_MAP = 'kube-root-ca.crt';
+const READ_TIMEOUT_MS: Ms = 5_000;
 
-/** Tells a cluster from others in reports, where no workflow has named it. */
+/** Provides an id that distinguishes a cluster in reports, if the workflow has not named it. */
 export interface ClusterId {
-  /** Until then nothing is known of it. */
+  /** Supplies the cluster connection. The id is unknown until this is called. */
   readonly connected: (cluster: Pick<Cluster, 'read'>) => void;
-  /** The same in every run; null: unknown. */
+  /** Returns the cluster's id for a namespace, which is the same in every run, or null if it is unknown. */
   readonly of: (namespace: string) => Promise<string | null>;
 }
 
 export const createClusterId = (): ClusterId => {
-  const known = new Map<string, string | null>();
+  const idByNamespace = new Map<string, string | null>();
   let cluster: Pick<Cluster, 'read'> | null = null;
   return {
-    connected: (found) => {
-      cluster = found;
+    connected: (connectedCluster) => {
+      cluster = connectedCluster;
     },
     of: async (namespace) => {
-      const before = known.get(namespace);
-      if (before !== undefined || cluster === null) return before ?? null;
-      const read = await cluster.read({ ...CONFIG_MAP, namespace, name: PUBLISHED }, AbortSignal.timeout(READ_MS));
+      const cachedId = idByNamespace.get(namespace);
+      if (cachedId !== undefined || cluster === null) return cachedId ?? null;
+      const read = await cluster.read(
+        { ...CONFIG_MAP, namespace, name: ROOT_CA_CONFIG_MAP },
+        AbortSignal.timeout(READ_TIMEOUT_MS),
+      );
       const uid = read.kind === 'ok' ? read.value.metadata.uid : undefined;
-      const mark = uid === undefined ? null : shortHash(uid);
-      // What may pass, such as a server that was not reached, is asked for again.
-      if (['ok', 'missing', 'forbidden'].includes(read.kind)) known.set(namespace, mark);
-      return mark;
+      const id = uid === undefined ? null : shortHash(uid);
+      // A temporary failure, such as an unreachable API server, is not cached.
+      if (['ok', 'missing', 'forbidden'].includes(read.kind)) idByNamespace.set(namespace, id);
+      return id;
     },
   };
 };

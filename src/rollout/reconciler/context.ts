@@ -18,13 +18,13 @@ import type { Entry } from '../model/journal.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
 
-/** What a route can be. */
+/** The available routers, and the kinds of route that are recognised but rejected. */
 export interface Routing {
   readonly routers: readonly TrafficRouter[];
   readonly refused: readonly RefusedRoute[];
 }
 
-/** Everything the reconcile loop of one rollout reaches the world through. */
+/** All adapters through which the reconcile loop of one rollout does I/O. */
 export interface ReconcileContext
   extends Pick<
     Dependencies,
@@ -46,48 +46,48 @@ export interface ReconcileContext
   readonly guard: Guard;
 }
 
-/** A job's dependencies, for any rollout. They do not expose GitHub or a client library. */
+/** The dependencies of a job, for any rollout. They expose neither GitHub nor a client library. */
 export interface Dependencies extends Routing {
   readonly holder: Holder;
   readonly cluster: Cluster;
-  /** For what is released now. */
+  /** The adapter for the workload that this job releases. */
   readonly workload: Workload;
-  /** All there are: what was left open may be of another kind. */
+  /** All workload adapters. An earlier rollout that is taken over may be for a different kind of workload. */
   readonly workloads: readonly Workload[];
   readonly checks: readonly ClusterRule[];
-  /** The dead man's switch; null: there is none to be had. */
+  /** The adapter for the watchdog Job, or null if none is available. */
   readonly watchdog: Watchdog | null;
-  /** null: there are no metrics. */
+  /** The metrics provider, or null if no metrics are configured. */
   readonly source: MetricsProvider | null;
-  /** false: `pod-logs: off`. */
+  /** False with `pod-logs: off`, so that no pod logs are read. */
   readonly readsLogs?: boolean;
   readonly presets: readonly Preset[];
-  /** Absent: there is no token to start any with. */
+  /** The client for workflow checks. Unset if the job has no GitHub token. */
   readonly workflows?: Workflows;
-  /** Those in this job's own `checks`. */
+  /** The Job checks from this job's own `checks` input. */
   readonly jobs?: readonly JobCheck[];
   readonly load?: LoadSender;
   readonly application?: ApplicationDriver;
   readonly clock: Clock;
-  /** Fires when a person or the runner cancels: the rollback is sent at once. */
+  /** Fires when a person or the runner cancels the run. The rollback is then sent at once. */
   readonly cancelled: AbortSignal;
   readonly log: (entry: Entry) => void;
-  /** Called when the lock is taken: from here on a post step has something to do. */
+  /** Called when the lock has been acquired. From then on, the action's post step has work to do. */
   readonly locked: (target: { readonly namespace: string; readonly deployment: string }) => void;
-  /** A snapshot after each step and turn. */
+  /** Receives a snapshot of the rollout at each milestone, such as a new step or phase. */
   readonly progress: (rollout: Rollout) => void;
-  /** Receives every state. */
+  /** Receives the rollout's state after every event. */
   readonly watch?: ((rollout: Rollout) => void) | undefined;
   readonly notifier?: Notifier | null;
 }
 
-/** The adapter that a plan was made with; null when this version does not have it. */
+/** Returns the workload adapter that a plan was made with, or null if this version of the action lacks it. */
 export const workloadFor = (
   { workloads }: Pick<Dependencies, 'workloads'>,
   { target }: Pick<Plan, 'target'>,
 ): Workload | null => workloads.find(({ name }) => name === (target.succeeds?.workload ?? 'deployment')) ?? null;
 
-/** `token`: of the lock, as it was taken. */
+/** Builds the context for reconciling one plan. `token` is the token with which the lock was acquired. */
 export const contextOf = (
   dependencies: Dependencies,
   store: StateStore,

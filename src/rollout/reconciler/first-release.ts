@@ -1,5 +1,6 @@
-// The first release: the Deployment does not exist yet, so it is created, awaited, and removed again if it does not become
-// ready. No state is saved. A label on the Deployment lets the next run finish what a lost runner began.
+// Handles the first release, when the Deployment does not exist yet. It is created, awaited, and deleted again if it
+// does not become ready. No state is saved. A label on the Deployment lets the next run finish the work of a lost
+// runner.
 import type { Finding } from '../../findings/finding.ts';
 import { asKind } from '../../kube/objects/built-in.ts';
 import { type FencingToken, MARK_PREFIX, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
@@ -39,7 +40,7 @@ import { notesOf } from './pod-notes.ts';
 import { pause, retry } from './retry.ts';
 import { type Released, released } from './run-to-end.ts';
 
-/** Everything is checked, and the Deployment does not exist yet. */
+/** A first release that has passed pre-flight. Its Deployment does not exist yet. */
 export interface FirstReady {
   readonly kind: 'first';
   readonly request: WorkloadRequest;
@@ -54,101 +55,120 @@ export interface FirstInput extends Dependencies {
   readonly rolloutId: string;
 }
 
-interface End {
+interface FirstReleaseEnd {
   readonly status: Exclude<FirstRelease['status'], 'planned'>;
   readonly code: ReasonCode;
   readonly text: string;
   readonly pods?: readonly PodNote[];
 }
 
-/** The Deployment of a first release. `spec` is its `specOf` as it was created; null: somebody has changed it since. */
-interface Created {
+/**
+ * The Deployment that a first release created. `spec` is its serialised spec at creation, or null if another client has
+ * changed it since.
+ */
+interface CreatedDeployment {
   readonly ref: ObjectRef;
   readonly uid: string | undefined;
   readonly spec: string | null;
 }
 
-const POLL_MS: Ms = 1_000;
-const RETRIES = { tries: 5, pauseMs: POLL_MS } as const;
-const GONE_MS: Ms = 30_000;
-const NOTES_MS: Ms = 5_000;
+const POLL_INTERVAL_MS: Ms = 1_000;
+const RETRIES = { tries: 5, pauseMs: POLL_INTERVAL_MS } as const;
+const DELETION_TIMEOUT_MS: Ms = 30_000;
+const POD_NOTES_TIMEOUT_MS: Ms = 5_000;
 
-const deadline = (): AbortSignal => AbortSignal.timeout(15_000);
+const createRequestTimeoutSignal = (): AbortSignal => AbortSignal.timeout(15_000);
 
-const info = ({ clock, log }: FirstInput, text: string): void =>
+const logFirstReleaseInfo = ({ clock, log }: FirstInput, text: string): void =>
   log({ at: clock.now(), group: 'First release', level: 'info', text });
 
 /**
- * Creates the Deployment, under a lock that is held already, and waits until it is ready. If it is not in time, or the run
- * is cancelled, it is removed again, unless somebody else has changed it meanwhile. The lock is given back in every case.
+ * Creates the Deployment and waits until it is ready. The caller must hold the lock, which is released at the end.
+ * After a timeout or a cancellation, the Deployment is deleted again, unless another client has changed it.
  */
-export const firstRelease = (input: FirstInput, ready: FirstReady, subject: Subject): Promise<Released> =>
-  withLease(input, async (lockLoss) => {
-    const { ref } = ready.creation;
+export const firstRelease = (input: FirstInput, prepared: FirstReady, subject: Subject): Promise<Released> =>
+  withLease(input, async (checkLockLoss) => {
+    const { ref } = prepared.creation;
     const name = refText(ref);
-    const conclude = concluding(input, subject, ready.findings);
-    info(input, `Creating ${name} from the manifest. This is the first release, so there is no canary analysis`);
-    const answer = await create(input, ready);
-    if (!answer.ok) {
-      const text = `Could not confirm that ${name} was created: ${answer.problem}. Check whether it exists, then re-run the job`;
-      return conclude({ status: 'halted', code: 'cluster-unreachable', text });
+    const buildResult = createFirstReleaseResultBuilder(input, subject, prepared.findings);
+    logFirstReleaseInfo(
+      input,
+      `Creating ${name} from the manifest. This is the first release, so there is no canary analysis`,
+    );
+    const response = await createFirstDeployment(input, prepared);
+    if (!response.ok) {
+      const text = `Could not confirm that ${name} was created: ${response.problem}. Check whether it exists, then re-run the job`;
+      return buildResult({ status: 'halted', code: 'cluster-unreachable', text });
     }
-    if ('why' in answer.value)
-      return released(rejection(answer.value.code, `Could not create ${name}: ${answer.value.why}`, subject));
-    return conclude(await runToEnd(input, ready.request, answer.value, lockLoss));
+    if ('why' in response.value)
+      return released(rejection(response.value.code, `Could not create ${name}: ${response.value.why}`, subject));
+    return buildResult(await awaitReadyOrRollBack(input, prepared.request, response.value, checkLockLoss));
   });
 
 /**
- * Recovers a first release that a lost runner left. The same version is awaited as if this run had created it. Another
- * version is removed, unless it is ready: then it is a stable like any other. null: this run begins as usual.
+ * Recovers a first release that a lost runner left unfinished. The same version is awaited as if this run had created
+ * it. A different version is deleted, unless it is ready, in which case it becomes a normal stable. Returns null if
+ * this run should start as usual.
  */
 export const settleFirst = async (
   input: FirstInput,
-  requested: WorkloadRequest,
+  workloadRequest: WorkloadRequest,
   subject: Subject,
 ): Promise<Released | null> => {
-  const { version } = requested;
+  const { version } = workloadRequest;
   if (version.kind !== 'manifest') return null;
-  const ref = objectRef(DEPLOYMENT, requested.namespace, requested.deployment);
-  const found = await input.cluster.read(ref, deadline());
-  if (found.kind !== 'ok' || markOn(found.value, marker('')) === null) return null;
+  const ref = objectRef(DEPLOYMENT, workloadRequest.namespace, workloadRequest.deployment);
+  const readResult = await input.cluster.read(ref, createRequestTimeoutSignal());
+  if (readResult.kind !== 'ok' || markOn(readResult.value, buildFirstReleaseLabel('')) === null) return null;
   const acquired = await input.store.acquire(input.holder, AbortSignal.timeout(60_000));
   if (acquired.kind !== 'acquired') return null;
   if (acquired.rollout !== null) {
     await releaseLock(input, 'keep');
     return null;
   }
-  const live = found.value;
-  // Its own template is what has to become ready.
-  const request = { ...requested, version: { ...version, template: templateOf(live) } };
-  // After the first generation somebody else has written its spec: it is nobody's to remove.
-  const created = { ...createdAs(ref, live), ...(live.metadata.generation !== 1 && { spec: null }) };
-  return withLease(input, async (lockLoss) => {
-    if (markOn(live, marker('')) !== manifestHash(version.manifest)) {
-      await makeWay(input, request, created);
+  const live = readResult.value;
+  // Readiness is checked against the live Deployment's own pod template.
+  const request = { ...workloadRequest, version: { ...version, template: getPodTemplate(live) } };
+  // A generation above 1 means that another client has changed the spec, so the Deployment must not be deleted.
+  const created = { ...toCreatedDeployment(ref, live), ...(live.metadata.generation !== 1 && { spec: null }) };
+  return withLease(input, async (checkLockLoss) => {
+    if (markOn(live, buildFirstReleaseLabel('')) !== manifestHash(version.manifest)) {
+      await removeUnreadyFirstRelease(input, request, created);
       return null;
     }
-    const conclude = concluding(input, subject, []);
-    info(input, `Waiting for ${refText(ref)}, which an earlier run created but did not see become ready`);
-    return conclude(await runToEnd(input, request, created, lockLoss));
+    const buildResult = createFirstReleaseResultBuilder(input, subject, []);
+    logFirstReleaseInfo(
+      input,
+      `Waiting for ${refText(ref)}, which an earlier run created but did not see become ready`,
+    );
+    return buildResult(await awaitReadyOrRollBack(input, request, created, checkLockLoss));
   });
 };
 
-const makeWay = async (input: FirstInput, request: WorkloadRequest, created: Created): Promise<void> => {
-  const read = await readAll(input.cluster, input.workload.discoveryReads(request), deadline());
-  // What cannot be read is not removed.
-  if (read.kind !== 'read' || input.workload.isUnchanged(read.seen, request)) return unmark(input, created.ref);
-  const kept = await removeUnlessChanged(input, created);
-  const how = kept === null ? ' and never became ready. Replacing it' : `. It is kept because ${kept}`;
-  info(input, `${refText(created.ref)} was created by an earlier first release${how}`);
+const removeUnreadyFirstRelease = async (
+  input: FirstInput,
+  request: WorkloadRequest,
+  created: CreatedDeployment,
+): Promise<void> => {
+  const read = await readAll(input.cluster, input.workload.discoveryReads(request), createRequestTimeoutSignal());
+  // The Deployment is kept if it is ready, or if its status cannot be read.
+  if (read.kind !== 'read' || input.workload.isUnchanged(read.seen, request))
+    return removeFirstReleaseLabel(input, created.ref);
+  const keepReason = await removeUnlessChanged(input, created);
+  const detail = keepReason === null ? ' and never became ready. Replacing it' : `. It is kept because ${keepReason}`;
+  logFirstReleaseInfo(input, `${refText(created.ref)} was created by an earlier first release${detail}`);
 };
 
-/** Takes the start time now, and makes the outcome later. */
-const concluding = (input: FirstInput, subject: Subject, findings: readonly Finding[]): ((end: End) => Released) => {
+/** Records the start time, and returns a function that builds the first release's result at the end. */
+const createFirstReleaseResultBuilder = (
+  input: FirstInput,
+  subject: Subject,
+  findings: readonly Finding[],
+): ((end: FirstReleaseEnd) => Released) => {
   const { clock, rolloutId } = input;
   const startedAt = clock.now();
   return ({ status, code, text, pods = [] }) => {
-    info(input, text);
+    logFirstReleaseInfo(input, text);
     const [reason, times] = [
       { code, text, metric: null },
       { startedAt, finishedAt: clock.now() },
@@ -160,111 +180,138 @@ const concluding = (input: FirstInput, subject: Subject, findings: readonly Find
   };
 };
 
-// --- the marker: it has the hash of the manifest until the first release ends ---
+// --- the first-release label, which holds the manifest's hash until the release ends ---
 
-const marker = (value: string): FencingToken => ({ key: `${MARK_PREFIX}first-release`, value });
+const buildFirstReleaseLabel = (value: string): FencingToken => ({ key: `${MARK_PREFIX}first-release`, value });
 
-const marked = ({ creation, request: { version } }: FirstReady): Request => {
+const buildLabelledCreateRequest = ({ creation, request: { version } }: FirstReady): Request => {
   if (version.kind !== 'manifest') return creation;
-  const { key, value } = marker(manifestHash(version.manifest));
+  const { key, value } = buildFirstReleaseLabel(manifestHash(version.manifest));
   const body = fieldsOf(creation.body);
   const metadata = fieldsOf(body['metadata']);
   const labels = { ...fieldsOf(metadata['labels']), [key]: value };
   return { ...creation, body: { ...body, metadata: { ...metadata, labels } } as Json };
 };
 
-/** Best effort: a marker that stays makes the next run check whether the Deployment is ready, and no more. */
-const unmark = async ({ cluster }: FirstInput, ref: ObjectRef): Promise<void> => {
-  const found = await cluster.read(ref, deadline());
-  const value = found.kind === 'ok' ? markOn(found.value, marker('')) : null;
+/**
+ * Removes the first-release label on a best-effort basis. A leftover label only makes the next run check whether the
+ * Deployment is ready.
+ */
+const removeFirstReleaseLabel = async ({ cluster }: FirstInput, ref: ObjectRef): Promise<void> => {
+  const readResult = await cluster.read(ref, createRequestTimeoutSignal());
+  const value = readResult.kind === 'ok' ? markOn(readResult.value, buildFirstReleaseLabel('')) : null;
   if (value === null) return;
-  const path = markPath(ref.kind, marker(value));
-  await cluster.send(jsonPatch(ref, [testOf(path, value), removeAt(path)]), { dryRun: false, signal: deadline() });
+  const path = markPath(ref.kind, buildFirstReleaseLabel(value));
+  await cluster.send(jsonPatch(ref, [testOf(path, value), removeAt(path)]), {
+    dryRun: false,
+    signal: createRequestTimeoutSignal(),
+  });
 };
 
 // --- create -------------------------------------------------------------------
 
-const templateOf = (object: KubeObject): Json => asKind('Deployment', object).spec?.template as Json;
+const getPodTemplate = (object: KubeObject): Json => asKind('Deployment', object).spec?.template as Json;
 
-/** Its size may be an autoscaler's. */
-const specOf = (object: KubeObject): string => {
+/** Serialises a Deployment's spec for comparison. `replicas` is left out, because an autoscaler may change it. */
+const serialiseSpecWithoutReplicas = (object: KubeObject): string => {
   const { replicas: _replicas, ...rest } = { ...asKind('Deployment', object).spec };
   return canonical(rest);
 };
 
-const createdAs = (ref: ObjectRef, object: KubeObject): Created => ({
+const toCreatedDeployment = (ref: ObjectRef, object: KubeObject): CreatedDeployment => ({
   ref,
   uid: object.metadata.uid,
-  spec: specOf(object),
+  spec: serialiseSpecWithoutReplicas(object),
 });
 
-type Creation = Created | { readonly code: ReasonCode; readonly why: string };
+type CreationResult = CreatedDeployment | { readonly code: ReasonCode; readonly why: string };
 
-/** After a lost answer it is sent again; what exists then is ours by its field manager and its template. */
-const create = ({ cluster, clock }: FirstInput, ready: FirstReady): Promise<Result<Creation, string>> =>
-  retry<Creation>(clock, RETRIES, async (isRetry) => {
-    const { ref } = ready.creation;
-    const { version } = ready.request;
-    const answer = await cluster.send(marked(ready), { dryRun: false, signal: deadline() });
-    if (answer.kind === 'ok') return ok(createdAs(ref, answer.value));
-    if (answer.kind === 'unreachable' || answer.kind === 'throttled') return problem(answer.message);
-    if (answer.kind !== 'conflict') return ok({ code: 'refused-by-cluster', why: answer.message } as const);
-    const found = isRetry ? await cluster.read(ref, deadline()) : null;
-    const wanted = version.kind === 'manifest' ? version.template : null;
-    if (found?.kind === 'ok' && isWrittenByUs(found.value) && canonical(templateOf(found.value)) === canonical(wanted))
-      return ok(createdAs(ref, found.value));
+/**
+ * Creates the Deployment, and retries if the response is lost. If the retry finds an existing Deployment, its field
+ * manager and pod template show whether this run created it.
+ */
+const createFirstDeployment = (
+  { cluster, clock }: FirstInput,
+  prepared: FirstReady,
+): Promise<Result<CreationResult, string>> =>
+  retry<CreationResult>(clock, RETRIES, async (isRetry) => {
+    const { ref } = prepared.creation;
+    const { version } = prepared.request;
+    const response = await cluster.send(buildLabelledCreateRequest(prepared), {
+      dryRun: false,
+      signal: createRequestTimeoutSignal(),
+    });
+    if (response.kind === 'ok') return ok(toCreatedDeployment(ref, response.value));
+    if (response.kind === 'unreachable' || response.kind === 'throttled') return problem(response.message);
+    if (response.kind !== 'conflict') return ok({ code: 'refused-by-cluster', why: response.message } as const);
+    const readResult = isRetry ? await cluster.read(ref, createRequestTimeoutSignal()) : null;
+    const desiredTemplate = version.kind === 'manifest' ? version.template : null;
+    if (
+      readResult?.kind === 'ok' &&
+      isWrittenByUs(readResult.value) &&
+      canonical(getPodTemplate(readResult.value)) === canonical(desiredTemplate)
+    )
+      return ok(toCreatedDeployment(ref, readResult.value));
     return ok({ code: 'object-exists', why: 'another client has just created it. Re-run the job' } as const);
   });
 
 // --- wait ---------------------------------------------------------------------
 
-/** The Deployment has to be removed; `pods` are its pods as they were read last. */
-interface Failure {
+/** The reason why the Deployment must be deleted, with its pods as they were last read. */
+interface ReadinessFailure {
   readonly code: 'cancelled' | 'canary-not-ready';
   readonly why: string;
   readonly pods: readonly KubeObject[];
 }
 
-const runToEnd = async (
+const awaitReadyOrRollBack = async (
   input: FirstInput,
   request: WorkloadRequest,
-  created: Created,
-  lockLoss: LockLoss,
-): Promise<End> => {
-  const awaited = await awaitReady(input, request, created, lockLoss);
-  const lost = await lockLoss();
-  // Who lost the lock writes nothing more.
-  if (awaited === null || lost !== null)
+  created: CreatedDeployment,
+  checkLockLoss: LockLoss,
+): Promise<FirstReleaseEnd> => {
+  const waitResult = await awaitDeploymentReady(input, request, created, checkLockLoss);
+  const lossReason = await checkLockLoss();
+  // A run that has lost the lock must make no further writes.
+  if (waitResult === null || lossReason !== null)
     return {
       status: 'halted',
       code: 'lock-lost',
-      text: `Lost the lock: ${lost}. ${refText(created.ref)} is left unchanged`,
+      text: `Lost the lock: ${lossReason}. ${refText(created.ref)} is left unchanged`,
     };
-  const end = 'status' in awaited ? awaited : await rollBack(input, created, awaited);
-  await unmark(input, created.ref);
+  const end = 'status' in waitResult ? waitResult : await rollBackFirstRelease(input, created, waitResult);
+  await removeFirstReleaseLabel(input, created.ref);
   return end;
 };
 
-/** null: the lock was lost. */
-const awaitReady = async (
+/** Polls until the Deployment is ready, fails, times out or the run is cancelled. Returns null if the lock was lost. */
+const awaitDeploymentReady = async (
   input: FirstInput,
   request: WorkloadRequest,
-  created: Created,
-  lockLoss: LockLoss,
-): Promise<End | Failure | null> => {
+  created: CreatedDeployment,
+  checkLockLoss: LockLoss,
+): Promise<FirstReleaseEnd | ReadinessFailure | null> => {
   const { cluster, clock, workload, cancelled, spec } = input;
   const name = refText(created.ref);
   const until = clock.now() + spec.readyTimeoutMs;
   let cache = EMPTY_CACHE;
-  let logged = '';
-  const failure = (code: Failure['code'], why: string): Failure => ({ code, why, pods: podsOf(cache, created) });
-  // With the worst pod's reason, as a stable that is not healthy is reported.
-  const trouble = (): string =>
+  let lastLogged = '';
+  const buildFailure = (code: ReadinessFailure['code'], why: string): ReadinessFailure => ({
+    code,
+    why,
+    pods: listDeploymentPods(cache, created),
+  });
+  // Reuses the pre-flight message for an unhealthy stable, which includes the reason of the worst pod.
+  const describePodProblem = (): string =>
     workload.resolve(cache, request).findings.find(({ code }) => code === 'stable-not-healthy')?.message ??
     'Could not read the pods';
-  while ((await lockLoss()) === null) {
-    if (cancelled.aborted) return failure('cancelled', 'The workflow run was cancelled');
-    const read = await readAll(cluster, workload.discoveryReads(request), AbortSignal.any([cancelled, deadline()]));
+  while ((await checkLockLoss()) === null) {
+    if (cancelled.aborted) return buildFailure('cancelled', 'The workflow run was cancelled');
+    const read = await readAll(
+      cluster,
+      workload.discoveryReads(request),
+      AbortSignal.any([cancelled, createRequestTimeoutSignal()]),
+    );
     if (read.kind === 'read') {
       cache = read.seen;
       if (objectIn(cache, created.ref)?.metadata.uid !== created.uid)
@@ -275,65 +322,80 @@ const awaitReady = async (
           code: 'completed',
           text: `${name} was created and is ready. This was the first release, so there was no canary analysis`,
         };
-      const current = trouble();
-      if (current !== logged) info(input, current);
-      logged = current;
-      const hopeless = cannotStart(podsOf(cache, created));
-      if (hopeless !== null) return failure('canary-not-ready', `The pods cannot start: ${hopeless}`);
+      const podProblem = describePodProblem();
+      if (podProblem !== lastLogged) logFirstReleaseInfo(input, podProblem);
+      lastLogged = podProblem;
+      const startError = cannotStart(listDeploymentPods(cache, created));
+      if (startError !== null) return buildFailure('canary-not-ready', `The pods cannot start: ${startError}`);
     }
     if (clock.now() >= until)
-      return failure(
+      return buildFailure(
         'canary-not-ready',
-        `The pods were not ready within ${formatDuration(spec.readyTimeoutMs)}: ${trouble()}`,
+        `The pods were not ready within ${formatDuration(spec.readyTimeoutMs)}: ${describePodProblem()}`,
       );
-    await clock.sleepUntil(Math.min(until, clock.now() + POLL_MS), cancelled).catch(() => undefined);
+    await clock.sleepUntil(Math.min(until, clock.now() + POLL_INTERVAL_MS), cancelled).catch(() => undefined);
   }
   return null;
 };
 
-const podsOf = (cache: ObjectCache, { ref: { namespace }, uid }: Created): readonly KubeObject[] => {
-  const ownedBy = (objects: readonly KubeObject[], uids: readonly (string | undefined)[]): readonly KubeObject[] =>
+const listDeploymentPods = (
+  cache: ObjectCache,
+  { ref: { namespace }, uid }: CreatedDeployment,
+): readonly KubeObject[] => {
+  const filterOwnedBy = (
+    objects: readonly KubeObject[],
+    uids: readonly (string | undefined)[],
+  ): readonly KubeObject[] =>
     objects.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => uids.includes(owner.uid)) === true);
-  const sets = ownedBy(listIn(cache, listRef(REPLICA_SET, namespace)), [uid]).map(({ metadata }) => metadata.uid);
-  return ownedBy(listIn(cache, listRef(POD, namespace)), sets);
+  const replicaSetUids = filterOwnedBy(listIn(cache, listRef(REPLICA_SET, namespace)), [uid]).map(
+    ({ metadata }) => metadata.uid,
+  );
+  return filterOwnedBy(listIn(cache, listRef(POD, namespace)), replicaSetUids);
 };
 
 // --- remove -------------------------------------------------------------------
 
-const rollBack = async (input: FirstInput, created: Created, { code, why, pods: failed }: Failure): Promise<End> => {
-  const pods = await notesOf(input.cluster, failed, AbortSignal.timeout(NOTES_MS)).catch(() => []);
-  const kept = await removeUnlessChanged(input, created);
-  const lead = `${why}. ${refText(created.ref)}`;
-  if (kept !== null)
-    return { status: 'halted', code, text: `${lead} was not deleted because ${kept}. Fix or delete it`, pods };
-  return { status: code === 'cancelled' ? 'aborted' : 'rolled-back', code, text: `${lead} was deleted`, pods };
+const rollBackFirstRelease = async (
+  input: FirstInput,
+  created: CreatedDeployment,
+  { code, why, pods: failedPods }: ReadinessFailure,
+): Promise<FirstReleaseEnd> => {
+  const pods = await notesOf(input.cluster, failedPods, AbortSignal.timeout(POD_NOTES_TIMEOUT_MS)).catch(() => []);
+  const keepReason = await removeUnlessChanged(input, created);
+  const prefix = `${why}. ${refText(created.ref)}`;
+  if (keepReason !== null)
+    return { status: 'halted', code, text: `${prefix} was not deleted because ${keepReason}. Fix or delete it`, pods };
+  return { status: code === 'cancelled' ? 'aborted' : 'rolled-back', code, text: `${prefix} was deleted`, pods };
 };
 
-/** null: it is gone, or going. Otherwise why it was kept. */
+/**
+ * Deletes the Deployment unless another client has changed it. Returns null if it is deleted or being deleted, and
+ * otherwise why it was kept.
+ */
 const removeUnlessChanged = async (
   { cluster, clock }: FirstInput,
-  { ref, ...created }: Created,
+  { ref, ...created }: CreatedDeployment,
 ): Promise<string | null> => {
-  const giveUpAt = clock.now() + GONE_MS;
-  const kept = await retry<string | null>(clock, RETRIES, async () => {
-    const found = await cluster.read(ref, deadline());
-    if (found.kind !== 'ok') return found.kind === 'missing' ? ok(null) : problem(found.message);
-    const { uid, resourceVersion } = found.value.metadata;
+  const giveUpAt = clock.now() + DELETION_TIMEOUT_MS;
+  const result = await retry<string | null>(clock, RETRIES, async () => {
+    const readResult = await cluster.read(ref, createRequestTimeoutSignal());
+    if (readResult.kind !== 'ok') return readResult.kind === 'missing' ? ok(null) : problem(readResult.message);
+    const { uid, resourceVersion } = readResult.value.metadata;
     if (uid !== created.uid) return ok(null);
-    if (specOf(found.value) !== created.spec) return ok('another client has changed it');
+    if (serialiseSpecWithoutReplicas(readResult.value) !== created.spec) return ok('another client has changed it');
     const preconditions = { uid: uid ?? '', resourceVersion: resourceVersion ?? '' };
-    // Foreground: it is gone only when its pods are.
+    // With foreground deletion, the Deployment disappears only after its pods have.
     const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions, propagationPolicy: 'Foreground' };
-    const answer = await cluster.send(
+    const response = await cluster.send(
       { verb: 'delete', ref, contentType: 'application/json', body },
-      { dryRun: false, signal: deadline() },
+      { dryRun: false, signal: createRequestTimeoutSignal() },
     );
-    if (answer.kind !== 'ok') return problem(answer.message);
+    if (response.kind !== 'ok') return problem(response.message);
     while (clock.now() < giveUpAt) {
-      await pause(clock, POLL_MS);
-      if ((await cluster.read(ref, deadline())).kind === 'missing') break;
+      await pause(clock, POLL_INTERVAL_MS);
+      if ((await cluster.read(ref, createRequestTimeoutSignal())).kind === 'missing') break;
     }
     return ok(null);
   });
-  return kept.ok ? kept.value : kept.problem;
+  return result.ok ? result.value : result.problem;
 };

@@ -8,34 +8,42 @@ import { changedBy } from './changed-by.ts';
 import type { ReconcileContext } from './context.ts';
 
 /**
- * What this run may have left in the route: what it set last, and what it has sent since without an answer. null: it has set
- * nothing yet, and the route may be as an earlier run left it, or its watchdog.
+ * The traffic splits that this run may have left in the route: the last one it set, and any sent since without a
+ * response. It is null before the first one, when the route may be as an earlier run or its watchdog left it.
  */
 export type Left = readonly Traffic[] | null;
 
-/** A weight may be in the route from the moment it is sent. */
-export const leftOnceSent = (left: Left, intent: Intent): Left =>
-  left === null || intent.kind !== 'traffic' ? left : [...left, intent.want];
+/** Adds a traffic split when its write is sent, because it may be in the route from that moment on. */
+export const leftOnceSent = (writtenSplits: Left, intent: Intent): Left =>
+  writtenSplits === null || intent.kind !== 'traffic' ? writtenSplits : [...writtenSplits, intent.want];
 
-export const leftOnceDone = (left: Left, intent: Intent): Left => (intent.kind === 'traffic' ? [intent.want] : left);
+export const leftOnceDone = (writtenSplits: Left, intent: Intent): Left =>
+  intent.kind === 'traffic' ? [intent.want] : writtenSplits;
 
-/** Where pods are the weight, what it takes moves with stable's own number of pods, which is others' to change. */
-const isGuarded = ({ phase, committedAt, plan }: Rollout, intent: Intent): boolean =>
+/**
+ * True for a forward weight change before the point of no return. `route: replicas` is exempt, because its split
+ * depends on stable's pod count, which other clients may change.
+ */
+const shouldDetectForeignChange = ({ phase, committedAt, plan }: Rollout, intent: Intent): boolean =>
   intent.kind === 'traffic' && phase !== 'rolling-back' && committedAt === null && plan.abilities.unit === 'requests';
 
-const keysOf = (planned: Result<readonly Request[], string>): readonly string[] | null =>
+const listRequestObjectKeys = (planned: Result<readonly Request[], string>): readonly string[] | null =>
   planned.ok ? planned.value.map(({ ref }) => refKey(ref)) : null;
 
-/** A run that lost its lock ignores its successor's weights. Its own writes fail on the fencing token. */
-const isSuccessors = (seen: ObjectCache, key: string, { holder }: Guard): boolean => {
-  const object = seen.objects.get(key) ?? null;
-  const mark = object === null ? null : markOn(object, holder);
-  return mark !== null && mark !== holder.value;
+/**
+ * True if another run's fencing token is on the object. A run that lost its lock ignores its successor's weights, and
+ * its own writes fail on that token.
+ */
+const isClaimedByAnotherRun = (cache: ObjectCache, key: string, { holder }: Guard): boolean => {
+  const object = cache.objects.get(key) ?? null;
+  const token = object === null ? null : markOn(object, holder);
+  return token !== null && token !== holder.value;
 };
 
 /**
- * Who changed our entries since they were set, when `planned` would write over that: a held weight is looked at every few
- * seconds only. Told object by object, as a write to several of them can have stopped half-way. null: nobody.
+ * Returns a message if another client changed the rollout's route entries and `planned` would overwrite that change,
+ * and otherwise null. Polls are seconds apart and could miss it. Each object is checked separately, because a write to
+ * several may have stopped halfway.
  */
 export const foreignChange = (
   { router, guard }: Pick<ReconcileContext, 'router' | 'guard'>,
@@ -43,17 +51,19 @@ export const foreignChange = (
   intent: Intent,
   {
     seen,
-    left,
+    left: writtenSplits,
     planned,
   }: { readonly seen: ObjectCache; readonly left: Left; readonly planned: Result<readonly Request[], string> },
 ): string | null => {
-  if (left === null || !isGuarded(rollout, intent)) return null;
+  if (writtenSplits === null || !shouldDetectForeignChange(rollout, intent)) return null;
   const { target, original } = rollout.plan;
-  const again = left.map((traffic) => keysOf(router.plan(seen, target, traffic, guard, original)));
-  const isOurs = (key: string): boolean => again.some((keys) => keys !== null && !keys.includes(key));
+  const keysToPatchBySplit = writtenSplits.map((traffic) =>
+    listRequestObjectKeys(router.plan(seen, target, traffic, guard, original)),
+  );
+  const hasOwnSplit = (key: string): boolean => keysToPatchBySplit.some((keys) => keys !== null && !keys.includes(key));
   const isChanged = planned.ok
-    ? keysOf(planned)?.some((key) => !isOurs(key) && !isSuccessors(seen, key, guard))
-    : again.every((keys) => keys === null);
+    ? listRequestObjectKeys(planned)?.some((key) => !hasOwnSplit(key) && !isClaimedByAnotherRun(seen, key, guard))
+    : keysToPatchBySplit.every((keys) => keys === null);
   if (isChanged !== true) return null;
   const current = router.current(seen, target, original);
   return routeChanged(changedBy(router, seen, target), current.ok ? null : current.problem);

@@ -18,147 +18,170 @@ import type { Plan } from '../model/plan.ts';
 import type { Effect, Rollout } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 
-type Context = Pick<ReconcileContext, 'cluster' | 'jobs'>;
+type JobCheckContext = Pick<ReconcileContext, 'cluster' | 'jobs'>;
 
-const DEADLINE_MS = 15_000;
-const LONGEST_WHY = 500;
-const GIVE = 'Add a checkout step and the same `checks` to this job';
+const REQUEST_TIMEOUT_MS = 15_000;
+const MAX_ERROR_LENGTH = 500;
+const MISSING_MANIFEST_ADVICE = 'Add a checkout step and the same `checks` to this job';
 
 export const jobValues = (plan: Plan, step: number): Readonly<Record<JobPlaceholder, string>> => ({
-  ...inputsFor(plan, step),
+  ...buildWorkflowInputs(plan, step),
   image: plan.target.images[0]?.image ?? '',
 });
 
-/** A quota has room again when something else ends. */
-const unasked = ({ kind, message }: CallProblem): WorkflowOutcome => ({
+/**
+ * Converts an API error into a check outcome. An exceeded quota is not final, because it frees up when other pods end.
+ */
+const toCheckErrorOutcome = ({ kind, message }: CallProblem): WorkflowOutcome => ({
   kind: 'unasked',
-  why: message.slice(0, LONGEST_WHY),
+  why: message.slice(0, MAX_ERROR_LENGTH),
   final: kind === 'invalid' || (kind === 'forbidden' && !message.includes('exceeded quota')),
 });
 
-const start = async (
-  { cluster, jobs }: Context,
+const startJobCheck = async (
+  { cluster, jobs }: JobCheckContext,
   plan: Plan,
   { file, step }: AskedWorkflow,
   signal: AbortSignal,
 ): Promise<WorkflowOutcome> => {
   const { target } = plan;
-  const check = jobs?.find((one) => one.file === file);
-  if (check === undefined) return { kind: 'unasked', why: `this job does not have its manifest. ${GIVE}`, final: true };
+  const check = jobs?.find((candidate) => candidate.file === file);
+  if (check === undefined)
+    return { kind: 'unasked', why: `this job does not have its manifest. ${MISSING_MANIFEST_ADVICE}`, final: true };
   const state = await cluster.read(objectRef(CONFIG_MAP, target.namespace, stateName(target.deployment)), signal);
-  if (state.kind !== 'ok') return unasked(state);
+  if (state.kind !== 'ok') return toCheckErrorOutcome(state);
   const order = { target, step, values: jobValues(plan, step), stateUid: state.value.metadata.uid ?? '' };
-  const sent = await cluster.send(checkJobCreation(check, order), { dryRun: false, signal });
-  return sent.kind === 'ok' || sent.kind === 'conflict' ? { kind: 'job', state: 'asked', why: null } : unasked(sent);
+  const response = await cluster.send(checkJobCreation(check, order), { dryRun: false, signal });
+  return response.kind === 'ok' || response.kind === 'conflict'
+    ? { kind: 'job', state: 'asked', why: null }
+    : toCheckErrorOutcome(response);
 };
 
-/** Starts a Job unless it exists, polls it, or deletes it. One that cannot be deleted is garbage-collected with the state. */
+/**
+ * Starts the Job of a check if it does not exist, and otherwise polls or deletes it. A Job that cannot be deleted is
+ * garbage-collected with the state ConfigMap.
+ */
 export const pollJob = async (
-  context: Context,
+  context: JobCheckContext,
   { plan, workflows = [] }: Pick<Rollout, 'plan' | 'workflows'>,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,
 ): Promise<WorkflowOutcome> => {
   const { cluster } = context;
-  const signal = AbortSignal.timeout(DEADLINE_MS);
+  const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
   const ref = checkJobRef(plan.target, file, step);
   const job = await cluster.read(ref, signal);
   if (cancels) {
-    const sent =
+    const response =
       job.kind === 'ok' ? await cluster.send(checkJobRemoval(ref, job.value), { dryRun: false, signal }) : job;
-    return sent.kind === 'ok' || sent.kind === 'missing' ? { kind: 'cancelled' } : unasked(sent);
+    return response.kind === 'ok' || response.kind === 'missing'
+      ? { kind: 'cancelled' }
+      : toCheckErrorOutcome(response);
   }
   if (job.kind === 'ok') {
     const pods = await cluster.list(podsOfJob(ref), signal);
-    return pods.kind === 'ok' ? jobOutcome(job.value, pods.value) : unasked(pods);
+    return pods.kind === 'ok' ? jobOutcome(job.value, pods.value) : toCheckErrorOutcome(pods);
   }
-  if (job.kind !== 'missing') return unasked(job);
-  const asked = workflows.find((one) => one.file === file && one.step === step);
-  return asked?.state === 'asked'
-    ? start(context, plan, asked, signal)
+  if (job.kind !== 'missing') return toCheckErrorOutcome(job);
+  const requestedCheck = workflows.find((candidate) => candidate.file === file && candidate.step === step);
+  return requestedCheck?.state === 'asked'
+    ? startJobCheck(context, plan, requestedCheck, signal)
     : { kind: 'unasked', why: 'it was deleted before it finished', final: true };
 };
 
-/** Why this job could not start the Jobs of the weights ahead; null: it can. */
-export const lacksJobs = ({ jobs = [] }: Pick<Context, 'jobs'>, rollout: Rollout): string | null => {
+/**
+ * Returns an error message if this workflow job lacks the manifest of a Job check that must still be started, and
+ * otherwise null.
+ */
+export const lacksJobs = ({ jobs = [] }: Pick<JobCheckContext, 'jobs'>, rollout: Rollout): string | null => {
   const { plan, step, phase, reopensAs, workflows = [] } = rollout;
-  if (![phase, reopensAs].some((one) => one === 'preparing' || one === 'progressing')) return null;
-  const isAhead = ({ file, at }: PlannedWorkflow): boolean => {
-    const begun = workflows.filter((one) => one.file === file && one.state !== 'asked');
-    return at === 'start' ? begun.length === 0 && step <= 0 : !begun.some((one) => one.step === plan.steps.length - 1);
+  if (![phase, reopensAs].some((candidatePhase) => candidatePhase === 'preparing' || candidatePhase === 'progressing'))
+    return null;
+  const isStillToStart = ({ file, at }: PlannedWorkflow): boolean => {
+    const startedChecks = workflows.filter((candidate) => candidate.file === file && candidate.state !== 'asked');
+    return at === 'start'
+      ? startedChecks.length === 0 && step <= 0
+      : !startedChecks.some((candidate) => candidate.step === plan.steps.length - 1);
   };
-  const lacking = plan.workflows?.find(
-    (one) => isJob(one) && isAhead(one) && !jobs.some(({ file }) => file === one.file),
+  const missingCheck = plan.workflows?.find(
+    (check) => isJob(check) && isStillToStart(check) && !jobs.some(({ file }) => file === check.file),
   );
-  return lacking === undefined
+  return missingCheck === undefined
     ? null
-    : `no run controls this rollout, so this job must start Job ${lacking.file}. ${GIVE}`;
+    : `no run controls this rollout, so this job must start Job ${missingCheck.file}. ${MISSING_MANIFEST_ADVICE}`;
 };
 
-/** A pod of the Job that a rollout goes back for, if it does. */
+/** Returns one pod of the Job check that caused the rollback. The list is empty if no Job check caused it. */
 export const failedJobPods = async (
   { cluster, clock }: ReconcileContext,
   rollout: Rollout,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> => {
-  const failed = rollout.reason?.code === 'check-failed' ? failedWorkflow(rollout, clock.now()) : null;
-  if (failed === null || !isJob(failed)) return [];
-  const pods = await cluster.list(podsOfJob(checkJobRef(rollout.plan.target, failed.file, failed.step)), signal);
+  const failedCheck = rollout.reason?.code === 'check-failed' ? failedWorkflow(rollout, clock.now()) : null;
+  if (failedCheck === null || !isJob(failedCheck)) return [];
+  const pods = await cluster.list(
+    podsOfJob(checkJobRef(rollout.plan.target, failedCheck.file, failedCheck.step)),
+    signal,
+  );
   return pods.kind === 'ok'
     ? pods.value.filter((pod) => asKind('Pod', pod).status?.phase !== 'Succeeded').slice(0, 1)
     : [];
 };
 
-/** The header by which the users' own address gives the new version, as curl takes it; '': none does. */
-const previewInput = ({ target: { preview } }: Plan): string => {
+/**
+ * Returns the HTTP header that routes a request to the preview, in the form that curl accepts. Returns '' if there is
+ * no preview.
+ */
+const formatPreviewHeader = ({ target: { preview } }: Plan): string => {
   if (preview === undefined || preview.match === true) return '';
   const { kind, name, value } = preview.cohort;
   return kind === 'header' ? `${name}: ${value}` : `Cookie: ${name}=${value}`;
 };
 
-type InputName = (typeof INPUT_NAMES)[number];
+type WorkflowInputName = (typeof INPUT_NAMES)[number];
 
-/** What a workflow learns, as far as it has such inputs. */
-const inputsFor = (plan: Plan, step: number): Readonly<Record<InputName, string>> => {
+/** Builds the input values for a workflow check. A workflow receives only the inputs that it declares. */
+const buildWorkflowInputs = (plan: Plan, step: number): Readonly<Record<WorkflowInputName, string>> => {
   const { rolloutId, namespace, deployment, canaryService } = plan.target;
   return {
-    // The same question has the same id, whichever run asks it.
+    // The id depends only on the rollout and the step, so every run computes the same one.
     'check-id': `${rolloutId}-${step + 1}`,
     rollout: rolloutId,
     namespace,
     deployment,
     service: canaryService ?? '',
     weight: String((plan.steps[step]?.weight ?? 0) / 100),
-    preview: previewInput(plan),
+    preview: formatPreviewHeader(plan),
   };
 };
 
-const questionOf = (plan: Plan, { file, ref }: PlannedWorkflow, step: number): WorkflowQuestion => {
-  const inputs = inputsFor(plan, step);
+const buildWorkflowDispatch = (plan: Plan, { file, ref }: PlannedWorkflow, step: number): WorkflowQuestion => {
+  const inputs = buildWorkflowInputs(plan, step);
   return { file, ref, inputs, id: inputs['check-id'] };
 };
 
-const TRIES = 3;
-const PAUSE_MS = 2_000;
+const MAX_CANCEL_ATTEMPTS = 3;
+const CANCEL_RETRY_MS = 2_000;
 
-/** Starts, polls or cancels a workflow. */
+/** Starts, polls or cancels the run of a workflow check. */
 export const pollWorkflow = async (
   context: Pick<ReconcileContext, 'workflows' | 'clock'>,
-  { plan, workflows: all = [] }: Pick<Rollout, 'plan' | 'workflows'>,
+  { plan, workflows: requestedChecks = [] }: Pick<Rollout, 'plan' | 'workflows'>,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,
   signal: AbortSignal,
 ): Promise<WorkflowOutcome> => {
   const { workflows, clock } = context;
-  const planned = plan.workflows?.find((one) => one.file === file);
-  const asked = all.find((one) => one.file === file && one.step === step);
-  if (planned === undefined || asked === undefined)
+  const plannedCheck = plan.workflows?.find((candidate) => candidate.file === file);
+  const requestedCheck = requestedChecks.find((candidate) => candidate.file === file && candidate.step === step);
+  if (plannedCheck === undefined || requestedCheck === undefined)
     return { kind: 'unasked', why: 'it is not part of the plan', final: true };
   if (workflows === undefined) return { kind: 'unasked', why: 'this job has no `github-token`', final: true };
-  const question = questionOf(plan, planned, step);
-  if (!cancels) return asked.state === 'asked' ? workflows.start(question) : workflows.look(question, asked.run);
-  let outcome = await workflows.cancel(question, asked.run);
-  for (let tries = 1; tries < TRIES && outcome.kind !== 'cancelled'; tries += 1) {
-    await clock.sleepUntil(clock.now() + PAUSE_MS, signal);
-    outcome = await workflows.cancel(question, asked.run);
+  const dispatch = buildWorkflowDispatch(plan, plannedCheck, step);
+  if (!cancels)
+    return requestedCheck.state === 'asked' ? workflows.start(dispatch) : workflows.look(dispatch, requestedCheck.run);
+  let outcome = await workflows.cancel(dispatch, requestedCheck.run);
+  for (let tries = 1; tries < MAX_CANCEL_ATTEMPTS && outcome.kind !== 'cancelled'; tries += 1) {
+    await clock.sleepUntil(clock.now() + CANCEL_RETRY_MS, signal);
+    outcome = await workflows.cancel(dispatch, requestedCheck.run);
   }
   return outcome;
 };

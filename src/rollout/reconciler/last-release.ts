@@ -1,4 +1,4 @@
-// Reads and writes the annotation `last-release` on stable.
+// Reads and writes the `last-release` annotation on stable.
 import { addAt, type Operation } from '../../kube/objects/json-patch.ts';
 import { LAST_RELEASE, type LastRelease, lastReleaseOf } from '../../kube/objects/last-release.ts';
 import {
@@ -17,31 +17,37 @@ import { attemptIn } from '../model/run-order.ts';
 import type { ReconcileContext } from './context.ts';
 import { readAll } from './observe.ts';
 
-const READ_MS: Ms = 10_000;
+const READ_TIMEOUT_MS: Ms = 10_000;
 
-/** Empty when stable cannot be read: the pre-flight checks report that. */
+/**
+ * Reads stable's `last-release` annotation. The result is empty if stable cannot be read, which the pre-flight checks
+ * report.
+ */
 export const readLastRelease = async (cluster: Cluster, stable: ObjectRef): Promise<LastRelease> => {
-  const read = await readAll(cluster, [stable], AbortSignal.timeout(READ_MS));
+  const read = await readAll(cluster, [stable], AbortSignal.timeout(READ_TIMEOUT_MS));
   return lastReleaseOf(read.kind === 'read' ? objectIn(read.seen, stable) : null);
 };
 
 export const isRollback = ({ template, manifest }: Target): boolean => template !== null && manifest === undefined;
 
-/** null: it stays as it is. */
-const recordOf = (
+/** Builds the new value of the `last-release` annotation, or returns null if it must not change. */
+const buildLastReleaseRecord = (
   { workload }: ReconcileContext,
   rollout: Rollout,
-  seen: ObjectCache,
-  old: LastRelease,
+  cache: ObjectCache,
+  previous: LastRelease,
 ): LastRelease | null => {
   const { run, target } = rollout.plan;
   if (!rollout.undoes) return { ...attemptIn(run), ...(isRollback(target) && { isRollback: true }) };
-  // The ReplicaSet that a rollback went back to did serve before, and stays a version to go back to.
-  const abandoned = isRollback(target) ? [] : (workload.revisionsOfRelease?.(seen, target) ?? []);
-  return abandoned.length === 0 ? null : { ...old, abandoned: [...new Set([...(old.abandoned ?? []), ...abandoned])] };
+  // If `command: rollback` is undone, its ReplicaSet is not marked as abandoned. That version has served before, and
+  // remains a valid rollback target.
+  const abandoned = isRollback(target) ? [] : (workload.revisionsOfRelease?.(cache, target) ?? []);
+  return abandoned.length === 0
+    ? null
+    : { ...previous, abandoned: [...new Set([...(previous.abandoned ?? []), ...abandoned])] };
 };
 
-const annotating = (stable: KubeObject, record: LastRelease): readonly Operation[] => {
+const buildLastReleaseOperations = (stable: KubeObject, record: LastRelease): readonly Operation[] => {
   const text = JSON.stringify(record);
   if (text === (stable.metadata.annotations?.[LAST_RELEASE] ?? '{}')) return [];
   return stable.metadata.annotations === undefined
@@ -49,19 +55,22 @@ const annotating = (stable: KubeObject, record: LastRelease): readonly Operation
     : [addAt(`/metadata/annotations/${LAST_RELEASE.replaceAll('/', '~1')}`, text)];
 };
 
-/** The request that removes the fencing tokens from stable also records a promotion, so that the tokens guard it. */
+/**
+ * Adds the `last-release` annotation to the patch that removes stable's fencing tokens after a promotion, so that the
+ * tokens also guard this write.
+ */
 export const withLastRelease = (
   context: ReconcileContext,
   rollout: Rollout,
-  seen: ObjectCache,
+  cache: ObjectCache,
   request: Request,
 ): Request => {
   const { namespace, deployment } = rollout.plan.target;
   const ref = context.workload.stable(namespace, deployment);
-  const stable = objectIn(seen, ref);
+  const stable = objectIn(cache, ref);
   if (rollout.phase !== 'promoting' || stable === null || refKey(request.ref) !== refKey(ref)) return request;
-  const record = recordOf(context, rollout, seen, lastReleaseOf(stable));
+  const record = buildLastReleaseRecord(context, rollout, cache, lastReleaseOf(stable));
   return record === null || !Array.isArray(request.body)
     ? request
-    : { ...request, body: [...request.body, ...annotating(stable, record)] };
+    : { ...request, body: [...request.body, ...buildLastReleaseOperations(stable, record)] };
 };

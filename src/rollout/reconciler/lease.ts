@@ -1,89 +1,99 @@
-// Holding the lock: renewing its Lease, noticing its loss, and giving it back.
+// Holds the rollout's lock: renews its Lease, detects its loss, and releases it.
 import { type Ms, ok, problem } from '../../util/units.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 import { retry } from './retry.ts';
 
-const RENEW_EVERY_MS: Ms = 10_000;
-const RENEW_AGAIN_MS: Ms = 2_000;
-const CALL_MS: Ms = 10_000;
-const RELEASE_MS: Ms = 20_000;
-/** A loop that runs has something to do more often; one that did not was suspended with its machine. */
-const ASLEEP_MS: Ms = 30_000;
+const RENEW_INTERVAL_MS: Ms = 10_000;
+const RENEW_RETRY_MS: Ms = 2_000;
+const REQUEST_TIMEOUT_MS: Ms = 10_000;
+const RELEASE_TIMEOUT_MS: Ms = 20_000;
+/**
+ * A running reconcile loop handles an event more often than this. A longer gap means that its machine was suspended.
+ */
+const MIN_SUSPENSION_MS: Ms = 30_000;
 
-type Holding = Pick<ReconcileContext, 'store' | 'clock'>;
+type LockContext = Pick<ReconcileContext, 'store' | 'clock'>;
 
-/** Renews the lock until the signal fires, or tells how it was lost. */
+/** Renews the Lease until the signal fires. If the lock is lost, it calls `onLost` with the reason and stops. */
 export const keepLease = async (
-  { store, clock }: Holding,
+  { store, clock }: LockContext,
   signal: AbortSignal,
-  lost: (how: string) => void,
+  onLost: (how: string) => void,
 ): Promise<void> => {
-  let pauseMs = RENEW_EVERY_MS;
+  let pauseMs = RENEW_INTERVAL_MS;
   while (!signal.aborted) {
-    const isOver = await clock.sleepUntil(clock.now() + pauseMs, signal).then(
+    const isAborted = await clock.sleepUntil(clock.now() + pauseMs, signal).then(
       () => false,
       () => true,
     );
-    if (isOver) return;
-    // One that fails is tried again soon: the lease lasts for three, and nothing goes forward once it may have run out.
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(CALL_MS)]);
-    const renewed = await store.renew(limit).catch(() => null);
-    if (renewed?.kind === 'lost') return lost(renewed.how);
-    pauseMs = renewed?.kind === 'saved' ? RENEW_EVERY_MS : RENEW_AGAIN_MS;
+    if (isAborted) return;
+    // A failed renewal is retried soon. The Lease lasts for three renewal intervals, and no forward write is sent once
+    // it may have expired.
+    const callSignal = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
+    const renewal = await store.renew(callSignal).catch(() => null);
+    if (renewal?.kind === 'lost') return onLost(renewal.how);
+    pauseMs = renewal?.kind === 'saved' ? RENEW_INTERVAL_MS : RENEW_RETRY_MS;
   }
 };
 
 /**
- * How the lock was lost while the machine slept, or null. Asked before anything else is decided: every deadline has passed
- * by then, and a rollout that another run has taken over is not this one's to call failed.
+ * Returns how the lock was lost while the machine was suspended, or null. This is checked before any other decision.
+ * After a suspension every deadline has passed, and this run must not fail a rollout that another run has taken over.
  */
-export const lostAsleep = async ({ store, clock }: Holding, awakeAt: Ms): Promise<string | null> => {
+export const lostAsleep = async ({ store, clock }: LockContext, awakeAt: Ms): Promise<string | null> => {
   const now = clock.now();
-  if (now - awakeAt < ASLEEP_MS || now < (store.heldUntil() ?? now)) return null;
-  const renewed = await store.renew(AbortSignal.timeout(CALL_MS)).catch(() => null);
-  return renewed?.kind === 'lost' ? renewed.how : null;
+  if (now - awakeAt < MIN_SUSPENSION_MS || now < (store.heldUntil() ?? now)) return null;
+  const renewal = await store.renew(AbortSignal.timeout(REQUEST_TIMEOUT_MS)).catch(() => null);
+  return renewal?.kind === 'lost' ? renewal.how : null;
 };
 
-/** While the lock may be another's by now, no forward write is sent. */
-export const holdsLock = ({ store, clock }: Holding): boolean => clock.now() < (store.heldUntil() ?? 0);
+/** True while this run's Lease cannot have expired. No forward write is sent otherwise. */
+export const holdsLock = ({ store, clock }: LockContext): boolean => clock.now() < (store.heldUntil() ?? 0);
 
-/** Gives the lock back, and keeps or deletes the saved state; a rollout is saved first, and kept. null: done, else why not. */
+/**
+ * Releases the lock, and keeps or deletes the saved state. If `state` is a rollout, it is saved first and kept. Returns
+ * null on success, and otherwise the error message.
+ */
 export const releaseLock = async (
-  { store, clock }: Holding,
+  { store, clock }: LockContext,
   state: 'keep' | 'delete' | Rollout,
   tries = 4,
 ): Promise<string | null> => {
   const result = await retry(clock, { tries, pauseMs: 2_000 }, async () => {
-    const saved = typeof state === 'string' ? null : await store.save(state, AbortSignal.timeout(CALL_MS));
-    if (saved?.kind === 'failed') return problem(saved.problem.message);
-    const released = await store.release(state !== 'delete', AbortSignal.timeout(RELEASE_MS));
-    return released.kind === 'failed' ? problem(released.problem.message) : ok(null);
+    const saveResult =
+      typeof state === 'string' ? null : await store.save(state, AbortSignal.timeout(REQUEST_TIMEOUT_MS));
+    if (saveResult?.kind === 'failed') return problem(saveResult.problem.message);
+    const releaseResult = await store.release(state !== 'delete', AbortSignal.timeout(RELEASE_TIMEOUT_MS));
+    return releaseResult.kind === 'failed' ? problem(releaseResult.problem.message) : ok(null);
   });
   return result.ok ? null : result.problem;
 };
 
-/** How the lock was lost; null: it was not. */
+/** Returns how the lock was lost, or null if this run still holds it. */
 export type LockLoss = () => Promise<string | null>;
 
-/** For work that saves no state: renews a lock that is held while `work` runs, then gives it back unless it was lost. */
+/**
+ * Runs work that saves no state, and renews the already acquired Lease meanwhile. The lock is released afterwards,
+ * unless it was lost.
+ */
 export const withLease = async <Value>(
-  holding: Holding,
-  work: (lockLoss: LockLoss) => Promise<Value>,
+  context: LockContext,
+  work: (checkLockLoss: LockLoss) => Promise<Value>,
 ): Promise<Value> => {
-  const over = new AbortController();
-  let lost: string | null = null;
-  let awakeAt = holding.clock.now();
-  const keeper = keepLease(holding, over.signal, (how) => {
-    lost = how;
+  const stopRenewal = new AbortController();
+  let lossReason: string | null = null;
+  let awakeAt = context.clock.now();
+  const renewalLoop = keepLease(context, stopRenewal.signal, (how) => {
+    lossReason = how;
   });
   const value = await work(async () => {
-    const asleep = lost ?? (await lostAsleep(holding, awakeAt));
-    awakeAt = holding.clock.now();
-    lost ??= asleep;
-    return lost;
-  }).finally(() => over.abort());
-  await keeper;
-  if (lost === null) await releaseLock(holding, 'delete');
+    const detectedLoss = lossReason ?? (await lostAsleep(context, awakeAt));
+    awakeAt = context.clock.now();
+    lossReason ??= detectedLoss;
+    return lossReason;
+  }).finally(() => stopRenewal.abort());
+  await renewalLoop;
+  if (lossReason === null) await releaseLock(context, 'delete');
   return value;
 };

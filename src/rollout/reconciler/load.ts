@@ -1,4 +1,4 @@
-// Generates the requests of `load` at a fixed rate, whether or not earlier ones were answered.
+// Generates the requests of the `load` input at a fixed rate, whether or not earlier ones have got a response.
 
 import { isReady } from '../../kube/objects/conditions.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
@@ -18,135 +18,191 @@ import type { ReconcileContext } from './context.ts';
 import { portOn } from './smoke.ts';
 import { type Attempt, describeOneSidedLoss, MAX_COMPARED_ROUNDS } from './unsent-load.ts';
 
-const LIST_EVERY_MS: Ms = 10_000;
-const LIST_DEADLINE_MS: Ms = 5_000;
-/** Each request that hangs holds a connection to the API server. No round starts while so many do. */
-const MOST_IN_FLIGHT = 150;
-/** Longer than a scrape interval and its delay. */
-const REMEMBERED_MS: Ms = 180_000;
+const POD_LIST_MAX_AGE_MS: Ms = 10_000;
+const POD_LIST_TIMEOUT_MS: Ms = 5_000;
+/**
+ * No new round starts while this many requests are in flight, because each one that hangs holds a connection to the API
+ * server.
+ */
+const MAX_REQUESTS_IN_FLIGHT = 150;
+/**
+ * How long generated requests are remembered, so that they can be subtracted from counters. This exceeds a scrape
+ * interval plus its delay.
+ */
+const REQUEST_RETENTION_MS: Ms = 180_000;
 
-type Context = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock' | 'load'>;
+type LoadContext = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock' | 'load'>;
 
 export interface LoadGenerator {
-  /** Sends one round, and returns those that have ended since the last call. `share`: the canary's, from 0 to 1. */
-  next(share: number, seen: ObjectCache, dropped: AbortSignal): Promise<readonly LoadRound[]>;
-  /** Adds the recent generated requests, so that the analysis can subtract them. */
+  /**
+   * Sends one round of requests, and returns the rounds that have ended since the last call. `share` is the canary's
+   * share, from 0 to 1.
+   */
+  next(share: number, cache: ObjectCache, signal: AbortSignal): Promise<readonly LoadRound[]>;
+  /** Adds the recent generated requests to a sample, so that the analysis can subtract them. */
   annotate(sample: Sample): Sample;
 }
 
-interface Run {
-  readonly context: Context;
+interface GeneratorState {
+  readonly context: LoadContext;
   readonly target: Plan['target'];
   readonly load: PlannedLoad;
-  /** Ends the requests in flight. */
+  /** Aborts the generated requests that are in flight. */
   readonly over: AbortSignal;
   readonly lists: Map<Arm, { readonly at: Ms; readonly pods: Promise<readonly KubeObject[] | string> }>;
-  /** By pod: when it got its first request, and how many it has answered. */
+  /** For each pod, when it got its first generated request, and how many it has responded to. */
   readonly pods: Map<string, { readonly since: Ms; answered: number }>;
-  /** By request and arm: how many were sent. The pods take turns by it. */
+  /**
+   * The number of requests sent so far, for each `load` entry and version. It selects the next pod in round-robin
+   * order.
+   */
   readonly turns: Map<string, number>;
-  /** By request: the fraction of a request that the canary is owed. */
+  /** For each `load` entry, the fraction of a request that the canary is still owed. */
   readonly owed: number[];
   readonly ended: LoadRound[];
   /** The attempts of the latest rounds, oldest first. */
   readonly attempts: (readonly Attempt[])[];
-  /** Rounds are reported in order. Otherwise those without a hanging request could pass a step by themselves. */
+  /**
+   * Resolves once all earlier rounds have been reported. Rounds are reported in order, because otherwise those without
+   * a hanging request could pass a step on their own.
+   */
   reported: Promise<unknown>;
   generated: Generated[];
   inFlight: number;
   pausedUntil: Ms;
 }
 
-/** An arm's pods that are not terminating, from a list no older than `since`; or why they could not be listed. */
-const podsOf = (run: Run, arm: Arm, seen: ObjectCache, since: Ms): Promise<readonly KubeObject[] | string> => {
-  const { cluster, workload, clock } = run.context;
-  const known = run.lists.get(arm);
-  if (known !== undefined && known.at >= since) return known.pods;
-  const signal = AbortSignal.any([run.over, AbortSignal.timeout(LIST_DEADLINE_MS)]);
-  const pods = cluster.list(workload.podsOf(seen, run.target, arm), signal).then((listed) => {
-    if (listed.kind !== 'ok' || !listed.value.some(isReady)) run.lists.delete(arm);
-    return listed.kind === 'ok'
-      ? listed.value.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-      : `the pods could not be listed: ${listed.message}`;
+/**
+ * Returns a version's pods that are not terminating, from a list made no earlier than `since`. Returns an error message
+ * if they cannot be listed.
+ */
+const listVersionPods = (
+  state: GeneratorState,
+  version: Arm,
+  cache: ObjectCache,
+  since: Ms,
+): Promise<readonly KubeObject[] | string> => {
+  const { cluster, workload, clock } = state.context;
+  const cachedList = state.lists.get(version);
+  if (cachedList !== undefined && cachedList.at >= since) return cachedList.pods;
+  const signal = AbortSignal.any([state.over, AbortSignal.timeout(POD_LIST_TIMEOUT_MS)]);
+  const pods = cluster.list(workload.podsOf(cache, state.target, version), signal).then((listResult) => {
+    if (listResult.kind !== 'ok' || !listResult.value.some(isReady)) state.lists.delete(version);
+    return listResult.kind === 'ok'
+      ? listResult.value.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+      : `the pods could not be listed: ${listResult.message}`;
   });
-  run.lists.set(arm, { at: clock.now(), pods });
+  state.lists.set(version, { at: clock.now(), pods });
   return pods;
 };
 
-/** Where an arm's request goes; null: its pods do not have the port. */
+/** Returns the pod or URL that a generated request is sent to, or null if the pod lacks the named port. */
 export const loadTargetOf = (
   { preview, namespace }: Plan['target'],
   port: string,
-  arm: Arm,
+  version: Arm,
   pod: KubeObject | undefined,
 ): LoadTarget | null => {
-  if (pod === undefined) return { kind: 'url', cohort: arm === 'canary' ? (preview?.cohort ?? null) : null };
-  const number = portOn(pod, port);
-  return number === null ? null : { kind: 'pod', namespace, name: pod.metadata.name, port: number };
+  if (pod === undefined) return { kind: 'url', cohort: version === 'canary' ? (preview?.cohort ?? null) : null };
+  const portNumber = portOn(pod, port);
+  return portNumber === null ? null : { kind: 'pod', namespace, name: pod.metadata.name, port: portNumber };
 };
 
-type Answered = LoadResult & { readonly pod: string | null };
-type Sent = Answered | (Unsent & { readonly arm: Arm });
+type CompletedRequest = LoadResult & { readonly pod: string | null };
+type RequestAttempt = CompletedRequest | (Unsent & { readonly arm: Arm });
 
-const isAnswered = (sent: Sent): sent is Answered => 'response' in sent;
+const isCompletedRequest = (attempt: RequestAttempt): attempt is CompletedRequest => 'response' in attempt;
 
-const send = async (run: Run, request: number, arm: Arm, pods: readonly KubeObject[]): Promise<Sent> => {
-  const { clock, load: sender } = run.context;
-  const { port = '', path = '' } = run.load.requests[request] ?? {};
-  const turn = run.turns.get(`${request} ${arm}`) ?? 0;
-  run.turns.set(`${request} ${arm}`, turn + 1);
-  const to = loadTargetOf(run.target, port, arm, pods[turn % pods.length]);
-  if (to === null) return { kind: 'unsent', arm, why: `the ${arm} pods have no port named ${port}` };
-  if (sender === undefined) return { kind: 'unsent', arm, why: 'this job cannot send requests' };
-  const [pod, at] = [to.kind === 'pod' ? to.name : null, clock.now()];
-  const known = run.pods.get(pod ?? arm) ?? { since: at, answered: 0 };
-  run.pods.set(pod ?? arm, known);
-  run.inFlight += 1;
-  const response = await sender.send(run.load, request, to, run.over);
-  run.inFlight -= 1;
+const sendLoadRequest = async (
+  state: GeneratorState,
+  request: number,
+  version: Arm,
+  pods: readonly KubeObject[],
+): Promise<RequestAttempt> => {
+  const { clock, load: sender } = state.context;
+  const { port = '', path = '' } = state.load.requests[request] ?? {};
+  const turn = state.turns.get(`${request} ${version}`) ?? 0;
+  state.turns.set(`${request} ${version}`, turn + 1);
+  const target = loadTargetOf(state.target, port, version, pods[turn % pods.length]);
+  if (target === null) return { kind: 'unsent', arm: version, why: `the ${version} pods have no port named ${port}` };
+  if (sender === undefined) return { kind: 'unsent', arm: version, why: 'this job cannot send requests' };
+  const [pod, at] = [target.kind === 'pod' ? target.name : null, clock.now()];
+  const podStats = state.pods.get(pod ?? version) ?? { since: at, answered: 0 };
+  state.pods.set(pod ?? version, podStats);
+  state.inFlight += 1;
+  const response = await sender.send(state.load, request, target, state.over);
+  state.inFlight -= 1;
   const now = clock.now();
   if (response.kind === 'unsent') {
-    run.pausedUntil = Math.max(run.pausedUntil, now + (response.retryAfterMs ?? 0));
-    return { ...response, arm };
+    state.pausedUntil = Math.max(state.pausedUntil, now + (response.retryAfterMs ?? 0));
+    return { ...response, arm: version };
   }
   if (response.kind === 'response' && pod !== null) {
-    known.answered += 1;
-    run.generated.push({ pod, at: now, nth: known.answered, path: path.replace(/\?.*/, ''), status: response.status });
+    podStats.answered += 1;
+    state.generated.push({
+      pod,
+      at: now,
+      nth: podStats.answered,
+      path: path.replace(/\?.*/, ''),
+      status: response.status,
+    });
   }
-  // Stable's pods were warm before the rollout.
-  const podAgeMs = arm === 'stable' ? Number.POSITIVE_INFINITY : at - known.since;
-  return { request, arm, pod, response, ms: Math.max(0, now - at), podAgeMs };
+  // Stable's pods count as warm, because they were running before the rollout.
+  const podAgeMs = version === 'stable' ? Number.POSITIVE_INFINITY : at - podStats.since;
+  return { request, arm: version, pod, response, ms: Math.max(0, now - at), podAgeMs };
 };
 
-/** A pod that was evicted or scaled away fails requests that no Service would have sent it. */
-const endRound = async (run: Run, at: Ms, sent: readonly Sent[], seen: ObjectCache): Promise<LoadRound> => {
-  const all = sent.filter(isAnswered);
-  const isSuspect = ({ pod, request, response }: Answered): boolean =>
+/**
+ * Collects a round's results. If a version had failures, the results of its pods that have since been evicted or scaled
+ * away are dropped, because no Service would have sent them requests.
+ */
+const summariseLoadRound = async (
+  state: GeneratorState,
+  at: Ms,
+  attempts: readonly RequestAttempt[],
+  cache: ObjectCache,
+): Promise<LoadRound> => {
+  const completed = attempts.filter(isCompletedRequest);
+  const isPossiblePodLoss = ({ pod, request, response }: CompletedRequest): boolean =>
     pod !== null &&
-    // The API server's own errors cannot be recognised without a body.
-    (response.kind !== 'response' || response.status >= (run.load.requests[request]?.method === 'HEAD' ? 400 : 500));
-  const now = run.context.clock.now();
-  const arms = [...new Set(all.filter(isSuspect).map(({ arm }) => arm))];
-  const lists = await Promise.all(arms.map((arm) => podsOf(run, arm, seen, now)));
-  const unlisted = lists.find((one) => typeof one === 'string');
+    // A HEAD response has no body to show that an error came from the API server, so 4xx statuses are checked too.
+    (response.kind !== 'response' || response.status >= (state.load.requests[request]?.method === 'HEAD' ? 400 : 500));
+  const now = state.context.clock.now();
+  const suspectVersions = [...new Set(completed.filter(isPossiblePodLoss).map(({ arm }) => arm))];
+  const lists = await Promise.all(suspectVersions.map((version) => listVersionPods(state, version, cache, now)));
+  const listError = lists.find((list) => typeof list === 'string');
   const names = lists.flatMap((pods) => (typeof pods === 'string' ? [] : pods.map(({ metadata }) => metadata.name)));
-  const results = all.filter(({ arm, pod }) => !arms.includes(arm) || names.includes(pod ?? ''));
-  const trouble = unlisted ?? sent.flatMap((one) => (isAnswered(one) ? [] : one.why))[0] ?? null;
-  return { at, results: unlisted === undefined ? results : [], trouble };
+  const results = completed.filter(({ arm, pod }) => !suspectVersions.includes(arm) || names.includes(pod ?? ''));
+  const error = listError ?? attempts.flatMap((attempt) => (isCompletedRequest(attempt) ? [] : attempt.why))[0] ?? null;
+  return { at, results: listError === undefined ? results : [], trouble: error };
 };
 
-/** Withholds a round's results while only the canary's requests go missing, so that no step passes on the rest. */
-const withholdIfOneSided = (run: Run, round: LoadRound, sent: readonly Sent[]): LoadRound => {
-  // Throttling pauses the generator, so the version that meets it is not a random one.
-  const compared = sent.filter((one) => isAnswered(one) || one.retryAfterMs === undefined);
-  run.attempts.push(compared.map((one) => ({ arm: one.arm, why: isAnswered(one) ? null : one.why })));
-  if (run.attempts.length > MAX_COMPARED_ROUNDS) run.attempts.shift();
-  const loss = describeOneSidedLoss(run.attempts.flat());
+/**
+ * Withholds a round's results while only the canary's requests go missing, so that no step passes on the remaining
+ * ones.
+ */
+const withholdRoundIfCanaryOnlyLoss = (
+  state: GeneratorState,
+  round: LoadRound,
+  attempts: readonly RequestAttempt[],
+): LoadRound => {
+  // Throttled requests are left out. Throttling pauses the generator, so the version that it hits is not random.
+  const comparedAttempts = attempts.filter(
+    (attempt) => isCompletedRequest(attempt) || attempt.retryAfterMs === undefined,
+  );
+  state.attempts.push(
+    comparedAttempts.map((attempt) => ({ arm: attempt.arm, why: isCompletedRequest(attempt) ? null : attempt.why })),
+  );
+  if (state.attempts.length > MAX_COMPARED_ROUNDS) state.attempts.shift();
+  const loss = describeOneSidedLoss(state.attempts.flat());
   return loss === null ? round : { at: round.at, results: [], trouble: loss };
 };
 
-/** Each request's slots are spread evenly over the round, and the requests are staggered. */
-const slotsOf = ({ requests }: PlannedLoad): readonly { readonly request: number; readonly offset: Ms }[] =>
+/**
+ * Returns the send times within one round. Each `load` entry is spread evenly over the round, and the entries are
+ * staggered.
+ */
+const listRequestSlots = ({ requests }: PlannedLoad): readonly { readonly request: number; readonly offset: Ms }[] =>
   requests
     .flatMap(({ rate }, request) =>
       Array.from({ length: 2 * rate }, (_, slot) => ({
@@ -156,11 +212,20 @@ const slotsOf = ({ requests }: PlannedLoad): readonly { readonly request: number
     )
     .sort((a, b) => a.offset - b.offset);
 
-/** The ready pods of both arms, or why there is nothing to compare. None are needed at the users' address. */
-const readyPods = async (run: Run, seen: ObjectCache): Promise<Record<Arm, readonly KubeObject[]> | string> => {
-  if (run.load.hasUrl) return { canary: [], stable: [] };
-  const since = run.context.clock.now() - LIST_EVERY_MS;
-  const [canary, stable] = await Promise.all([podsOf(run, 'canary', seen, since), podsOf(run, 'stable', seen, since)]);
+/**
+ * Returns the ready pods of both versions, or a message if there is nothing to compare. With `load-url`, no pods are
+ * needed.
+ */
+const listReadyLoadPods = async (
+  state: GeneratorState,
+  cache: ObjectCache,
+): Promise<Record<Arm, readonly KubeObject[]> | string> => {
+  if (state.load.hasUrl) return { canary: [], stable: [] };
+  const since = state.context.clock.now() - POD_LIST_MAX_AGE_MS;
+  const [canary, stable] = await Promise.all([
+    listVersionPods(state, 'canary', cache, since),
+    listVersionPods(state, 'stable', cache, since),
+  ]);
   if (typeof canary === 'string') return canary;
   if (typeof stable === 'string') return stable;
   const ready = { canary: canary.filter(isReady), stable: stable.filter(isReady) };
@@ -168,48 +233,53 @@ const readyPods = async (run: Run, seen: ObjectCache): Promise<Record<Arm, reado
   return ready.stable.length === 0 ? 'no stable pod is ready' : ready;
 };
 
-const sendRound = async (run: Run, share: number, seen: ObjectCache, dropped: AbortSignal): Promise<void> => {
-  const { clock } = run.context;
-  const pods = await readyPods(run, seen);
+const sendLoadRound = async (
+  state: GeneratorState,
+  share: number,
+  cache: ObjectCache,
+  signal: AbortSignal,
+): Promise<void> => {
+  const { clock } = state.context;
+  const pods = await listReadyLoadPods(state, cache);
   const at = clock.now();
-  const sent: Promise<Sent>[] = [];
-  if (typeof pods === 'string') run.ended.push({ at, results: [], trouble: pods });
-  else if (run.inFlight < MOST_IN_FLIGHT)
-    for (const { request, offset } of slotsOf(run.load)) {
-      await clock.sleepUntil(at + offset, dropped);
-      if (clock.now() < run.pausedUntil) break;
-      const owed = (run.owed[request] ?? 0.5) + share;
-      const arm = owed >= 1 ? 'canary' : 'stable';
-      run.owed[request] = owed % 1;
-      sent.push(send(run, request, arm, pods[arm]));
+  const attempts: Promise<RequestAttempt>[] = [];
+  if (typeof pods === 'string') state.ended.push({ at, results: [], trouble: pods });
+  else if (state.inFlight < MAX_REQUESTS_IN_FLIGHT)
+    for (const { request, offset } of listRequestSlots(state.load)) {
+      await clock.sleepUntil(at + offset, signal);
+      if (clock.now() < state.pausedUntil) break;
+      const owed = (state.owed[request] ?? 0.5) + share;
+      const version = owed >= 1 ? 'canary' : 'stable';
+      state.owed[request] = owed % 1;
+      attempts.push(sendLoadRequest(state, request, version, pods[version]));
     }
-  if (sent.length > 0) {
-    const round = Promise.all(sent).then(async (all) =>
-      withholdIfOneSided(run, await endRound(run, at, all, seen), all),
+  if (attempts.length > 0) {
+    const round = Promise.all(attempts).then(async (roundAttempts) =>
+      withholdRoundIfCanaryOnlyLoss(state, await summariseLoadRound(state, at, roundAttempts, cache), roundAttempts),
     );
-    run.reported = Promise.all([round, run.reported]).then(([ended]) => run.ended.push(ended));
+    state.reported = Promise.all([round, state.reported]).then(([ended]) => state.ended.push(ended));
   }
-  await clock.sleepUntil(at + ROUND_MS, dropped);
+  await clock.sleepUntil(at + ROUND_MS, signal);
 };
 
-/** null: the plan has no `load`. */
+/** Creates the generator for a plan's `load` requests. Returns null if the plan has no `load`. */
 export const createLoadGenerator = (
-  context: Context,
+  context: LoadContext,
   { target, load }: Plan,
-  over: AbortSignal,
+  stopSignal: AbortSignal,
 ): LoadGenerator | null => {
   if (load === undefined) return null;
-  const run: Run = {
-    ...{ context, target, load, over, lists: new Map(), pods: new Map(), turns: new Map() },
+  const state: GeneratorState = {
+    ...{ context, target, load, over: stopSignal, lists: new Map(), pods: new Map(), turns: new Map() },
     ...{ owed: [], ended: [], attempts: [], reported: Promise.resolve(), generated: [], inFlight: 0, pausedUntil: 0 },
   };
   return {
-    next: async (share, seen, dropped) => {
-      await sendRound(run, share, seen, dropped);
-      const oldest = context.clock.now() - REMEMBERED_MS;
-      run.generated = run.generated.filter(({ at }) => at >= oldest);
-      return run.ended.splice(0);
+    next: async (share, cache, signal) => {
+      await sendLoadRound(state, share, cache, signal);
+      const oldest = context.clock.now() - REQUEST_RETENTION_MS;
+      state.generated = state.generated.filter(({ at }) => at >= oldest);
+      return state.ended.splice(0);
     },
-    annotate: (sample) => ({ ...sample, generated: [...run.generated] }),
+    annotate: (sample) => ({ ...sample, generated: [...state.generated] }),
   };
 };

@@ -27,141 +27,159 @@ import { madeRefs } from './router-objects.ts';
 type ObserveEffect = Extract<Effect, { kind: 'observe' }>;
 type Adapters = Pick<ReconcileContext, 'router' | 'workload' | 'guard'>;
 
-/** What a poll reads. A light poll, while a weight is held, reads only single objects: the routes and the workloads. */
+/**
+ * Lists the objects that a poll reads. A light poll, which runs during a step, reads no lists, but only the routes and
+ * the workloads.
+ */
 export const refsOf = (
   { router, workload }: Adapters,
   plan: Pick<Plan, 'target'>,
   depth: ObserveEffect['depth'],
 ): readonly ReadRef[] => {
-  const all = [
+  const refs = [
     ...router.reads(plan.target),
     ...madeRefs(plan.target),
     ...workload.reads(plan.target, depth === 'pods'),
   ];
-  if (depth !== 'light') return all;
+  if (depth !== 'light') return refs;
   const { kind } = workload.canary(plan.target);
-  return all.filter((ref) => !isListRef(ref) && (ref.kind === kind || isRoute(plan, ref)));
+  return refs.filter((ref) => !isListRef(ref) && (ref.kind === kind || isRouteRef(plan, ref)));
 };
 
-const isRoute = (plan: Pick<Plan, 'target'>, ref: ReadRef): boolean =>
+const isRouteRef = (plan: Pick<Plan, 'target'>, ref: ReadRef): boolean =>
   [...plan.target.routes, ...madeRefs(plan.target)].some(
     (route) => !isListRef(ref) && route.kind === ref.kind && route.name === ref.name,
   );
 
-/** What the adapters make of the objects seen. Pure. */
+/** Interprets the cached objects with the router and workload adapters. It does no I/O. */
 export const observe = (
   adapters: Adapters,
   rollout: Rollout,
   poll: ObserveEffect,
-  seen: ObjectCache,
+  cache: ObjectCache,
   at: Ms,
 ): Observation => {
   const { router, workload, guard } = adapters;
   const { target, original } = rollout.plan;
-  const traffic = router.current(seen, target, original);
-  const arms = workload.observe(seen, target);
-  const asWanted = isAsWanted(adapters, rollout, seen, poll.want);
-  const health = (arm: Arm): readonly PodHealth[] => healthOf(workload.pods(seen, target, arm));
-  const deployment = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
-  const failure = startFailure(deployment, workload.pods(seen, target, 'canary'));
+  const traffic = router.current(cache, target, original);
+  const versions = workload.observe(cache, target);
+  const asWanted = hasDesiredTraffic(adapters, rollout, cache, poll.want);
+  const readVersionHealth = (version: Arm): readonly PodHealth[] => healthOf(workload.pods(cache, target, version));
+  const deployment = objectIn(cache, objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
+  const failure = startFailure(deployment, workload.pods(cache, target, 'canary'));
   return {
     at,
-    ...(poll.depth === 'pods' && { health: { stable: health('stable'), canary: health('canary') } }),
-    ...(poll.depth === 'pods' && { canaryPods: workload.pods(seen, target, 'canary').filter(mayRun).length }),
+    ...(poll.depth === 'pods' && {
+      health: { stable: readVersionHealth('stable'), canary: readVersionHealth('canary') },
+    }),
+    ...(poll.depth === 'pods' && { canaryPods: workload.pods(cache, target, 'canary').filter(mayRun).length }),
     asked: poll.want,
     traffic: traffic.ok ? traffic.value : null,
     trafficProblem: traffic.ok ? null : traffic.problem,
-    changedBy: asWanted ? null : changedBy(router, seen, target),
+    changedBy: asWanted ? null : changedBy(router, cache, target),
     asWanted,
-    verification: router.verify(seen, target, poll.want, original),
-    progress: poll.stage === null ? null : workload.progress(seen, target, poll.stage),
-    restored: isReadable(router, seen, target) && router.restore(seen, target, original, guard).length === 0,
-    stable: arms.stable === null ? null : asRead(arms.stable, poll),
+    verification: router.verify(cache, target, poll.want, original),
+    progress: poll.stage === null ? null : workload.progress(cache, target, poll.stage),
+    restored: wereAllRoutesRead(router, cache, target) && router.restore(cache, target, original, guard).length === 0,
+    stable: versions.stable === null ? null : withoutStalePodData(versions.stable, poll),
     // A light poll does not read EndpointSlices.
     canary:
-      arms.canary === null
+      versions.canary === null
         ? null
         : {
-            ...asRead(arms.canary, poll),
+            ...withoutStalePodData(versions.canary, poll),
             ...(failure !== null && { failure }),
-            endpoints: poll.depth === 'light' ? null : arms.canary.endpoints,
+            endpoints: poll.depth === 'light' ? null : versions.canary.endpoints,
           },
   };
 };
 
-/** Pods that an earlier look read are as they were then. */
-const asRead = (arm: ArmStatus, { depth }: ObserveEffect): ArmStatus =>
-  depth === 'pods' ? arm : { ...arm, lives: null };
+/**
+ * Clears the pods' restart fingerprints unless this poll read the pods, because the cache may hold pods from an earlier
+ * poll.
+ */
+const withoutStalePodData = (version: ArmStatus, { depth }: ObserveEffect): ArmStatus =>
+  depth === 'pods' ? version : { ...version, lives: null };
 
-/** What cannot be read may lead to the canary still. */
-const isReadable = ({ unread }: TrafficRouter, seen: ObjectCache, target: Target): boolean =>
-  lostRoute(seen, target.routes) === null && (unread?.(seen, target) ?? []).length === 0;
+/** True if every route object was read. A route that cannot be read may still send traffic to the canary. */
+const wereAllRoutesRead = ({ unread }: TrafficRouter, cache: ObjectCache, target: Target): boolean =>
+  lostRoute(cache, target.routes) === null && (unread?.(cache, target) ?? []).length === 0;
 
-/** Going back, a missing entry is as good as one with weight 0. */
-const isAsWanted = ({ router, guard }: Adapters, rollout: Rollout, seen: ObjectCache, want: Traffic): boolean => {
+/**
+ * True if the route already has the desired traffic split. During a rollback, a missing canary backend is as good as
+ * one with weight 0.
+ */
+const hasDesiredTraffic = (
+  { router, guard }: Adapters,
+  rollout: Rollout,
+  cache: ObjectCache,
+  desiredTraffic: Traffic,
+): boolean => {
   const { target, original } = rollout.plan;
   if (rollout.phase === 'rolling-back')
-    return isReadable(router, seen, target) && router.wayBack(seen, target, guard, original).length === 0;
-  const planned = router.plan(seen, target, want, guard, original);
+    return wereAllRoutesRead(router, cache, target) && router.wayBack(cache, target, guard, original).length === 0;
+  const planned = router.plan(cache, target, desiredTraffic, guard, original);
   return planned.ok && planned.value.length === 0;
 };
 
-/** A watch that is refused, or ends at once, is not opened again before. */
-const AGAIN_MS: Ms = 60_000;
+/** A watch is opened at most this often, in case it is rejected or ends at once. */
+const WATCH_RETRY_MS: Ms = 60_000;
 
 /**
- * Fires as soon as fewer canary pods are ready than before: polls at a held weight are seconds apart, and
- * until then their share of users, or with some routers everybody, gets errors. Only a hint to look: without the right to
- * watch, or when a connection dies unnoticed, the next look sees the same. Ends when the signal fires; never throws.
+ * Watches the canary and calls `onPodsLost` as soon as fewer of its pods are ready. Polls during a step are seconds
+ * apart, and until the next one those pods' users, or with some routers all users, get errors.
+ *
+ * The watch only triggers an early poll. Without the `watch` permission, or if the connection dies unnoticed, the next
+ * poll sees the same. It ends when the signal fires, and never throws.
  */
 export const watchCanary = async (
   { cluster, workload, clock }: Pick<ReconcileContext, 'cluster' | 'workload' | 'clock'>,
   target: Target,
   signal: AbortSignal,
-  podsLost: () => void,
+  onPodsLost: () => void,
 ): Promise<void> => {
   const ref = workload.canary(target);
-  const name = { ...listRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
-  const readyIn = (object: KubeObject | null): number => {
-    const seen: ObjectCache = { objects: new Map([[refKey(ref), object]]), lists: new Map() };
-    return workload.observe(seen, target).canary?.ready ?? 0;
+  const watchRef = { ...listRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
+  const countReadyPods = (object: KubeObject | null): number => {
+    const cache: ObjectCache = { objects: new Map([[refKey(ref), object]]), lists: new Map() };
+    return workload.observe(cache, target).canary?.ready ?? 0;
   };
-  let ready = 0;
+  let previousReady = 0;
   while (!signal.aborted) {
     const openedAt = clock.now();
     try {
-      for await (const { type, object } of cluster.watch(name, signal)) {
-        const now = readyIn(type === 'DELETED' ? null : object);
-        if (now < ready) podsLost();
-        ready = now;
+      for await (const { type, object } of cluster.watch(watchRef, signal)) {
+        const currentReady = countReadyPods(type === 'DELETED' ? null : object);
+        if (currentReady < previousReady) onPodsLost();
+        previousReady = currentReady;
       }
     } catch {
-      // One that breaks has ended.
+      // A watch that breaks is treated as ended, and is opened again later.
     }
-    await clock.sleepUntil(openedAt + AGAIN_MS, signal).catch(() => {});
+    await clock.sleepUntil(openedAt + WATCH_RETRY_MS, signal).catch(() => {});
   }
 };
 
 /**
- * With the nodes, where a pod runs another image than the one that was analysed: it may be the same one on another
- * platform. null: there is nothing to explain, or the nodes may not be read.
+ * Returns the cache with the nodes added, if a pod runs a different digest than the analysed one. The nodes can show
+ * that it is the same image on another platform. Returns null if no digest differs, or if the nodes cannot be listed.
  */
 export const cacheWithNodes = async (
   cluster: Cluster,
   rollout: Pick<Rollout, 'analysed' | 'committedAt'>,
   observation: Observation,
   poll: ObserveEffect,
-  seen: ObjectCache,
+  cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<ObjectCache | null> => {
   const isUpdated = poll.stage?.kind === 'update-stable' && observation.progress?.kind === 'done';
-  const ofStable = isUpdated ? movedImage(observation, rollout.analysed) : null;
-  const ofCanary = rollout.committedAt === null ? movedCanary(rollout, observation) : null;
-  if (ofStable === null && ofCanary === null) return null;
+  const driftedStableImage = isUpdated ? movedImage(observation, rollout.analysed) : null;
+  const driftedCanaryImage = rollout.committedAt === null ? movedCanary(rollout, observation) : null;
+  if (driftedStableImage === null && driftedCanaryImage === null) return null;
   const nodes = listRef(NODE, '');
-  const answer = await cluster.list(nodes, signal);
-  return answer.kind === 'ok'
-    ? mergeCaches(seen, { objects: new Map(), lists: new Map([[refKey(nodes), answer.value]]) })
+  const response = await cluster.list(nodes, signal);
+  return response.kind === 'ok'
+    ? mergeCaches(cache, { objects: new Map(), lists: new Map([[refKey(nodes), response.value]]) })
     : null;
 };
 
@@ -172,9 +190,11 @@ type ReadResult =
   | { readonly kind: 'failed'; readonly problem: CallProblem; readonly what: string };
 
 /**
- * Reads everything at once. An object that does not exist is `null`, a kind that is not served an empty list; anything
- * else that goes wrong fails the whole, because a partial snapshot must not be evaluated. One of `routes` that is served in other
- * versions only is not gone, and may lead to the canary: it is left out, as what was not read.
+ * Reads all objects and lists in parallel. A missing object is cached as `null`, and a kind that is not served as an
+ * empty list. Any other error fails the whole read, because a partial snapshot must not be evaluated.
+ *
+ * A route that is served only in other API versions still exists, and may send traffic to the canary. It is left out of
+ * the cache, as if it had not been read.
  */
 export const readAll = async (
   cluster: Cluster,
@@ -182,44 +202,44 @@ export const readAll = async (
   signal: AbortSignal,
   routes: readonly ObjectRef[] = [],
 ): Promise<ReadResult> => {
-  const unique = [...new Map(refs.map((ref) => [refKey(ref), ref])).values()];
-  const answers = await Promise.all(unique.map((ref) => readOne(cluster, ref, signal)));
+  const uniqueRefs = [...new Map(refs.map((ref) => [refKey(ref), ref])).values()];
+  const responses = await Promise.all(uniqueRefs.map((ref) => readObjectOrList(cluster, ref, signal)));
   const objects = new Map<string, KubeObject | null>();
   const lists = new Map<string, readonly KubeObject[]>();
-  for (const { ref, answer } of answers) {
+  for (const { ref, answer } of responses) {
     if (answer.kind !== 'ok' && answer.kind !== 'missing')
-      return { kind: 'failed', problem: answer, what: describeRef(ref) };
+      return { kind: 'failed', problem: answer, what: describeReadRef(ref) };
     if (isListRef(ref)) lists.set(refKey(ref), answer.kind === 'ok' ? (answer.value as readonly KubeObject[]) : []);
     else objects.set(refKey(ref), answer.kind === 'ok' ? (answer.value as KubeObject) : null);
   }
-  const gone = routes.filter((ref) => objects.get(refKey(ref)) === null);
-  const answer = gone.length === 0 ? null : await cluster.discover(gone, signal);
-  if (answer !== null && answer.kind !== 'ok') return { kind: 'failed', problem: answer, what: 'the route APIs' };
-  for (const [index, ref] of gone.entries()) {
-    const versions = answer?.value[index] ?? [];
+  const missingRoutes = routes.filter((ref) => objects.get(refKey(ref)) === null);
+  const response = missingRoutes.length === 0 ? null : await cluster.discover(missingRoutes, signal);
+  if (response !== null && response.kind !== 'ok') return { kind: 'failed', problem: response, what: 'the route APIs' };
+  for (const [index, ref] of missingRoutes.entries()) {
+    const versions = response?.value[index] ?? [];
     if (versions.length > 0 && !versions.includes(ref.apiVersion)) objects.delete(refKey(ref));
   }
   return { kind: 'read', seen: { objects, lists } };
 };
 
-/** The first of the routes that was not read: its version is served no more. */
+/** Returns the first route that is missing from the cache because its API version is not served any more, or null. */
 export const lostRoute = (cache: ObjectCache, routes: readonly ObjectRef[]): ObjectRef | null =>
   routes.find((ref) => !cache.objects.has(refKey(ref))) ?? null;
 
-const describeRef = (ref: ReadRef): string => (isListRef(ref) ? `${ref.plural} in ${ref.namespace}` : refText(ref));
+const describeReadRef = (ref: ReadRef): string => (isListRef(ref) ? `${ref.plural} in ${ref.namespace}` : refText(ref));
 
-type Answer = CallResult<KubeObject | readonly KubeObject[]>;
+type ReadResponse = CallResult<KubeObject | readonly KubeObject[]>;
 
-const readOne = async (
+const readObjectOrList = async (
   cluster: Cluster,
   ref: ReadRef,
   signal: AbortSignal,
-): Promise<{ ref: ReadRef; answer: Answer }> => ({
+): Promise<{ ref: ReadRef; answer: ReadResponse }> => ({
   ref,
   answer: isListRef(ref) ? await cluster.list(ref, signal) : await cluster.read(ref, signal),
 });
 
-/** What was read last, with the newer over the older. */
+/** Merges two object caches. Entries in the newer one replace those in the older one. */
 export const mergeCaches = (older: ObjectCache, newer: ObjectCache): ObjectCache => ({
   objects: new Map([...older.objects, ...newer.objects]),
   lists: new Map([...older.lists, ...newer.lists]),

@@ -9,67 +9,74 @@ import { failedJobPods } from './jobs.ts';
 import { readAll } from './observe.ts';
 import { notesOf, statesOf, worstFirst } from './pod-notes.ts';
 
-const MOST = { pods: 3, containers: 2, lines: 5_000 } as const;
+const LOG_LIMITS = { pods: 3, containers: 2, lines: 5_000 } as const;
 
-const DEADLINE_MS = 5_000;
+const DIAGNOSTICS_TIMEOUT_MS = 5_000;
 
 export interface Noted {
   readonly pods: readonly PodNote[];
   readonly signs?: PodDiagnostics;
 }
 
-/** The pods, and that of a Job that failed, in their own words, taken before they are removed. Never throws: what cannot be read is left out. */
+/**
+ * Collects pod states, logs and resource usage before the pods are deleted, including those of a failed Job check. It
+ * never throws, and leaves out anything that cannot be read.
+ */
 export const notePods = async (context: ReconcileContext, rollout: Rollout): Promise<Noted> => {
   const { cluster, workload, cancelled } = context;
   const { target } = rollout.plan;
-  const signal = AbortSignal.timeout(DEADLINE_MS);
+  const signal = AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS);
   try {
-    const [read, ofJob] = await Promise.all([
+    const [read, jobPods] = await Promise.all([
       readAll(cluster, workload.reads(target, true), signal),
       failedJobPods(context, rollout, signal),
     ]);
     if (read.kind === 'failed') return { pods: [] };
-    const failed = [...ofJob, ...worstFirst(workload.pods(read.seen, target, 'canary'))];
-    const [pods, signs] = await Promise.all([
-      rollout.phase === 'rolling-back' ? notesOf(cluster, failed, signal) : [],
-      // A job that is cancelled has seconds left.
+    const failedPods = [...jobPods, ...worstFirst(workload.pods(read.seen, target, 'canary'))];
+    const [pods, diagnostics] = await Promise.all([
+      rollout.phase === 'rolling-back' ? notesOf(cluster, failedPods, signal) : [],
+      // A cancelled job skips the diagnostics, because it has only seconds left.
       cancelled.aborted ? null : readDiagnostics(context, rollout, read.seen, AbortSignal.any([signal, cancelled])),
     ]);
-    return signs === null ? { pods } : { pods, signs };
+    return diagnostics === null ? { pods } : { pods, signs: diagnostics };
   } catch {
     return { pods: [] };
   }
 };
 
-type Reader = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock' | 'readsLogs'>;
+type DiagnosticsContext = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock' | 'readsLogs'>;
 
 export const readDiagnostics = async (
-  context: Reader,
+  context: DiagnosticsContext,
   rollout: Rollout,
-  seen: ObjectCache,
+  cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<PodDiagnostics> => {
   const { cluster, workload, readsLogs = true } = context;
   const { target } = rollout.plan;
-  const usage = async (arm: Arm): Promise<Usage | null> => {
-    const listed = await cluster.list({ ...workload.podsOf(seen, target, arm), ...POD_METRICS }, signal);
-    return listed.kind === 'ok' ? usageOf(listed.value) : null;
+  const readVersionUsage = async (version: Arm): Promise<Usage | null> => {
+    const listResult = await cluster.list({ ...workload.podsOf(cache, target, version), ...POD_METRICS }, signal);
+    return listResult.kind === 'ok' ? usageOf(listResult.value) : null;
   };
-  const logs = async (arm: Arm): Promise<readonly string[]> => {
-    const pods = readsLogs ? worstFirst(workload.pods(seen, target, arm)).slice(0, MOST.pods) : [];
-    return (await Promise.all(pods.map((pod) => logsOf(context, rollout, pod, signal)))).flat();
+  const readVersionLogs = async (version: Arm): Promise<readonly string[]> => {
+    const pods = readsLogs ? worstFirst(workload.pods(cache, target, version)).slice(0, LOG_LIMITS.pods) : [];
+    return (await Promise.all(pods.map((pod) => readPodLogs(context, rollout, pod, signal)))).flat();
   };
-  const [stable, canary, mine] = await Promise.all([usage('stable'), usage('canary'), logs('canary')]);
-  const errors = errorKinds(mine, []).length === 0 ? [] : errorKinds(mine, await logs('stable'));
+  const [stable, canary, canaryLogs] = await Promise.all([
+    readVersionUsage('stable'),
+    readVersionUsage('canary'),
+    readVersionLogs('canary'),
+  ]);
+  const errors = errorKinds(canaryLogs, []).length === 0 ? [] : errorKinds(canaryLogs, await readVersionLogs('stable'));
   return { weight: rollout.steps.at(-1)?.weight ?? 0, usage: { stable, canary }, errors };
 };
 
 /**
- * Of the containers that are released or in trouble. Since the canary's first user, where it had one: what it says as it
- * starts, stable said long ago.
+ * Reads the logs of a pod's containers that are being released or are not healthy. The logs start at the canary's first
+ * user request, if it had one. Startup messages would otherwise look new, because stable logged them long ago.
  */
-const logsOf = async (
-  { cluster, clock }: Reader,
+const readPodLogs = async (
+  { cluster, clock }: DiagnosticsContext,
   { plan: { target }, traffic, startedAt }: Rollout,
   pod: KubeObject,
   signal: AbortSignal,
@@ -77,16 +84,18 @@ const logsOf = async (
   const ref = objectRef(POD, target.namespace, pod.metadata.name);
   const seconds = Math.max(1, Math.ceil((clock.now() - (traffic.firstAt ?? startedAt)) / 1_000));
   const states = statesOf(pod);
-  const telling = states.filter(
+  const relevantStates = states.filter(
     ({ name, text }) => text !== 'ready' || target.images.some(({ container }) => container === name),
   );
-  const read = (telling.length === 0 ? states : telling).slice(0, MOST.containers).map(async ({ name, restarts }) => {
-    const lives = restarts > 0 ? [true, false] : [false];
-    const answers = await Promise.all(
-      lives.map((previous) => cluster.logs(ref, name, MOST.lines, previous, signal, seconds)),
-    );
-    // While a container waits for its next start, both are the same log.
-    return [...new Set(answers.flatMap((answer) => (answer.kind === 'ok' ? [answer.value] : [])))];
-  });
-  return (await Promise.all(read)).flat();
+  const logReads = (relevantStates.length === 0 ? states : relevantStates)
+    .slice(0, LOG_LIMITS.containers)
+    .map(async ({ name, restarts }) => {
+      const previousFlags = restarts > 0 ? [true, false] : [false];
+      const responses = await Promise.all(
+        previousFlags.map((previous) => cluster.logs(ref, name, LOG_LIMITS.lines, previous, signal, seconds)),
+      );
+      // While a container waits to restart, its current and previous logs are the same, so duplicates are removed.
+      return [...new Set(responses.flatMap((response) => (response.kind === 'ok' ? [response.value] : [])))];
+    });
+  return (await Promise.all(logReads)).flat();
 };

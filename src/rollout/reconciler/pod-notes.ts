@@ -1,11 +1,11 @@
-// Container states and last log lines of failed pods, for the report.
+// Reads the container states and last log lines of failed pods, for the report.
 import { asKind } from '../../kube/objects/built-in.ts';
 import { type KubeObject, objectRef, POD } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { PodNote } from '../../ports/reporter.ts';
 
-const MOST_PODS = 3;
-const MOST_LINES = 20;
+const MAX_PODS = 3;
+const MAX_LOG_LINES = 20;
 
 interface ContainerState {
   readonly name: string;
@@ -13,36 +13,43 @@ interface ContainerState {
   readonly text: string;
 }
 
-const troubleOf = (pod: KubeObject): number =>
+const countPodProblems = (pod: KubeObject): number =>
   statesOf(pod).reduce((sum, { text, restarts }) => sum + restarts + Number(text !== 'ready'), 0);
 
-/** Of many pods few are read. */
+/** Sorts pods by their restarts and unhealthy containers, worst first, because only the first few are reported. */
 export const worstFirst = (pods: readonly KubeObject[]): readonly KubeObject[] =>
-  pods.toSorted((a, b) => troubleOf(b) - troubleOf(a));
+  pods.toSorted((a, b) => countPodProblems(b) - countPodProblems(a));
 
-/** Of the first of them. */
+/** Reads the container states and last log lines of the first three pods. */
 export const notesOf = (
   cluster: Cluster,
   pods: readonly KubeObject[],
   signal: AbortSignal,
-): Promise<readonly PodNote[]> => Promise.all(pods.slice(0, MOST_PODS).map((pod) => notePod(cluster, pod, signal)));
+): Promise<readonly PodNote[]> =>
+  Promise.all(pods.slice(0, MAX_PODS).map((pod) => readPodStateAndLog(cluster, pod, signal)));
 
-const notePod = async (cluster: Cluster, pod: KubeObject, signal: AbortSignal): Promise<PodNote> => {
+const readPodStateAndLog = async (cluster: Cluster, pod: KubeObject, signal: AbortSignal): Promise<PodNote> => {
   const states = statesOf(pod);
-  const worst = states.find(({ text }) => text !== 'ready') ?? states[0];
+  const worstContainer = states.find(({ text }) => text !== 'ready') ?? states[0];
   const note = {
     pod: pod.metadata.name,
     state: states.map(({ name, text, restarts }) => `${name}: ${text}, ${restarts} restarts`).join('; '),
   };
-  if (worst === undefined) return { ...note, lines: [] };
+  if (worstContainer === undefined) return { ...note, lines: [] };
   const ref = objectRef(POD, pod.metadata.namespace ?? '', pod.metadata.name);
-  const logs = await cluster.logs(ref, worst.name, MOST_LINES, worst.restarts > 0 && worst.text !== 'ready', signal);
+  const logs = await cluster.logs(
+    ref,
+    worstContainer.name,
+    MAX_LOG_LINES,
+    worstContainer.restarts > 0 && worstContainer.text !== 'ready',
+    signal,
+  );
   const lines =
     logs.kind === 'ok'
       ? logs.value
           .split(/\r?\n/)
           .filter((line) => line.trim() !== '')
-          .slice(-MOST_LINES)
+          .slice(-MAX_LOG_LINES)
       : [];
   return { ...note, lines };
 };

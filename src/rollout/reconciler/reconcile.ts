@@ -20,283 +20,308 @@ import { askPods } from './smoke.ts';
 import { keepWatchdog, watchdogStartup } from './watchdog.ts';
 import { write } from './write.ts';
 
-/** What effects under way share: what was seen last, and which of them are still wanted. */
-interface Memory {
+/**
+ * The state that running effects share: the latest cluster objects, the effects that are still open, and the traffic
+ * splits written so far.
+ */
+interface LoopState {
   seen: ObjectCache;
   open: readonly Effect[];
   left: Left;
   readonly load: LoadGenerator | null;
 }
 
-/** No answer may take longer; then it is a failure and the next one is asked for. */
-const READ_DEADLINE_MS: Ms = 10_000;
-const WRITE_DEADLINE_MS: Ms = 15_000;
-const ACKNOWLEDGE_PAUSE_MS: Ms = 5_000;
+/** A read that takes longer than this counts as failed, so that the next one can start. */
+const READ_TIMEOUT_MS: Ms = 10_000;
+const WRITE_TIMEOUT_MS: Ms = 15_000;
+const ACKNOWLEDGE_RETRY_MS: Ms = 5_000;
 
 /**
- * The loop around `transition`: runs what is newly open, drops what no longer is (reads and timers; a write that was sent
- * cannot be dropped), feeds the answers back. Yields the rollout after every event and ends when it is terminal. `first`
- * is what is known already: a command that was found when the rollout was taken over.
+ * Runs the state machine until the rollout is in a terminal phase, and yields the rollout after every event. It starts
+ * new effects, aborts the reads and timers that were closed, and feeds the results back as events. A write that was
+ * sent cannot be aborted. `initialEvents` has the commands that were pending at a takeover.
  */
 export async function* reconcile(
   context: ReconcileContext,
-  start: Rollout,
-  first: readonly Event[] = [],
+  initialRollout: Rollout,
+  initialEvents: readonly Event[] = [],
 ): AsyncGenerator<Rollout> {
   const { clock } = context;
   const events = mailbox<Event>();
-  const running: Running = new Map();
-  const over = new AbortController();
-  const load = createLoadGenerator(context, start.plan, over.signal);
-  const memory: Memory = { seen: EMPTY_CACHE, open: [], left: null, load };
-  let rollout = start;
-  let turnedAt = clock.now();
-  const logEvent = progressLog(context.log, turnedAt);
+  const running: RunningEffects = new Map();
+  const stopLoop = new AbortController();
+  const load = createLoadGenerator(context, initialRollout.plan, stopLoop.signal);
+  const loopState: LoopState = { seen: EMPTY_CACHE, open: [], left: null, load };
+  let rollout = initialRollout;
+  let lastEventAt = clock.now();
+  const logEvent = progressLog(context.log, lastEventAt);
 
-  const cancel = (): void => {
+  const onCancel = (): void => {
     events.push({ kind: 'cancel-requested', now: clock.now(), wayBackSent: false });
   };
-  context.cancelled.addEventListener('abort', cancel, { once: true });
-  if (context.cancelled.aborted) cancel();
+  context.cancelled.addEventListener('abort', onCancel, { once: true });
+  if (context.cancelled.aborted) onCancel();
   const background = [
-    keepLease(context, over.signal, (how) => events.push({ kind: 'lock-lost', now: clock.now(), how })),
-    watchCommands(context, over.signal, (command) => events.push({ kind: 'commanded', now: clock.now(), command })),
-    watchCanary(context, start.plan.target, over.signal, () => events.push({ kind: 'pods-lost', now: clock.now() })),
+    keepLease(context, stopLoop.signal, (how) => events.push({ kind: 'lock-lost', now: clock.now(), how })),
+    watchCommands(context, stopLoop.signal, (command) => events.push({ kind: 'commanded', now: clock.now(), command })),
+    watchCanary(context, initialRollout.plan.target, stopLoop.signal, () =>
+      events.push({ kind: 'pods-lost', now: clock.now() }),
+    ),
     keepWatchdog(
       context,
       () => rollout,
-      over.signal,
+      stopLoop.signal,
       (text) => context.log({ at: clock.now(), group: 'Watchdog', level: 'warning', text }),
     ),
   ];
-  for (const event of first) events.push(event);
+  for (const event of initialEvents) events.push(event);
   events.push({ kind: 'started', now: clock.now() });
   try {
     while (!isTerminal(rollout.phase)) {
       const next = await events.next();
-      const how = await lostAsleep(context, turnedAt);
-      turnedAt = clock.now();
-      const event: Event = how === null ? next : { kind: 'lock-lost', now: turnedAt, how };
+      const lossReason = await lostAsleep(context, lastEventAt);
+      lastEventAt = clock.now();
+      const event: Event = lossReason === null ? next : { kind: 'lock-lost', now: lastEventAt, how: lossReason };
       const before = rollout;
       rollout = transition(before, event);
       // A response to an effect that is no longer open changes nothing.
       if (rollout !== before) logEvent(before, event, rollout);
-      memory.open = rollout.open;
-      dropClosed(running, rollout.open);
+      loopState.open = rollout.open;
+      abortClosedEffects(running, rollout.open);
       for (const effect of rollout.open.filter(({ id }) => !running.has(id))) {
         const stop = new AbortController();
         running.set(effect.id, stop);
-        void carryOut(context, rollout, effect, memory, stop.signal).then((answer) => {
+        void runEffectSafely(context, rollout, effect, loopState, stop.signal).then((resultEvent) => {
           if (running.has(effect.id)) running.set(effect.id, null);
-          if (answer !== null) events.push(answer);
+          if (resultEvent !== null) events.push(resultEvent);
         });
       }
       yield rollout;
     }
   } finally {
-    context.cancelled.removeEventListener('abort', cancel);
-    over.abort();
-    memory.open = [];
+    context.cancelled.removeEventListener('abort', onCancel);
+    stopLoop.abort();
+    loopState.open = [];
     for (const stop of running.values()) stop?.abort();
     await Promise.all(background);
   }
 }
 
-/** Effects that were begun and are still open, with what stops them; null: the answer is there. */
-type Running = Map<number, AbortController | null>;
+/**
+ * The abort controller of each effect that has started and is still open, by effect id. It is null once the effect has
+ * finished.
+ */
+type RunningEffects = Map<number, AbortController | null>;
 
-const dropClosed = (running: Running, open: readonly Effect[]): void => {
-  const alive = new Set(open.map(({ id }) => id));
+const abortClosedEffects = (running: RunningEffects, open: readonly Effect[]): void => {
+  const openIds = new Set(open.map(({ id }) => id));
   for (const [id, stop] of running) {
-    if (alive.has(id)) continue;
+    if (openIds.has(id)) continue;
     stop?.abort();
     running.delete(id);
   }
 };
 
-/** Commands come from the cluster; a cluster that does not tell them keeps nothing else from going on. */
+/** Passes on the commands from the state ConfigMap. If they cannot be read, the rollout continues without them. */
 const watchCommands = async (
   { store }: ReconcileContext,
   signal: AbortSignal,
-  heard: (command: Command) => void,
+  onCommand: (command: Command) => void,
 ): Promise<void> => {
   try {
-    for await (const command of store.commands(signal)) heard(command);
+    for await (const command of store.commands(signal)) onCommand(command);
   } catch {
-    // The signal fired, or the stream broke for good: the next run finds the command.
+    // The signal fired, or the stream failed permanently. The next run will find any pending command.
   }
 };
 
-/** One effect, one answer. null: it was dropped. Nothing here throws: what goes wrong is an event. */
-const carryOut = async (
+/**
+ * Runs one effect and returns its result as an event, or null if it was aborted. It never throws, because errors become
+ * events too.
+ */
+const runEffectSafely = async (
   context: ReconcileContext,
   rollout: Rollout,
   effect: Effect,
-  memory: Memory,
-  dropped: AbortSignal,
+  loopState: LoopState,
+  abortSignal: AbortSignal,
 ): Promise<Event | null> => {
   try {
-    return await answerTo(context, rollout, effect, memory, dropped);
+    return await executeEffect(context, rollout, effect, loopState, abortSignal);
   } catch (error) {
-    if (dropped.aborted) return null;
-    return failed(effect, context.clock.now(), error instanceof Error ? error.message : String(error));
+    if (abortSignal.aborted) return null;
+    return toEffectFailureEvent(effect, context.clock.now(), error instanceof Error ? error.message : String(error));
   }
 };
 
-const answerTo = async (
+const executeEffect = async (
   context: ReconcileContext,
   rollout: Rollout,
   effect: Effect,
-  memory: Memory,
-  dropped: AbortSignal,
+  loopState: LoopState,
+  abortSignal: AbortSignal,
 ): Promise<Event> => {
   const { clock, cluster, store } = context;
-  const answered = { effect: effect.id } as const;
+  const eventBase = { effect: effect.id } as const;
   switch (effect.kind) {
     case 'wake':
-      await clock.sleepUntil(effect.at, dropped);
-      return { ...answered, kind: 'woke', now: Math.max(clock.now(), effect.at) };
+      await clock.sleepUntil(effect.at, abortSignal);
+      return { ...eventBase, kind: 'woke', now: Math.max(clock.now(), effect.at) };
     case 'save': {
-      const saved = await store.save(rollout, AbortSignal.timeout(READ_DEADLINE_MS));
+      const saved = await store.save(rollout, AbortSignal.timeout(READ_TIMEOUT_MS));
       if (saved.kind === 'lost') return { kind: 'lock-lost', now: clock.now(), how: saved.how };
       if (saved.kind === 'failed') {
         const cause = saved.problem.kind === 'unauthorised' && ({ code: 'cluster-unreachable' } as const);
-        return { ...answered, kind: 'save-failed', now: clock.now(), reason: saved.problem.message, ...cause };
+        return { ...eventBase, kind: 'save-failed', now: clock.now(), reason: saved.problem.message, ...cause };
       }
-      return { ...answered, kind: 'saved', now: clock.now(), revision: effect.revision };
+      return { ...eventBase, kind: 'saved', now: clock.now(), revision: effect.revision };
     }
     case 'acknowledge': {
-      const removed = await store.acknowledge(effect.command, AbortSignal.timeout(READ_DEADLINE_MS));
-      // It is tried again: not at once.
-      if (removed.kind !== 'saved') await clock.sleepUntil(clock.now() + ACKNOWLEDGE_PAUSE_MS, dropped);
-      return { ...answered, kind: 'acknowledged', now: clock.now(), done: removed.kind === 'saved' };
+      const removed = await store.acknowledge(effect.command, AbortSignal.timeout(READ_TIMEOUT_MS));
+      // A failed removal is retried, so this pause prevents a tight loop.
+      if (removed.kind !== 'saved') await clock.sleepUntil(clock.now() + ACKNOWLEDGE_RETRY_MS, abortSignal);
+      return { ...eventBase, kind: 'acknowledged', now: clock.now(), done: removed.kind === 'saved' };
     }
     case 'observe': {
       const at = clock.now();
-      const signal = AbortSignal.any([dropped, AbortSignal.timeout(READ_DEADLINE_MS)]);
+      const signal = AbortSignal.any([abortSignal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
       const { routes } = rollout.plan.target;
       const read = await readAll(cluster, refsOf(context, rollout.plan, effect.depth), signal, routes);
       if (read.kind === 'failed') {
         const code = read.problem.kind === 'forbidden' ? 'forbidden' : 'cluster-unreachable';
         return {
-          ...answered,
+          ...eventBase,
           kind: 'observe-failed',
           now: clock.now(),
           code,
           reason: `${read.what}: ${read.problem.message}`,
         };
       }
-      memory.seen = mergeCaches(memory.seen, read.seen);
-      const first = observe(context, rollout, effect, memory.seen, at);
-      const withNodes = await cacheWithNodes(cluster, rollout, first, effect, memory.seen, signal);
-      const observation = withNodes === null ? first : observe(context, rollout, effect, withNodes, at);
+      loopState.seen = mergeCaches(loopState.seen, read.seen);
+      const initialObservation = observe(context, rollout, effect, loopState.seen, at);
+      const withNodes = await cacheWithNodes(cluster, rollout, initialObservation, effect, loopState.seen, signal);
+      const observation = withNodes === null ? initialObservation : observe(context, rollout, effect, withNodes, at);
       const progress =
         rollout.stage.name === 'watchdog'
-          ? await watchdogStartup(context, rollout.plan, memory.seen, signal)
+          ? await watchdogStartup(context, rollout.plan, loopState.seen, signal)
           : observation.progress;
-      return { ...answered, kind: 'observed', now: clock.now(), observation: { ...observation, progress } };
+      return { ...eventBase, kind: 'observed', now: clock.now(), observation: { ...observation, progress } };
     }
     case 'query': {
       const now = clock.now();
-      const samples = await sample(context, rollout, effect, memory.seen, dropped);
-      return { ...answered, kind: 'sampled', now, samples: samples.map((one) => memory.load?.annotate(one) ?? one) };
+      const samples = await executeQueryEffect(context, rollout, effect, loopState.seen, abortSignal);
+      return {
+        ...eventBase,
+        kind: 'sampled',
+        now,
+        samples: samples.map((sample) => loopState.load?.annotate(sample) ?? sample),
+      };
     }
     case 'load': {
-      const rounds = (await memory.load?.next(effect.share, memory.seen, dropped)) ?? [];
-      return { ...answered, kind: 'loaded', now: clock.now(), rounds };
+      const rounds = (await loopState.load?.next(effect.share, loopState.seen, abortSignal)) ?? [];
+      return { ...eventBase, kind: 'loaded', now: clock.now(), rounds };
     }
     case 'smoke': {
       const { plan, smoked } = rollout;
-      const isAsleep = smoked?.why === null && context.workload.isAsleep?.(memory.seen, plan.target, 'canary') === true;
-      // What it answered before still holds: it has no pods because nobody has asked it anything since. An answer is later
-      // than its question.
-      if (isAsleep) await clock.sleepUntil(clock.now() + 1, dropped);
+      const isAsleep =
+        smoked?.why === null && context.workload.isAsleep?.(loopState.seen, plan.target, 'canary') === true;
+      // A canary that scaled to zero has had no request since its last smoke test, so that result still holds. The
+      // short sleep dates the result after the start of the stage.
+      if (isAsleep) await clock.sleepUntil(clock.now() + 1, abortSignal);
       const outcome = isAsleep
         ? ({ kind: 'passed' } as const)
-        : await askPods(context, plan, 'canary', memory.seen, dropped);
-      return { ...answered, kind: 'smoked', now: clock.now(), outcome };
+        : await askPods(context, plan, 'canary', loopState.seen, abortSignal);
+      return { ...eventBase, kind: 'smoked', now: clock.now(), outcome };
     }
     case 'workflow': {
-      const outcome = await (isJob(effect) ? pollJob : pollWorkflow)(context, rollout, effect, dropped);
-      return { ...answered, kind: 'workflow-seen', now: clock.now(), outcome };
+      const outcome = await (isJob(effect) ? pollJob : pollWorkflow)(context, rollout, effect, abortSignal);
+      return { ...eventBase, kind: 'workflow-seen', now: clock.now(), outcome };
     }
     case 'write':
     case 'resize':
       return {
-        ...answered,
+        ...eventBase,
         kind: 'written',
-        outcome: await written(context, rollout, effect, memory),
+        outcome: await executeWriteEffect(context, rollout, effect, loopState),
         now: clock.now(),
       };
   }
 };
 
-const written = async (
+const executeWriteEffect = async (
   context: ReconcileContext,
   rollout: Rollout,
   effect: Extract<Effect, { kind: 'write' | 'resize' }>,
-  memory: Memory,
+  loopState: LoopState,
 ): Promise<WriteOutcome> => {
-  const remember = (seen: ObjectCache): void => {
-    memory.seen = seen;
+  const rememberCache = (cache: ObjectCache): void => {
+    loopState.seen = cache;
   };
-  const isWanted = (): boolean =>
+  const isWriteStillWanted = (): boolean =>
     holdsLock(context) &&
-    memory.open.some((open) => open.id === effect.id && !(open.kind === 'write' && open.superseded));
-  const advanced = effect.kind === 'write' ? await advanceApplication(context, rollout, effect.intent, isWanted) : null;
-  if (advanced !== null) return advanced;
-  const signal = AbortSignal.timeout(WRITE_DEADLINE_MS);
-  const { left, seen } = memory;
+    loopState.open.some((open) => open.id === effect.id && !(open.kind === 'write' && open.superseded));
+  const applicationOutcome =
+    effect.kind === 'write' ? await advanceApplication(context, rollout, effect.intent, isWriteStillWanted) : null;
+  if (applicationOutcome !== null) return applicationOutcome;
+  const signal = AbortSignal.timeout(WRITE_TIMEOUT_MS);
+  const { left, seen } = loopState;
   if (effect.kind === 'resize') {
     const intent = { kind: 'workload', stage: { kind: 'raise-autoscaler' } } as const;
-    return write(context, rollout, intent, seen, { signal, remember: () => undefined, isWanted });
+    return write(context, rollout, intent, seen, { signal, remember: () => undefined, isWanted: isWriteStillWanted });
   }
-  memory.left = leftOnceSent(left, effect.intent);
-  const outcome = await write(context, rollout, effect.intent, seen, { signal, remember, isWanted, left });
-  if (outcome.kind === 'done') memory.left = leftOnceDone(left, effect.intent);
+  loopState.left = leftOnceSent(left, effect.intent);
+  const outcome = await write(context, rollout, effect.intent, seen, {
+    signal,
+    remember: rememberCache,
+    isWanted: isWriteStillWanted,
+    left,
+  });
+  if (outcome.kind === 'done') loopState.left = leftOnceDone(left, effect.intent);
   return outcome;
 };
 
-const sample = async (
+const executeQueryEffect = async (
   context: ReconcileContext,
   rollout: Rollout,
   effect: Extract<Effect, { kind: 'query' }>,
-  seen: ObjectCache,
-  dropped: AbortSignal,
+  cache: ObjectCache,
+  abortSignal: AbortSignal,
 ) => {
   if (context.source === null) return [];
   const { metrics, target } = rollout.plan;
-  const asked = metrics.filter(({ name }) => effect.metrics.includes(name));
+  const queriedMetrics = metrics.filter(({ name }) => effect.metrics.includes(name));
   const raw = effect.points === true ? 'points' : readsArrivals(rollout) ? 'counters' : null;
   const now = context.clock.now();
   const options = { windowMs: effect.windowMs, raw, during: { rollout, now } } as const;
-  const queries = bindQueries(asked, context.workload, seen, target, options);
-  const signal = AbortSignal.any([dropped, AbortSignal.timeout(READ_DEADLINE_MS)]);
+  const queries = bindQueries(queriedMetrics, context.workload, cache, target, options);
+  const signal = AbortSignal.any([abortSignal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
   const samples = await context.source.sample(queries, effect.from, now, signal);
-  return samples.map((one) => counted(one, asked, context.workload.isAsleep?.(seen, target, one.arm) === true));
+  return samples.map((sample) =>
+    counted(sample, queriedMetrics, context.workload.isAsleep?.(cache, target, sample.arm) === true),
+  );
 };
 
-const failed = (effect: Effect, now: Ms, reason: string): Event => {
-  const answered = { effect: effect.id, now } as const;
+const toEffectFailureEvent = (effect: Effect, now: Ms, reason: string): Event => {
+  const eventBase = { effect: effect.id, now } as const;
   switch (effect.kind) {
     case 'write':
     case 'resize':
-      return { ...answered, kind: 'written', outcome: { kind: 'failed', code: 'cluster-unreachable', reason } };
+      return { ...eventBase, kind: 'written', outcome: { kind: 'failed', code: 'cluster-unreachable', reason } };
     case 'observe':
-      return { ...answered, kind: 'observe-failed', code: 'cluster-unreachable', reason };
+      return { ...eventBase, kind: 'observe-failed', code: 'cluster-unreachable', reason };
     case 'save':
-      return { ...answered, kind: 'save-failed', reason };
+      return { ...eventBase, kind: 'save-failed', reason };
     case 'query':
-      return { ...answered, kind: 'sampled', samples: [] };
+      return { ...eventBase, kind: 'sampled', samples: [] };
     case 'smoke':
-      return { ...answered, kind: 'smoked', outcome: { kind: 'unasked', code: 'cluster-unreachable', why: reason } };
+      return { ...eventBase, kind: 'smoked', outcome: { kind: 'unasked', code: 'cluster-unreachable', why: reason } };
     case 'load':
-      return { ...answered, kind: 'loaded', rounds: [{ at: now, results: [], trouble: reason }] };
+      return { ...eventBase, kind: 'loaded', rounds: [{ at: now, results: [], trouble: reason }] };
     case 'workflow':
-      return { ...answered, kind: 'workflow-seen', outcome: { kind: 'unasked', why: reason, final: false } };
+      return { ...eventBase, kind: 'workflow-seen', outcome: { kind: 'unasked', why: reason, final: false } };
     case 'wake':
-      return { ...answered, kind: 'woke' };
+      return { ...eventBase, kind: 'woke' };
     case 'acknowledge':
-      return { ...answered, kind: 'acknowledged', done: false };
+      return { ...eventBase, kind: 'acknowledged', done: false };
   }
 };

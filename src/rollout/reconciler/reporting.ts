@@ -4,72 +4,89 @@ import type { Entry } from '../model/journal.ts';
 import type { Outcome } from '../model/outcome.ts';
 import type { Rollout } from '../model/rollout.ts';
 
-/** What a reporter may take at the end; during the rollout nobody waits for it. */
-const CONCLUDE_MS = 20_000;
+/**
+ * The time limit for a reporter's final report. Progress reports have none, because the rollout does not wait for them.
+ */
+const FINAL_REPORT_TIMEOUT_MS = 20_000;
 
 export interface FanOut {
-  /** Starts a report with every reporter that has none under way; of each rollout the newest snapshot wins. */
+  /**
+   * Queues a progress report for every reporter. If a reporter is busy, only the newest snapshot of each rollout is
+   * kept.
+   */
   report(rollout: Rollout, journal: readonly Entry[]): void;
   conclude(outcome: Outcome, journal: readonly Entry[], pods: readonly PodNote[]): Promise<void>;
 }
 
-/** Many reporters, none of which can hold up or fail a rollout: what one throws is a warning, once. */
+/**
+ * Combines several reporters, so that none of them can block or fail a rollout. A reporter's first error becomes a
+ * warning.
+ */
 export const fanOut = (
   reporters: readonly Reporter[],
   warn: (text: string) => void,
-  concludeMs: Ms = CONCLUDE_MS,
+  concludeMs: Ms = FINAL_REPORT_TIMEOUT_MS,
 ): FanOut => {
-  const busy = new Map<string, Promise<void>>();
-  const next = new Map(reporters.map(({ name }) => [name, new Map<string, readonly [Rollout, readonly Entry[]]>()]));
-  const warned = new Set<string>();
-  const complain = (reporter: Reporter, error: unknown): void => {
-    if (warned.has(reporter.name)) return;
-    warned.add(reporter.name);
+  const runningReports = new Map<string, Promise<void>>();
+  const queuedReports = new Map(
+    reporters.map(({ name }) => [name, new Map<string, readonly [Rollout, readonly Entry[]]>()]),
+  );
+  const warnedReporters = new Set<string>();
+  const warnOnce = (reporter: Reporter, error: unknown): void => {
+    if (warnedReporters.has(reporter.name)) return;
+    warnedReporters.add(reporter.name);
     warn(`Could not write the ${reporter.name}: ${error instanceof Error ? error.message : String(error)}`);
   };
-  const run = async (reporter: Reporter): Promise<void> => {
-    const waiting = next.get(reporter.name);
-    for (const [id, work] of waiting ?? []) {
-      waiting?.delete(id);
-      await attempt(() => reporter.report(...work)).catch((error: unknown) => complain(reporter, error));
+  const flushReportQueue = async (reporter: Reporter): Promise<void> => {
+    const queue = queuedReports.get(reporter.name);
+    for (const [id, snapshot] of queue ?? []) {
+      queue?.delete(id);
+      await callWithThrowAsRejection(() => reporter.report(...snapshot)).catch((error: unknown) =>
+        warnOnce(reporter, error),
+      );
     }
-    busy.delete(reporter.name);
+    runningReports.delete(reporter.name);
   };
   return {
     report: (rollout, journal) => {
       for (const reporter of reporters) {
-        next.get(reporter.name)?.set(rollout.plan.target.rolloutId, [rollout, journal]);
-        if (!busy.has(reporter.name)) busy.set(reporter.name, run(reporter));
+        queuedReports.get(reporter.name)?.set(rollout.plan.target.rolloutId, [rollout, journal]);
+        if (!runningReports.has(reporter.name)) runningReports.set(reporter.name, flushReportQueue(reporter));
       }
     },
     conclude: async (outcome, journal, pods) => {
-      // These reports are the only ones for rollouts that a sweep ended.
+      // Only this rollout's queued snapshots are dropped. Those of rollouts that a sweep ended are their only reports.
       if (outcome.kind === 'finished')
-        for (const waiting of next.values()) waiting.delete(outcome.rollout.plan.target.rolloutId);
+        for (const queue of queuedReports.values()) queue.delete(outcome.rollout.plan.target.rolloutId);
       await Promise.all(
         reporters.map(async (reporter) => {
-          // The last word is tried even when the one before it hangs.
-          await within(concludeMs, busy.get(reporter.name)).catch((error: unknown) => complain(reporter, error));
-          const concluded = attempt(() => reporter.conclude(outcome, journal, pods));
-          await within(concludeMs, concluded).catch((error: unknown) => complain(reporter, error));
+          // The final report is attempted even if the previous progress report hangs.
+          await awaitWithTimeout(concludeMs, runningReports.get(reporter.name)).catch((error: unknown) =>
+            warnOnce(reporter, error),
+          );
+          const finalReport = callWithThrowAsRejection(() => reporter.conclude(outcome, journal, pods));
+          await awaitWithTimeout(concludeMs, finalReport).catch((error: unknown) => warnOnce(reporter, error));
         }),
       );
     },
   };
 };
 
-/** What throws before it has made a promise rejects too. */
-const attempt = async (work: () => Promise<void>): Promise<void> => work();
+/** Calls a function so that a synchronous throw also becomes a rejected promise. */
+const callWithThrowAsRejection = async (work: () => Promise<void>): Promise<void> => work();
 
-/** A timer of its own: those of `AbortSignal.timeout` do not keep the process alive until they fire. */
-const within = async (limitMs: Ms, work: Promise<void> | undefined): Promise<void> => {
+/**
+ * Waits for `work`, and rejects after the time limit. It uses its own timer, because `AbortSignal.timeout` does not
+ * keep the process alive.
+ */
+const awaitWithTimeout = async (limitMs: Ms, work: Promise<void> | undefined): Promise<void> => {
   if (work === undefined) return;
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
+  const timeout = new Promise<never>((_, reject) => {
     timer = setTimeout(() => reject(new Error(`no response within ${limitMs / 1000}s`)), limitMs);
   });
   try {
-    await Promise.race([work, late]);
+    await Promise.race([work, timeout]);
   } finally {
     clearTimeout(timer);
   }

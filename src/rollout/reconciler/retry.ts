@@ -1,19 +1,19 @@
 import type { Clock } from '../../ports/clock.ts';
 import type { Ms, Result } from '../../util/units.ts';
 
-/** A sleep that a cancellation does not end: cleaning up goes on after one. */
+/** Sleeps without reacting to a cancellation, because cleanup must continue after one. */
 export const pause = (clock: Clock, ms: Ms): Promise<void> =>
   clock.sleepUntil(clock.now() + ms, new AbortController().signal);
 
-/** Repeats `attempt` while it returns a problem, and returns its last result. */
+/** Calls `attempt` until it succeeds or `tries` is reached, and returns its last result. */
 export const retry = async <Value>(
   clock: Clock,
   { tries, pauseMs }: { readonly tries: number; readonly pauseMs: Ms },
   attempt: (isRetry: boolean) => Promise<Result<Value, string>>,
 ): Promise<Result<Value, string>> => {
-  for (let done = 0; ; done += 1) {
-    const result = await attempt(done > 0);
-    if (result.ok || done + 1 >= tries) return result;
+  for (let attemptIndex = 0; ; attemptIndex += 1) {
+    const result = await attempt(attemptIndex > 0);
+    if (result.ok || attemptIndex + 1 >= tries) return result;
     await pause(clock, pauseMs);
   }
 };

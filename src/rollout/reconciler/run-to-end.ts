@@ -13,65 +13,95 @@ import { type Noted, notePods } from './pod-diagnostics.ts';
 import { reconcile } from './reconcile.ts';
 import { removeWatchdog } from './watchdog.ts';
 
-/** How a job ended, with the last words of pods that failed. */
+/** How a job ended, with the states and last log lines of the pods that failed. */
 export interface Released {
   readonly outcome: Outcome;
   readonly pods: readonly PodNote[];
 }
 
-/** A job that drove nothing has only its outcome to tell. */
+/** Wraps the outcome of a job that has no failed pods to report. */
 export const released = (outcome: Outcome): Released => ({ outcome, pods: [] });
 
-/** Drives, reports each turn, takes the pods' last words when it turns back, and gives the lock back at the end. */
+/**
+ * Runs the rollout until this job's part is over. It reports each milestone, collects the pods' logs if the rollout
+ * rolls back, and releases the lock at the end.
+ */
 export const reconcileToEnd = async (
   input: Pick<Dependencies, 'progress' | 'watch' | 'notifier'> & { readonly store: StateStore },
   context: ReconcileContext,
-  start: Rollout,
-  first: readonly Event[] = [],
+  initialRollout: Rollout,
+  initialEvents: readonly Event[] = [],
 ): Promise<Released> => {
-  const saving = (store: StateStore): StateStore => input.notifier?.withMemos(store) ?? store;
-  let rollout = start;
-  let notes: Promise<Noted> | null = null;
-  let afterSteps: Promise<Noted> | null = null;
-  let shown = { milestone: '', waits: '', at: 0 };
-  for await (const next of reconcile({ ...context, store: saving(context.store) }, start, first)) {
+  const withNotifierState = (store: StateStore): StateStore => input.notifier?.withMemos(store) ?? store;
+  let rollout = initialRollout;
+  let rollbackPodReport: Promise<Noted> | null = null;
+  let finalStepPodReport: Promise<Noted> | null = null;
+  let lastReported = { milestone: '', waits: '', at: 0 };
+  for await (const next of reconcile(
+    { ...context, store: withNotifierState(context.store) },
+    initialRollout,
+    initialEvents,
+  )) {
     if (rollout.phase === 'progressing' && ['promoting', 'left'].includes(next.phase))
-      afterSteps ??= notePods(context, next);
+      finalStepPodReport ??= notePods(context, next);
     rollout = next;
     input.watch?.(next);
     input.notifier?.turned(next);
-    if (next.phase === 'rolling-back') notes ??= notePods(context, next);
-    const milestone = milestoneOf(next);
+    if (next.phase === 'rolling-back') rollbackPodReport ??= notePods(context, next);
+    const milestone = buildMilestoneKey(next);
     const waits = JSON.stringify(next.waits.map(({ kind }) => kind));
     const now = context.clock.now();
-    const isNews = milestone !== shown.milestone || (waits !== shown.waits && now - shown.at >= WAITS_EVERY_MS);
-    if (!isNews) continue;
+    const shouldReport =
+      milestone !== lastReported.milestone ||
+      (waits !== lastReported.waits && now - lastReported.at >= WAIT_REPORT_INTERVAL_MS);
+    if (!shouldReport) continue;
     input.progress(next);
-    shown = { milestone, waits, at: now };
+    lastReported = { milestone, waits, at: now };
   }
-  const left = await putAway(saving(input.store), context, rollout);
-  const warnings = left === null ? rollout.warnings : [...rollout.warnings, left];
-  const { pods, ...signs } = (await (notes ?? afterSteps)) ?? { pods: [] };
-  return { outcome: { kind: 'finished', rollout: { ...rollout, warnings }, ...signs }, pods };
+  const cleanupWarning = await cleanUpStateAndLock(withNotifierState(input.store), context, rollout);
+  const warnings = cleanupWarning === null ? rollout.warnings : [...rollout.warnings, cleanupWarning];
+  const { pods, ...diagnostics } = (await (rollbackPodReport ?? finalStepPodReport)) ?? { pods: [] };
+  return { outcome: { kind: 'finished', rollout: { ...rollout, warnings }, ...diagnostics }, pods };
 };
 
-/** Data that comes and goes must not edit a comment every few seconds: GitHub takes 1000 statuses for a commit. */
-const WAITS_EVERY_MS = 60_000;
+/**
+ * Changes in the rollout's waits are reported at most this often. Flapping data must not edit a comment every few
+ * seconds, and GitHub accepts only 1000 statuses for a commit.
+ */
+const WAIT_REPORT_INTERVAL_MS = 60_000;
 
-/** Changes that are reported immediately: a new phase, step or held weight, a command, a pause, a workflow run. */
-const milestoneOf = ({ phase, step, stage, asked, paused, approval, workflows }: Rollout): string =>
-  JSON.stringify([phase, step, stage.name === 'bake', asked.length, paused?.since, approval, workflows?.map(runOf)]);
+/**
+ * Builds a key that changes whenever progress must be reported at once: for a new phase, step or held weight, a
+ * command, a pause or a workflow run.
+ */
+const buildMilestoneKey = ({ phase, step, stage, asked, paused, approval, workflows }: Rollout): string =>
+  JSON.stringify([
+    phase,
+    step,
+    stage.name === 'bake',
+    asked.length,
+    paused?.since,
+    approval,
+    workflows?.map(toCheckMilestone),
+  ]);
 
-const runOf = ({ state, run }: AskedWorkflow): readonly unknown[] => [state, run?.id];
+const toCheckMilestone = ({ state, run }: AskedWorkflow): readonly unknown[] => [state, run?.id];
 
-const REMOVE_MS = 20_000;
+const WATCHDOG_REMOVAL_TIMEOUT_MS = 20_000;
 
-/** null: state and lock are as they should be. Otherwise what stays behind, in words; the next run takes it away. */
-const putAway = async (store: StateStore, context: ReconcileContext, rollout: Rollout): Promise<string | null> => {
-  // Who lost the lock writes nothing more.
+/**
+ * Releases the lock, and deletes the state unless a later job needs it. Returns a warning if that fails, and otherwise
+ * null. The next run removes any leftovers.
+ */
+const cleanUpStateAndLock = async (
+  store: StateStore,
+  context: ReconcileContext,
+  rollout: Rollout,
+): Promise<string | null> => {
+  // A run that has lost the lock must make no further writes.
   if (rollout.reason?.code === 'lock-lost') return null;
   const isOpen = (rollout.phase === 'halted' && !isIncomplete(rollout)) || rollout.phase === 'left';
-  if (!isOpen) await removeWatchdog(context, rollout.plan, AbortSignal.timeout(REMOVE_MS));
-  const why = await releaseLock({ ...context, store }, isOpen || heldUntil(rollout) !== null ? rollout : 'delete');
-  return why === null ? null : `Could not clean up the state ConfigMap and the Lease: ${why}`;
+  if (!isOpen) await removeWatchdog(context, rollout.plan, AbortSignal.timeout(WATCHDOG_REMOVAL_TIMEOUT_MS));
+  const error = await releaseLock({ ...context, store }, isOpen || heldUntil(rollout) !== null ? rollout : 'delete');
+  return error === null ? null : `Could not clean up the state ConfigMap and the Lease: ${error}`;
 };

@@ -14,117 +14,154 @@ import type { Rollout } from '../model/rollout.ts';
 import type { BoundQuery, Sample } from '../model/sample.ts';
 import type { MeasuredSpec, MetricSpec, Placeholder } from '../model/spec.ts';
 
-const ARMS: readonly Arm[] = ['stable', 'canary'];
+const VERSIONS: readonly Arm[] = ['stable', 'canary'];
 
-/** Matches no pod: for an arm that has none, so that it has no data rather than the other's. */
-const NO_PODS = 'canary-rollout-none';
+/** A `{{pods}}` value that matches no pod. A version without pods then gets no data, instead of the other version's. */
+const NO_PODS_PATTERN = 'canary-rollout-none';
 
-const valuesOf = (
+const buildPlaceholderValues = (
   target: Target,
-  arm: Arm,
+  version: Arm,
   pods: string | null,
   windowMs: Ms,
 ): Readonly<Record<Placeholder, string>> => ({
-  ...namesOf(target, arm),
-  pods: pods ?? NO_PODS,
+  ...namesOf(target, version),
+  pods: pods ?? NO_PODS_PATTERN,
   window: `${Math.max(1, Math.ceil(windowMs / 1000))}s`,
 });
 
-/** What is asked of a measured metric instead of its value. */
-type Raw = 'counters' | 'points' | null;
+/** The raw data to fetch for a `query` metric instead of its value, or null to fetch the value. */
+type RawQueryMode = 'counters' | 'points' | null;
 
-type Common = Pick<BoundQuery, 'metric' | 'arm' | 'replicaLabels' | 'pods'>;
+type CommonQueryFields = Pick<BoundQuery, 'metric' | 'arm' | 'replicaLabels' | 'pods'>;
 
-const boundQuery = (spec: MetricSpec, common: Common, bind: (text: string) => string, raw: Raw): BoundQuery => {
+const buildBoundQuery = (
+  spec: MetricSpec,
+  common: CommonQueryFields,
+  fillPlaceholders: (text: string) => string,
+  raw: RawQueryMode,
+): BoundQuery => {
   const isCanary = common.arm === 'canary';
   switch (spec.kind) {
     case 'counted': {
       const { requests, failures } = (isCanary ? spec.canary : null) ?? spec;
-      return { ...common, kind: 'counted', requests: bind(requests), failures: bind(failures) };
+      return { ...common, kind: 'counted', requests: fillPlaceholders(requests), failures: fillPlaceholders(failures) };
     }
     case 'latency': {
       const histogram = (isCanary ? spec.canaryHistogram : null) ?? spec.histogram;
-      return { ...common, kind: 'latency', histogram: bind(histogram), bound: spec.bound };
+      return { ...common, kind: 'latency', histogram: fillPlaceholders(histogram), bound: spec.bound };
     }
     case 'measured':
-      return { ...common, kind: 'measured', query: bind(spec.query), ...(raw !== null && { [raw]: true }) };
+      return { ...common, kind: 'measured', query: fillPlaceholders(spec.query), ...(raw !== null && { [raw]: true }) };
   }
 };
 
-/** The rollout that values are asked for, and when. */
-interface During {
+/** The rollout that metrics are queried for, and the time of the query. */
+interface SamplingContext {
   readonly rollout: Rollout;
   readonly now: Ms;
-  /** The canary may have had users before the rollout was known: what its ranges hold is its own. */
+  /**
+   * True if the canary may have had traffic before the action began to follow the release. Older data in a query's
+   * range then belongs to this canary.
+   */
   readonly isJoined?: boolean;
 }
 
-/** Not for a range of the query's own: the scrape interval says nothing about when that is filled. */
-const withTargets = (query: BoundQuery, spec: MetricSpec, bind: (text: string) => string): BoundQuery => {
+/**
+ * Adds the selectors that show when the version is scraped. A query with its own fixed range gets none, because scrape
+ * times do not show when that range is filled.
+ */
+const withScrapeTargetSelectors = (
+  query: BoundQuery,
+  spec: MetricSpec,
+  fillPlaceholders: (text: string) => string,
+): BoundQuery => {
   const targets =
-    spec.kind === 'measured' && reachOf(spec.query) !== 'range' ? targetSelectors(spec.query).map(bind) : [];
+    spec.kind === 'measured' && reachOf(spec.query) !== 'range'
+      ? targetSelectors(spec.query).map(fillPlaceholders)
+      : [];
   return query.kind === 'measured' && targets.length > 0 ? { ...query, targets } : query;
 };
 
-/** Prometheus needs up to this long to discover and scrape new pods. Later a version without series may just be idle. */
+/**
+ * Prometheus needs up to this long to discover and scrape new pods. After that, a version without series may simply be
+ * idle.
+ */
 const DISCOVERY_MS: Ms = 30_000;
 
-const needsTarget = (spec: MeasuredSpec, arm: Arm, { rollout, now }: During): boolean =>
-  arm === subjectOf(rollout) &&
+const shouldAwaitScrapeTarget = (spec: MeasuredSpec, version: Arm, { rollout, now }: SamplingContext): boolean =>
+  version === subjectOf(rollout) &&
   spec.onNoData === 'wait' &&
   now - (rollout.stage.verifiedAt ?? rollout.stage.since) < Math.min(DISCOVERY_MS, rollout.plan.timings.noDataMs / 2) &&
   hasDefaultValue(spec.query);
 
-const toAnalyse = (
+const withRolloutQueryOptions = (
   query: BoundQuery,
   spec: MetricSpec,
-  bind: (text: string) => string,
-  during: During | undefined,
+  fillPlaceholders: (text: string) => string,
+  during: SamplingContext | undefined,
 ): BoundQuery => {
   if (during === undefined || query.kind !== 'measured' || spec.kind !== 'measured') return query;
   const cut = during.isJoined === true ? null : cutOf(during.rollout, spec, query.arm, during.now);
   return {
     ...query,
-    ...(cut !== null && { cut: { ...cut, query: bind(cut.query), earlier: cut.earlier.map(bind) } }),
-    ...(needsTarget(spec, query.arm, during) && { needsTarget: true }),
+    ...(cut !== null && {
+      cut: { ...cut, query: fillPlaceholders(cut.query), earlier: cut.earlier.map(fillPlaceholders) },
+    }),
+    ...(shouldAwaitScrapeTarget(spec, query.arm, during) && { needsTarget: true }),
     ...((spec.min ?? 0) > 0 && { failsAtZero: true }),
   };
 };
 
-/** Each metric once per arm, with the placeholders bound to that arm. */
+/** Builds each metric's query once for each version, with the placeholders filled in for that version. */
 export const bindQueries = (
   metrics: readonly MetricSpec[],
   workload: Workload,
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
-  options: { readonly windowMs: Ms; readonly arms?: readonly Arm[]; readonly raw?: Raw; readonly during?: During },
+  options: {
+    readonly windowMs: Ms;
+    readonly arms?: readonly Arm[];
+    readonly raw?: RawQueryMode;
+    readonly during?: SamplingContext;
+  },
 ): readonly BoundQuery[] => {
-  const pods = workload.podsExpression(seen, target);
+  const pods = workload.podsExpression(cache, target);
   return metrics.flatMap((spec) =>
-    (options.arms ?? ARMS).map((arm) => {
-      const values = valuesOf(target, arm, pods[arm], options.windowMs);
+    (options.arms ?? VERSIONS).map((version) => {
+      const values = buildPlaceholderValues(target, version, pods[version], options.windowMs);
       const common = {
         metric: spec.name,
-        arm,
+        arm: version,
         replicaLabels: spec.replicaLabels,
-        pods: workload.podsOf(seen, target, arm),
+        pods: workload.podsOf(cache, target, version),
       };
       const endpoint = spec.endpoint && bindEndpoint(spec.endpoint, values);
       if (endpoint !== undefined)
         return {
-          ...boundQuery(spec, common, (text) => bindText(endpoint, text, values), options.raw ?? null),
+          ...buildBoundQuery(spec, common, (text) => bindText(endpoint, text, values), options.raw ?? null),
           endpoint,
         };
       if (spec.store !== undefined)
-        return { ...boundQuery(spec, common, (text) => text, options.raw ?? null), store: { ...spec.store, values } };
-      const bind = (text: string): string => bindPlaceholders(text, values);
-      const query = withTargets(boundQuery(spec, common, bind, options.raw ?? null), spec, bind);
-      return toAnalyse(query, spec, bind, options.during);
+        return {
+          ...buildBoundQuery(spec, common, (text) => text, options.raw ?? null),
+          store: { ...spec.store, values },
+        };
+      const fillPlaceholders = (text: string): string => bindPlaceholders(text, values);
+      const query = withScrapeTargetSelectors(
+        buildBoundQuery(spec, common, fillPlaceholders, options.raw ?? null),
+        spec,
+        fillPlaceholders,
+      );
+      return withRolloutQueryOptions(query, spec, fillPlaceholders, options.during);
     }),
   );
 };
 
-/** An arm that sleeps has counted nothing since: where a counter is missing, no request is. */
+/**
+ * Turns missing data into empty counters for a version that is scaled to zero. It has served no requests, so none are
+ * missing.
+ */
 export const counted = (sample: Sample, metrics: readonly MetricSpec[], isAsleep: boolean): Sample => {
   const { metric, arm } = sample;
   const kind = metrics.find(({ name }) => name === metric)?.kind;
@@ -134,6 +171,6 @@ export const counted = (sample: Sample, metrics: readonly MetricSpec[], isAsleep
     : { metric, arm, kind: 'counters', requests: [], failures: [] };
 };
 
-/** The inputs that this job lacks to ask these metrics, in words; null: none. */
+/** Names the inputs that this job lacks for querying these metrics, or returns null if it has all of them. */
 export const lackingInputs = (source: MetricsProvider | null, metrics: readonly MetricSpec[]): string | null =>
   source === null && metrics.length > 0 ? '`prometheus` or `scrape`' : (source?.lacks?.(metrics) ?? null);

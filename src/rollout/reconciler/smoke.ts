@@ -8,94 +8,113 @@ import type { SmokeOutcome } from '../model/checks.ts';
 import type { Plan, PlannedCheck } from '../model/plan.ts';
 import type { ReconcileContext } from './context.ts';
 
-/** A pod that is young, or about to go, may fail once. */
-const TRIES = 3;
-const PAUSE_MS = 1_000;
+/** A smoke test is retried, because a pod that has just started or is about to terminate may fail once. */
+const MAX_ATTEMPTS = 3;
+const RETRY_DELAY_MS = 1_000;
 
-type Asking = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock'>;
+type SmokeContext = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock'>;
 
 const PASSED: SmokeOutcome = { kind: 'passed' };
 
-/** Asks ready pods of an arm what the user's checks ask, all at once. What nobody could ask says nothing about the arm. */
+/**
+ * Runs all of the user's smoke tests in parallel against a version's ready pods. A test that could not be sent does not
+ * count as a failure of that version.
+ */
 export const askPods = async (
-  context: Asking,
+  context: SmokeContext,
   { target, smoke = [] }: Pick<Plan, 'target' | 'smoke'>,
-  arm: Arm,
-  seen: ObjectCache,
+  version: Arm,
+  cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<SmokeOutcome> => {
   const { cluster, workload } = context;
-  const listed = await cluster.list(workload.podsOf(seen, target, arm), signal);
-  if (listed.kind !== 'ok') return unasked(listed);
-  const pods = listed.value.filter((pod) => pod.metadata.deletionTimestamp === undefined && isReady(pod));
-  if (pods.length === 0) return { kind: 'unasked', code: 'canary-not-ready', why: `no ${arm} pod is ready` };
-  const known = workload.canary(target);
-  const outcomes = await Promise.all(smoke.map((check) => askAgain({ ...context, known }, check, pods, signal)));
+  const listResult = await cluster.list(workload.podsOf(cache, target, version), signal);
+  if (listResult.kind !== 'ok') return toUnsentSmokeOutcome(listResult);
+  const pods = listResult.value.filter((pod) => pod.metadata.deletionTimestamp === undefined && isReady(pod));
+  if (pods.length === 0) return { kind: 'unasked', code: 'canary-not-ready', why: `no ${version} pod is ready` };
+  const readableRef = workload.canary(target);
+  const outcomes = await Promise.all(
+    smoke.map((check) => runSmokeTestWithRetries({ ...context, known: readableRef }, check, pods, signal)),
+  );
   return outcomes.find(({ kind }) => kind === 'failed') ?? outcomes.find(({ kind }) => kind === 'unasked') ?? PASSED;
 };
 
-const unasked = (problem: CallProblem): SmokeOutcome => ({
+const toUnsentSmokeOutcome = (problem: CallProblem): SmokeOutcome => ({
   kind: 'unasked',
   code: problem.kind === 'forbidden' ? 'forbidden' : 'cluster-unreachable',
   why: problem.message,
 });
 
-/** `known`: an object that may be read, to see whether the API server answers. */
-type AskingPod = Pick<ReconcileContext, 'cluster' | 'clock'> & { readonly known: ObjectRef };
+/**
+ * The context for a smoke test's request. `readableRef` is an object that is read to check whether the API server
+ * responds.
+ */
+type SmokeRequestContext = Pick<ReconcileContext, 'cluster' | 'clock'> & { readonly known: ObjectRef };
 
-const askAgain = async (
-  context: AskingPod,
+const runSmokeTestWithRetries = async (
+  context: SmokeRequestContext,
   check: PlannedCheck,
   pods: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<SmokeOutcome> => {
-  let last: SmokeOutcome = PASSED;
-  for (const [attempt] of Array.from({ length: TRIES }).entries()) {
+  let lastOutcome: SmokeOutcome = PASSED;
+  for (const [attempt] of Array.from({ length: MAX_ATTEMPTS }).entries()) {
     const pod = pods[attempt % pods.length];
-    if (attempt > 0) await context.clock.sleepUntil(context.clock.now() + PAUSE_MS, signal);
-    if (pod !== undefined) last = await ask(context, check, pod, signal);
-    if (last.kind === 'passed') return last;
+    if (attempt > 0) await context.clock.sleepUntil(context.clock.now() + RETRY_DELAY_MS, signal);
+    if (pod !== undefined) lastOutcome = await sendSmokeTestRequest(context, check, pod, signal);
+    if (lastOutcome.kind === 'passed') return lastOutcome;
   }
-  return last;
+  return lastOutcome;
 };
 
-const ask = async (
-  { cluster, known }: AskingPod,
+const sendSmokeTestRequest = async (
+  { cluster, known: readableRef }: SmokeRequestContext,
   check: PlannedCheck,
   pod: KubeObject,
   signal: AbortSignal,
 ): Promise<SmokeOutcome> => {
   const { name, namespace = '' } = pod.metadata;
   const port = portOn(pod, check.port);
-  if (port === null) return failed(check, `the pods have no port named ${check.port}`);
-  const within = AbortSignal.timeout(check.withinMs);
-  const answer = await cluster.podProxy(
+  if (port === null) return buildFailedSmokeOutcome(check, `the pods have no port named ${check.port}`);
+  const timeoutSignal = AbortSignal.timeout(check.withinMs);
+  const response = await cluster.podProxy(
     { namespace, name, port, scheme: check.scheme },
     check.path,
-    AbortSignal.any([signal, within]),
+    AbortSignal.any([signal, timeoutSignal]),
   );
-  if (answer.kind === 'ok') return verdictOf(check, answer.value.status, answer.value.body);
-  if (answer.kind === 'forbidden') return unasked(answer);
-  // The API server passes a silent pod on like its own silence: whether it is there itself tells them apart.
-  const there = await cluster.read(known, signal);
-  if (there.kind !== 'ok' && there.kind !== 'missing') return unasked(there);
-  if (answer.kind === 'unauthorised') return verdictOf(check, 401, '');
-  return failed(
+  if (response.kind === 'ok') return evaluateSmokeResponse(check, response.value.status, response.value.body);
+  if (response.kind === 'forbidden') return toUnsentSmokeOutcome(response);
+  // Through the pod proxy, an unresponsive pod looks like an unresponsive API server. A direct read distinguishes the
+  // two.
+  const apiServerResponse = await cluster.read(readableRef, signal);
+  if (apiServerResponse.kind !== 'ok' && apiServerResponse.kind !== 'missing')
+    return toUnsentSmokeOutcome(apiServerResponse);
+  if (response.kind === 'unauthorised') return evaluateSmokeResponse(check, 401, '');
+  return buildFailedSmokeOutcome(
     check,
-    within.aborted ? `no response within ${formatDuration(check.withinMs)}` : `no response on port ${port}`,
+    timeoutSignal.aborted ? `no response within ${formatDuration(check.withinMs)}` : `no response on port ${port}`,
   );
 };
 
-const failed = ({ path }: PlannedCheck, why: string): SmokeOutcome => ({ kind: 'failed', why: `${path}: ${why}` });
+const buildFailedSmokeOutcome = ({ path }: PlannedCheck, why: string): SmokeOutcome => ({
+  kind: 'failed',
+  why: `${path}: ${why}`,
+});
 
-/** The answer itself is never quoted: it may hold what only users should see. */
-const verdictOf = (check: PlannedCheck, status: number, body: string): SmokeOutcome => {
-  const isFit = check.status === null ? status >= 200 && status < 400 : status === check.status;
-  if (!isFit) return failed(check, `got status ${status}, expected ${check.status ?? '200 to 399'}`);
+/**
+ * Compares a response with the smoke test's expectations. The body is never quoted, because it may contain data that
+ * only users should see.
+ */
+const evaluateSmokeResponse = (check: PlannedCheck, status: number, body: string): SmokeOutcome => {
+  const isExpectedStatus = check.status === null ? status >= 200 && status < 400 : status === check.status;
+  if (!isExpectedStatus)
+    return buildFailedSmokeOutcome(check, `got status ${status}, expected ${check.status ?? '200 to 399'}`);
   if (check.body !== null && !body.includes(check.body))
-    return failed(check, `the response body does not contain \`${check.body}\``);
+    return buildFailedSmokeOutcome(check, `the response body does not contain \`${check.body}\``);
   return PASSED;
 };
 
-export const portOn = (pod: KubeObject, wanted: string): number | null =>
-  /^\d+$/.test(wanted) ? Number(wanted) : (podPorts(pod).find(({ name }) => name === wanted)?.port ?? null);
+export const portOn = (pod: KubeObject, portNameOrNumber: string): number | null =>
+  /^\d+$/.test(portNameOrNumber)
+    ? Number(portNameOrNumber)
+    : (podPorts(pod).find(({ name }) => name === portNameOrNumber)?.port ?? null);

@@ -15,26 +15,26 @@ import { EMPTY_CACHE, readAll } from './observe.ts';
 import { retry } from './retry.ts';
 import { write } from './write.ts';
 
-/** The lease of a dead run is watched for its whole duration before it is taken. */
-const ACQUIRE_MS = 120_000;
-const CLAIM_MS = 15_000;
+/** The time limit for acquiring the lock. A dead run's Lease is watched for its whole duration before it is taken. */
+const ACQUIRE_TIMEOUT_MS = 120_000;
+const CLAIM_TIMEOUT_MS = 15_000;
 const CLAIM_RETRIES = { tries: 3, pauseMs: 1_000 } as const;
-const READ_MS = 10_000;
+const READ_TIMEOUT_MS = 10_000;
 
-/** What becomes of a rollout that is taken over, once its state is known. */
+/** Describes how to continue a rollout that is taken over. It is decided once the saved state has been read. */
 export interface Opening {
-  /** Why it must not go on; null: it goes on. */
+  /** Why the rollout must not continue, or null if it may. */
   readonly why: Reason | null;
-  /** It is opened for one look at the metrics only. */
+  /** True if the rollout is opened only to sample its metrics once. */
   readonly checks?: boolean;
-  /** What the job was asked to do with it. */
+  /** The command that this job was started to apply. */
   readonly command?: Command | null;
-  /** Where this job is to end; null: where the rollout itself says. */
+  /** The point at which this job pauses the rollout. If null, the rollout's saved `until` applies. */
   readonly until?: Until | null;
-  /** With `checks`: what it stays paused by, where it is not paused yet. */
+  /** With `checks`, the cause to record for the pause if the rollout is not paused yet. */
   readonly pausedBy?: string;
-  /** With `checks`: a halted rollout whose traffic goes to the side that has pods. */
-  readonly failover?: { readonly stage: Failover; readonly arms: Arms };
+  /** With `checks`, the failover that moves a halted rollout's traffic to the version that has pods. */
+  readonly failover?: { readonly stage: Failover; readonly arms: VersionStatuses };
 }
 
 export interface Held {
@@ -49,75 +49,76 @@ export interface Taken {
   readonly kind: 'taken';
   readonly context: ReconcileContext;
   readonly rollout: Rollout;
-  /** Commands that were waiting, to be fed to the loop first. */
+  /** The events for pending commands, which the reconcile loop handles first. */
   readonly first: readonly Event[];
 }
 
 export type TakenOver =
   | { readonly kind: 'none' }
   | Held
-  /** `canRetry`: asking again later may help. */
+  /** The takeover failed. `canRetry` is true if a later attempt may succeed. */
   | { readonly kind: 'failed'; readonly why: string; readonly canRetry: boolean }
-  /** It was not to be opened, for this reason, and is as it was. */
+  /** The rollout was deliberately not reopened, and is unchanged. */
   | { readonly kind: 'declined'; readonly why: string }
   | Taken;
 
-/** Why a rollout is left alone once its state is known. */
+/** The decision to leave a rollout alone after reading its state, with the reason. */
 export interface Declined {
   readonly declined: string;
 }
 
-type TakeOver = Pick<Dependencies, 'holder' | 'clock' | 'routers'> & { readonly store: StateStore };
+type TakeoverInput = Pick<Dependencies, 'holder' | 'clock' | 'routers'> & { readonly store: StateStore };
 
 /**
- * Takes the lock of a rollout that somebody left open, loads it and writes the new holder mark on all its objects, before
- * anything else. The state is hostile until the store has checked it.
+ * Takes over a rollout that another run left open. It acquires the lock, loads the state, and writes the new holder's
+ * fencing token on all objects before any other write. The state is untrusted until the state store has validated it.
  */
-export const takeOver = async <Input extends TakeOver>(
+export const takeOver = async <Input extends TakeoverInput>(
   input: Input,
-  opening: (saved: Rollout) => Opening | Declined,
+  decideOptions: (saved: Rollout) => Opening | Declined,
   connect: (input: Input, saved: Rollout, token: string) => ReconcileContext | null,
 ): Promise<TakenOver> => {
-  const acquired = await input.store.acquire(input.holder, AbortSignal.timeout(ACQUIRE_MS));
+  const acquired = await input.store.acquire(input.holder, AbortSignal.timeout(ACQUIRE_TIMEOUT_MS));
   if (acquired.kind === 'held') return acquired;
   if (acquired.kind === 'failed') return { kind: 'failed', why: acquired.problem.message, canRetry: true };
   const saved = acquired.rollout;
-  // Tried once: the post step has little time, and retries the whole takeover.
-  const release = (state: 'keep' | 'delete'): Promise<unknown> => releaseLock(input, state, 1);
+  // The release is tried only once, because the post step has little time and retries the whole takeover.
+  const releaseLockOnce = (state: 'keep' | 'delete'): Promise<unknown> => releaseLock(input, state, 1);
   if (saved === null) {
-    await release('delete');
+    await releaseLockOnce('delete');
     return { kind: 'none' };
   }
   if (saved.kind === 'unreadable') {
-    await release('keep');
+    await releaseLockOnce('keep');
     return { kind: 'failed', why: `The state of an earlier rollout is unusable: ${saved.why}`, canRetry: false };
   }
-  const rollout = withStableRequirement(saved.rollout, input.routers);
-  const how = opening(rollout);
-  if ('declined' in how) {
-    await release('keep');
-    return { kind: 'declined', why: how.declined };
+  const rollout = withDefaultStableRequirement(saved.rollout, input.routers);
+  const decision = decideOptions(rollout);
+  if ('declined' in decision) {
+    await releaseLockOnce('keep');
+    return { kind: 'declined', why: decision.declined };
   }
   const context = connect(input, rollout, acquired.token);
   if (context === null || (isTerminal(rollout.phase) && rollout.reopensAs === null)) {
-    await release('keep');
-    return { kind: 'failed', why: endedText(rollout), canRetry: false };
+    await releaseLockOnce('keep');
+    return { kind: 'failed', why: describeUnusableRollout(rollout), canRetry: false };
   }
-  if (await hasNoStable(context, rollout, how)) {
-    await release('keep');
-    return { kind: 'declined', why: noStableText(rollout) };
+  if (await wouldRollBackToMissingStable(context, rollout, decision)) {
+    await releaseLockOnce('keep');
+    return { kind: 'declined', why: describeMissingStable(rollout) };
   }
-  const taken = await openAgain(context, rollout, how);
-  if (typeof taken !== 'string') return taken;
-  // The next one must not have to wait for this run's lease.
-  await release('keep');
-  return { kind: 'failed', why: `Could not take over an earlier rollout: ${taken}`, canRetry: true };
+  const result = await reopenAndClaimRollout(context, rollout, decision);
+  if (typeof result !== 'string') return result;
+  // The lock is released, so that the next run need not wait for this run's Lease to expire.
+  await releaseLockOnce('keep');
+  return { kind: 'failed', why: `Could not take over an earlier rollout: ${result}`, canRetry: true };
 };
 
 /**
- * A state that an earlier release saved does not say whether its router needs a ready stable. The router's default applies.
+ * Fills in whether the router needs a ready stable pod, if an earlier version of the action saved the state without
+ * that. The router's default applies.
  */
-const withStableRequirement = (saved: Rollout, routers: TakeOver['routers']): Rollout => {
+const withDefaultStableRequirement = (saved: Rollout, routers: TakeoverInput['routers']): Rollout => {
   const { plan } = saved;
   const needsReadyStable = routers.find(({ name }) => name === plan.target.router)?.abilities.needsReadyStable;
   if (needsReadyStable === undefined || plan.abilities.needsReadyStable !== undefined) return saved;
@@ -125,20 +126,28 @@ const withStableRequirement = (saved: Rollout, routers: TakeOver['routers']): Ro
 };
 
 /**
- * A rollback is sent without a read, so that nothing delays it. Where a rollout has stood for a while, stable may be gone, and
- * a rollback would take users from the last pods that answer.
+ * True if the takeover would roll back although stable is gone, which would take users off the last working pods. This
+ * needs a check of its own, because the rollback patch is sent without a prior read, and stable may have disappeared
+ * while the rollout was paused.
  */
-const hasNoStable = async (context: ReconcileContext, saved: Rollout, { why, command }: Opening): Promise<boolean> => {
+const wouldRollBackToMissingStable = async (
+  context: ReconcileContext,
+  saved: Rollout,
+  { why, command }: Opening,
+): Promise<boolean> => {
   const isForward = saved.committedAt === null && saved.reopensAs !== null && saved.reopensAs !== 'rolling-back';
   if (!isForward || (why === null && command?.name !== 'abort') || !kindOf(saved.plan.target).updatesStable)
     return false;
   return isStableGone(saved, await peekArms(context, saved));
 };
 
-const noStableText = ({ plan: { target } }: Rollout): string =>
+const describeMissingStable = ({ plan: { target } }: Rollout): string =>
   `Deployment ${target.deployment} has no pods to take the traffic, so the canary keeps serving. Restore stable, then run \`command: abort\``;
 
-/** With the adapters that the saved plan names; null when this version does not have them. */
+/**
+ * Builds the context from the adapters that the saved plan names. Returns null if this version of the action lacks
+ * them.
+ */
 export const reconnect = (
   dependencies: Dependencies & { readonly store: StateStore },
   { plan }: Rollout,
@@ -149,63 +158,75 @@ export const reconnect = (
   return contextOf(dependencies, dependencies.store, plan, router, token);
 };
 
-const openAgain = async (context: ReconcileContext, saved: Rollout, opening: Opening): Promise<Taken | string> => {
+const reopenAndClaimRollout = async (
+  context: ReconcileContext,
+  saved: Rollout,
+  options: Opening,
+): Promise<Taken | string> => {
   const { clock, store } = context;
-  // A command that nobody was there for is acted on before anything else.
-  const pending = await store.pending(AbortSignal.timeout(READ_MS)).catch(() => null);
-  const waiting = pending?.kind === 'ok' && pending.value !== null ? [pending.value] : [];
-  const commands = opening.command == null ? waiting : [...waiting, opening.command];
-  const rollout = opened(saved, opening, clock.now());
-  const refused = await claim(context, rollout);
-  if (refused !== null) return refused;
+  // A command that was sent while no job was running is applied before anything else.
+  const pending = await store.pending(AbortSignal.timeout(READ_TIMEOUT_MS)).catch(() => null);
+  const pendingCommands = pending?.kind === 'ok' && pending.value !== null ? [pending.value] : [];
+  const commands = options.command == null ? pendingCommands : [...pendingCommands, options.command];
+  const rollout = applyTakeoverOptions(saved, options, clock.now());
+  const claimError = await claimRolloutObjects(context, rollout);
+  if (claimError !== null) return claimError;
   const now = clock.now();
   return { kind: 'taken', context, rollout, first: commands.map((command) => ({ kind: 'commanded', now, command })) };
 };
 
-const opened = (saved: Rollout, { why, checks = false, until, pausedBy, failover }: Opening, now: Ms): Rollout => {
-  const reopened = reopen(saved, why, now);
-  const paused = reopened.paused ?? (pausedBy === undefined ? null : { by: pausedBy, since: now });
-  const rollout = { ...reopened, checks, paused };
+const applyTakeoverOptions = (
+  saved: Rollout,
+  { why, checks = false, until, pausedBy, failover }: Opening,
+  now: Ms,
+): Rollout => {
+  const reopenedRollout = reopen(saved, why, now);
+  const paused = reopenedRollout.paused ?? (pausedBy === undefined ? null : { by: pausedBy, since: now });
+  const rollout = { ...reopenedRollout, checks, paused };
   if (failover !== undefined) return failOver(rollout, failover.stage, failover.arms, now);
-  return until == null ? rollout : endingAt(rollout, until);
+  return until == null ? rollout : withUntilGate(rollout, until);
 };
 
-const endingAt = (rollout: Rollout, until: Until): Rollout => ({
+const withUntilGate = (rollout: Rollout, until: Until): Rollout => ({
   ...rollout,
   plan: { ...rollout.plan, conduct: { ...rollout.plan.conduct, until } },
   untilReached: false,
 });
 
-/** Nothing has returned the traffic yet: one lost request must not be the end of it. null: claimed, else why not. */
-const claim = async (context: ReconcileContext, rollout: Rollout): Promise<string | null> => {
+/**
+ * Writes this run's fencing tokens on the rollout's objects. It retries, because traffic may still be on the canary and
+ * one lost request must not end the takeover. Returns null on success, and otherwise the error message.
+ */
+const claimRolloutObjects = async (context: ReconcileContext, rollout: Rollout): Promise<string | null> => {
   const intent = rollout.committedAt === null ? 'claim' : 'hold';
-  const why = await retry<string | null>(context.clock, CLAIM_RETRIES, async (isRetry) => {
-    const signal = AbortSignal.timeout(CLAIM_MS);
-    // Three attempts can take longer than a lease lasts; a token written after that could be a successor's.
-    const renewed = isRetry ? await context.store.renew(signal) : null;
-    if (renewed?.kind === 'lost') return ok(renewed.how);
+  const result = await retry<string | null>(context.clock, CLAIM_RETRIES, async (isRetry) => {
+    const signal = AbortSignal.timeout(CLAIM_TIMEOUT_MS);
+    // The Lease is renewed before a retry. Three attempts can outlast it, and a claim after that could overwrite a
+    // successor's token.
+    const renewal = isRetry ? await context.store.renew(signal) : null;
+    if (renewal?.kind === 'lost') return ok(renewal.how);
     const options = { signal, remember: () => undefined, isWanted: () => holdsLock(context) };
     const outcome = await write(context, rollout, { kind: intent }, EMPTY_CACHE, options);
     if (outcome.kind === 'done') return ok(null);
     return outcome.kind === 'refused' && outcome.final ? ok(outcome.reason) : problem(outcome.reason);
   });
-  return why.ok ? why.value : why.problem;
+  return result.ok ? result.value : result.problem;
 };
 
-const endedText = ({ phase, plan }: Rollout): string =>
+const describeUnusableRollout = ({ phase, plan }: Rollout): string =>
   isTerminal(phase)
     ? `An earlier rollout ended (${phase}) and left its state behind. Delete ConfigMap canary-rollout-${plan.target.deployment}`
     : 'An earlier rollout uses a router that this version of the action does not support';
 
-// One read of both arms of an orphaned rollout. It needs no lock, and writes nothing.
+// The code below reads the status of both versions of an orphaned rollout. It needs no lock, and writes nothing.
 
-type Arms = Pick<Observation, 'stable' | 'canary'>;
+type VersionStatuses = Pick<Observation, 'stable' | 'canary'>;
 
-/** null: the cluster did not answer. */
+/** Reads the status of stable and the canary. Returns null if the cluster cannot be read. */
 export const peekArms = async (
   { cluster, workload }: Pick<ReconcileContext, 'cluster' | 'workload'>,
   { plan: { target } }: Rollout,
-): Promise<Arms | null> => {
-  const read = await readAll(cluster, workload.reads(target, true), AbortSignal.timeout(READ_MS));
+): Promise<VersionStatuses | null> => {
+  const read = await readAll(cluster, workload.reads(target, true), AbortSignal.timeout(READ_TIMEOUT_MS));
   return read.kind === 'read' ? workload.observe(read.seen, target) : null;
 };

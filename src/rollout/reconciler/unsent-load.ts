@@ -1,24 +1,31 @@
-// Notices when only the canary's generated requests fail to get through. The rest would otherwise pass it by themselves.
+// Detects when only the canary's generated requests fail to get through. The canary could otherwise pass on the
+// remaining requests alone.
 import { formatCount } from '../../util/format.ts';
 import type { Arm } from '../../util/units.ts';
 
 export interface Attempt {
   readonly arm: Arm;
-  /** Why the request did not get through. It is null if it did. */
+  /** Why the request did not get through, or null if it did. */
   readonly why: string | null;
 }
 
-/** The attempts of so many rounds are compared. */
+/** The number of recent load rounds whose attempts are compared. */
 export const MAX_COMPARED_ROUNDS = 20;
-/** Trouble on the way hits both versions. It is ruled out once it would spare stable less often than this. */
-const MAX_CHANCE = 0.001;
+/**
+ * A network problem would hit both versions. It is ruled out once the probability that it spared stable by chance is
+ * below this level.
+ */
+const SIGNIFICANCE_LEVEL = 0.001;
 
-/** Returns null unless too many requests are missing on the canary, and none on stable, for a coincidence. */
+/**
+ * Returns a message if too many of the canary's requests, and none of stable's, went missing for that to be chance.
+ * Returns null otherwise.
+ */
 export const describeOneSidedLoss = (attempts: readonly Attempt[]): string | null => {
-  const missing = attempts.filter(({ why }) => why !== null);
-  const ofCanary = attempts.filter(({ arm }) => arm === 'canary').length;
-  if (missing.length === 0 || missing.some(({ arm }) => arm === 'stable')) return null;
-  if ((ofCanary / attempts.length) ** missing.length >= MAX_CHANCE) return null;
-  const counts = `${formatCount(missing.length)} of ${formatCount(ofCanary)}`;
-  return `only the canary's requests go missing, ${counts}: ${missing.at(-1)?.why}`;
+  const lostAttempts = attempts.filter(({ why }) => why !== null);
+  const canaryAttempts = attempts.filter(({ arm }) => arm === 'canary').length;
+  if (lostAttempts.length === 0 || lostAttempts.some(({ arm }) => arm === 'stable')) return null;
+  if ((canaryAttempts / attempts.length) ** lostAttempts.length >= SIGNIFICANCE_LEVEL) return null;
+  const counts = `${formatCount(lostAttempts.length)} of ${formatCount(canaryAttempts)}`;
+  return `only the canary's requests go missing, ${counts}: ${lostAttempts.at(-1)?.why}`;
 };

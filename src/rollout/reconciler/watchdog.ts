@@ -9,56 +9,68 @@ import type { ReconcileContext } from './context.ts';
 import { lastResortRequest } from './fencing.ts';
 import { readAll, refsOf } from './observe.ts';
 
-const POLL_EVERY_MS: Ms = 30_000;
-const CALL_MS: Ms = 10_000;
-/** Scheduling and pulling an image take a while; from here on it is worth a word. */
-const UNREADY_MS: Ms = 90_000;
+const POLL_INTERVAL_MS: Ms = 30_000;
+const REQUEST_TIMEOUT_MS: Ms = 10_000;
+/**
+ * A watchdog that is unready for this long causes a warning. Scheduling its pod and pulling the image can take a while.
+ */
+const UNREADY_WARNING_AFTER_MS: Ms = 90_000;
 
-/** What has to be read beside routes and Services before a watchdog can be started. */
+/** Lists the objects that must be read, in addition to routes and Services, before a watchdog can be started. */
 export const watchdogReads = ({ watchdog }: ReconcileContext, { target }: Plan) => watchdog?.reads(target) ?? [];
 
-/** The requests that start the watchdog, from a read of `refsOf(…, 'full')` and `watchdogReads`; [] when it runs. Pure. */
+/**
+ * Builds the requests that start the watchdog, or none if it is running. The cache must hold a full poll and the
+ * objects from `listWatchdogRefs`.
+ */
 export const watchdogRequests = (
   { watchdog, router, guard }: ReconcileContext,
   plan: Plan,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): readonly Request[] => {
-  const lastResort = lastResortRequest(seen, plan.target, guard);
-  // Orders are written once, and the rule of a cohort comes and goes: its Service is what stays.
-  const ofCohort = hasMatch(plan.target) && lastResort !== null ? [lastResort] : [];
-  const returns = [...router.returns(seen, plan.target, guard), ...ofCohort];
-  return watchdog?.start(seen, { plan, guard, returns, lastResort }) ?? [];
+  const lastResort = lastResortRequest(cache, plan.target, guard);
+  // The watchdog's patches are fixed when it starts, but a cohort's route rule is added and removed later. So the
+  // cohort is rolled back through the canary Service, which always exists.
+  const cohortRollback = hasMatch(plan.target) && lastResort !== null ? [lastResort] : [];
+  const returns = [...router.returns(cache, plan.target, guard), ...cohortRollback];
+  return watchdog?.start(cache, { plan, guard, returns, lastResort }) ?? [];
 };
 
-/** The Job as it would be created, for dry runs and previews: before there is a state to own it. */
+/**
+ * Builds the request that would create the watchdog Job, for dry runs and previews. No state ConfigMap exists yet to
+ * own the Job.
+ */
 export const watchdogCreation = (
   { watchdog, router, guard }: Pick<ReconcileContext, 'watchdog' | 'router' | 'guard'>,
   plan: Plan,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): readonly Request[] => {
-  const orders = { plan, guard, returns: router.returns(seen, plan.target, guard), lastResort: null };
+  const orders = { plan, guard, returns: router.returns(cache, plan.target, guard), lastResort: null };
   return watchdog?.creation(orders, 'dry-run') ?? [];
 };
 
-/** Pods of the Job as it is now: those of a Job that it replaced have the same label. */
-const podsOf = async (
+/**
+ * Reads the current watchdog Job's pods and last log line. Pods are filtered by owner, because those of a replaced Job
+ * have the same label.
+ */
+const readWatchdogPods = async (
   { cluster, watchdog, readsLogs = true }: ReconcileContext,
   { target }: Plan,
-  seen: ObjectCache,
+  cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<WatchdogPods> => {
-  const uid = watchdog === null ? undefined : objectIn(seen, watchdog.ref(target))?.metadata.uid;
+  const uid = watchdog === null ? undefined : objectIn(cache, watchdog.ref(target))?.metadata.uid;
   if (watchdog === null || uid === undefined) return { pods: [], log: '' };
-  const listed = await cluster.list(podsOfJob(watchdog.ref(target)), signal);
-  const all = listed.kind === 'ok' ? listed.value : [];
-  const pods = all.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid));
+  const listResult = await cluster.list(podsOfJob(watchdog.ref(target)), signal);
+  const labelledPods = listResult.kind === 'ok' ? listResult.value : [];
+  const pods = labelledPods.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid));
   const pod = pods.at(-1);
   if (pod === undefined || !readsLogs) return { pods, log: '' };
   const log = await cluster.logs(objectRef(POD, target.namespace, pod.metadata.name), 'watchdog', 1, false, signal);
   return { pods, log: log.kind === 'ok' ? log.value : '' };
 };
 
-/** Whether the watchdog has read the Lease, so that traffic may shift. `routes`: a read of `refsOf(…, 'full')`. */
+/** Reports whether the watchdog has read the Lease, so that traffic may shift. `routes` is the cache of a full poll. */
 export const watchdogStartup = async (
   context: ReconcileContext,
   plan: Plan,
@@ -70,73 +82,75 @@ export const watchdogStartup = async (
   const read = await readAll(cluster, watchdogReads(context, plan), signal);
   if (read.kind === 'failed') return { kind: 'pending', waitingFor: `${read.what}: ${read.problem.message}` };
   const health = watchdog.health(read.seen, plan.target);
-  // A command without the watchdog's inputs starts none. `keepWatchdog` warns of that.
-  const startsNone = health.kind !== 'unready' && watchdogCreation(context, plan, routes).length === 0;
-  if (health.kind === 'alive' || startsNone) return { kind: 'done' };
-  return watchdog.startup(plan, health, await podsOf(context, plan, read.seen, signal));
+  // A job without the watchdog's inputs cannot start one. `superviseWatchdog` warns about that.
+  const cannotStartWatchdog = health.kind !== 'unready' && watchdogCreation(context, plan, routes).length === 0;
+  if (health.kind === 'alive' || cannotStartWatchdog) return { kind: 'done' };
+  return watchdog.startup(plan, health, await readWatchdogPods(context, plan, read.seen, signal));
 };
 
-/** From the first weight until a rollback starts or the point of no return is passed. */
-const isWatched = ({ plan, phase, committedAt }: Rollout): boolean =>
+/** True from the first weight until a rollback starts or the point of no return is passed. */
+const needsRunningWatchdog = ({ plan, phase, committedAt }: Rollout): boolean =>
   plan.watchdog !== null && committedAt === null && (phase === 'progressing' || phase === 'promoting');
 
 /**
- * Looks after the watchdog while the rollout runs, at once and then every 30 s: its death is a warning, and it is started
- * again. Ends when the signal fires; never throws, and what it cannot read it tries again.
+ * Checks the watchdog at once and then every 30 s while the rollout runs. A dead watchdog causes a warning and is
+ * restarted. Failed reads are retried at the next check. The loop ends when the signal fires, and never throws.
  */
 export const keepWatchdog = async (
   context: ReconcileContext,
-  rolloutNow: () => Rollout,
+  getRollout: () => Rollout,
   signal: AbortSignal,
   warn: (message: string) => void,
 ): Promise<void> => {
-  if (context.watchdog === null || rolloutNow().plan.watchdog === null) return;
+  if (context.watchdog === null || getRollout().plan.watchdog === null) return;
   let unreadySince: Ms | null = null;
-  let said = '';
-  const tell = (message: string): void => {
-    if (message !== said) warn(message);
-    said = message;
+  let lastWarning = '';
+  const warnIfNew = (message: string): void => {
+    if (message !== lastWarning) warn(message);
+    lastWarning = message;
   };
   while (!signal.aborted) {
-    const rollout = rolloutNow();
-    const health = isWatched(rollout) ? await poll(context, rollout.plan, signal, tell) : null;
-    if (health?.kind === 'alive') said = '';
+    const rollout = getRollout();
+    const health = needsRunningWatchdog(rollout)
+      ? await pollAndRestartWatchdog(context, rollout.plan, signal, warnIfNew)
+      : null;
+    if (health?.kind === 'alive') lastWarning = '';
     const now = context.clock.now();
     unreadySince = health?.kind === 'unready' ? (unreadySince ?? now) : null;
-    if (unreadySince !== null && now - unreadySince >= UNREADY_MS) {
-      tell(unreadyText(context, rollout.plan));
+    if (unreadySince !== null && now - unreadySince >= UNREADY_WARNING_AFTER_MS) {
+      warnIfNew(describeUnreadyWatchdog(context, rollout.plan));
       unreadySince = Number.POSITIVE_INFINITY;
     }
-    await context.clock.sleepUntil(now + POLL_EVERY_MS, signal).catch(() => undefined);
+    await context.clock.sleepUntil(now + POLL_INTERVAL_MS, signal).catch(() => undefined);
   }
 };
 
-const unreadyText = ({ watchdog }: ReconcileContext, { target }: Plan): string =>
+const describeUnreadyWatchdog = ({ watchdog }: ReconcileContext, { target }: Plan): string =>
   `The watchdog (${watchdog === null ? '' : refText(watchdog.ref(target))}) cannot read the Lease. Its pod is not starting, lacks RBAC permissions or cannot reach the API server. If the runner is lost in the meantime, only the next run or \`command: sweep\` recovers this rollout`;
 
-/** One look; null when there was no answer. */
-const poll = async (
+/** Reads the watchdog's health, and restarts the watchdog if it is dead or missing. Returns null if the read failed. */
+const pollAndRestartWatchdog = async (
   context: ReconcileContext,
   plan: Plan,
   signal: AbortSignal,
   warn: (message: string) => void,
 ): Promise<WatchdogHealth | null> => {
   const { watchdog, cluster } = context;
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(CALL_MS)]);
-  const read = await readAll(cluster, watchdogReads(context, plan), limit).catch(() => null);
+  const callSignal = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
+  const read = await readAll(cluster, watchdogReads(context, plan), callSignal).catch(() => null);
   if (watchdog === null || read?.kind !== 'read') return null;
   const health = watchdog.health(read.seen, plan.target);
   if (health.kind === 'alive' || health.kind === 'unready') return health;
   const why = health.kind === 'dead' ? `failed: ${health.reason}` : 'was deleted';
-  const trouble = await startAgain(context, plan, limit);
+  const restartError = await restartWatchdog(context, plan, callSignal);
   warn(
-    `The watchdog (${refText(watchdog.ref(plan.target))}) ${why}. ${trouble === null ? 'It was restarted' : `It could not be restarted: ${trouble}`}`,
+    `The watchdog (${refText(watchdog.ref(plan.target))}) ${why}. ${restartError === null ? 'It was restarted' : `It could not be restarted: ${restartError}`}`,
   );
   return health;
 };
 
-/** null: it was started. Otherwise why not. */
-const startAgain = async (context: ReconcileContext, plan: Plan, signal: AbortSignal): Promise<string | null> => {
+/** Starts the watchdog again. Returns null on success, and otherwise the error message. */
+const restartWatchdog = async (context: ReconcileContext, plan: Plan, signal: AbortSignal): Promise<string | null> => {
   const refs = [...refsOf(context, plan, 'full'), ...watchdogReads(context, plan)];
   const read = await readAll(context.cluster, refs, signal).catch(() => null);
   if (read === null) return 'the API server did not respond';
@@ -144,14 +158,17 @@ const startAgain = async (context: ReconcileContext, plan: Plan, signal: AbortSi
   const requests = watchdogRequests(context, plan, read.seen);
   if (requests.length === 0) return 'the rollout state is missing, or this job has no `watchdog-image`';
   for (const request of requests) {
-    const answer = await context.cluster.send(request, { dryRun: false, signal }).catch(() => null);
-    if (answer === null) return 'the API server did not respond';
-    if (answer.kind !== 'ok' && !(answer.kind === 'missing' && request.verb === 'delete')) return answer.message;
+    const response = await context.cluster.send(request, { dryRun: false, signal }).catch(() => null);
+    if (response === null) return 'the API server did not respond';
+    if (response.kind !== 'ok' && !(response.kind === 'missing' && request.verb === 'delete')) return response.message;
   }
   return null;
 };
 
-/** At the end of a rollout, before its state goes: best effort, because the Job goes with the state that owns it. */
+/**
+ * Deletes the watchdog Job at the end of a rollout. This is best effort, because the Job is garbage-collected with the
+ * state ConfigMap that owns it.
+ */
 export const removeWatchdog = async (context: ReconcileContext, plan: Plan, signal: AbortSignal): Promise<void> => {
   const { watchdog, cluster } = context;
   if (watchdog === null || plan.watchdog === null) return;

@@ -31,225 +31,275 @@ import { lostRoute, mergeCaches, readAll, refsOf } from './observe.ts';
 import { madeRefs, mayClaimRoute, ownMade, strangeMade, withoutRollbackToken } from './router-objects.ts';
 import { watchdogReads, watchdogRequests } from './watchdog.ts';
 
-// Carries out one write effect: reads, plans its requests, and sends them.
+// Executes one write effect: reads the cluster, plans the requests, and sends them.
 
-/** A conflict means: read again, plan again. This often, then it is an answer. */
-const MAX_ROUNDS = 5;
+/** After a conflict, a write reads and plans again. It is reported as rejected after this many attempts. */
+const MAX_WRITE_ATTEMPTS = 5;
 
 /**
- * Everything that carries marks, the canary Service first: it is the last resort, and must be closed before any other
- * way back. Objects that do not exist are passed over, and of what a router makes, what is not ours.
+ * Lists the objects that carry fencing tokens. The canary Service comes first, because it is the last resort and its
+ * rollback must be disabled before any other. Router-created objects are included only if they belong to this rollout.
  */
-const markedObjects = (
+const listFencedObjects = (
   { router, workload, guard }: ReconcileContext,
   { plan }: Rollout,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): readonly ObjectRef[] => {
   const { namespace, canaryService, canaryDeployment, routes, companions } = plan.target;
   const service = canaryService === null ? [] : [objectRef(SERVICE, namespace, canaryService)];
-  const ofPreview = previewObjects(plan.target);
-  const created = [
+  const previewRefs = previewObjects(plan.target);
+  const createdRefs = [
     objectRef(DEPLOYMENT, namespace, canaryDeployment),
-    ...ofPreview,
+    ...previewRefs,
     ...companions.map(({ ref }) => ref),
   ];
-  const made = ownMade(seen, plan.target, guard);
-  const own = routes.filter((ref) => mayClaimRoute(seen, ref, plan.target, { router, guard }));
-  const all = [...service, ...own, ...made, ...workload.marked(plan.target), ...created];
-  return [...new Map(all.map((ref) => [refKey(ref), ref])).values()];
+  const routerObjects = ownMade(cache, plan.target, guard);
+  const claimableRoutes = routes.filter((ref) => mayClaimRoute(cache, ref, plan.target, { router, guard }));
+  const refs = [...service, ...claimableRoutes, ...routerObjects, ...workload.marked(plan.target), ...createdRefs];
+  return [...new Map(refs.map((ref) => [refKey(ref), ref])).values()];
 };
 
-/** What a router makes never outlives its rollout. */
-const isMadeRef = (target: Target, ref: ObjectRef): boolean =>
-  madeRefs(target).some((made) => refKey(made) === refKey(ref));
+/**
+ * True for an object that the router creates. Such an object is deleted at the end, instead of only losing its tokens.
+ */
+const isRouterCreatedRef = (target: Target, ref: ObjectRef): boolean =>
+  madeRefs(target).some((routerRef) => refKey(routerRef) === refKey(ref));
 
-const present = (requests: readonly (Request | null)[]): readonly Request[] =>
+const dropNullRequests = (requests: readonly (Request | null)[]): readonly Request[] =>
   requests.filter((request) => request !== null);
 
-/** The requests that bring an intent about, given what was seen; [] when it is so already. Pure. */
+/**
+ * Builds the requests that carry out a write intent, from the cached objects and without I/O. The list is empty if
+ * nothing needs to change.
+ */
 export const requestsFor = (
   context: ReconcileContext,
   rollout: Rollout,
   intent: Intent,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): Result<readonly Request[], string> => {
   const { router, workload, guard } = context;
   const { target, original } = rollout.plan;
-  const onMarked = (plan: (ref: ObjectRef) => Request | null): Result<readonly Request[], string> =>
-    ok(present(markedObjects(context, rollout, seen).map(plan)));
+  const planForFencedObjects = (buildRequest: (ref: ObjectRef) => Request | null): Result<readonly Request[], string> =>
+    ok(dropNullRequests(listFencedObjects(context, rollout, cache).map(buildRequest)));
   switch (intent.kind) {
     case 'claim':
-      return onMarked((ref) => claimRequest(seen, ref, [guard.holder, guard.wayBack]));
+      return planForFencedObjects((ref) => claimRequest(cache, ref, [guard.holder, guard.wayBack]));
     case 'hold':
-      return onMarked((ref) => claimRequest(seen, ref, [guard.holder]));
+      return planForFencedObjects((ref) => claimRequest(cache, ref, [guard.holder]));
     case 'commit':
-      return onMarked((ref) => commitRequest(seen, ref, guard));
+      return planForFencedObjects((ref) => commitRequest(cache, ref, guard));
     case 'unclaim':
-      return onMarked((ref) => {
-        const request = isMadeRef(target, ref) ? unmakeRequest(seen, ref, guard) : unmarkRequest(seen, ref, guard);
-        return request && withLastRelease(context, rollout, seen, request);
+      return planForFencedObjects((ref) => {
+        const request = isRouterCreatedRef(target, ref)
+          ? unmakeRequest(cache, ref, guard)
+          : unmarkRequest(cache, ref, guard);
+        return request && withLastRelease(context, rollout, cache, request);
       });
     case 'traffic':
-      return trafficRequests(context, rollout, intent.want, seen);
+      return buildTrafficRequests(context, rollout, intent.want, cache);
     case 'way-back':
-      return ok(router.wayBack(seen, target, guard, original));
+      return ok(router.wayBack(cache, target, guard, original));
     case 'last-resort':
-      return ok(present([lastResortRequest(seen, target, guard)]));
+      return ok(dropNullRequests([lastResortRequest(cache, target, guard)]));
     case 'restore-route':
-      return ok(router.restore(seen, target, original, guard));
+      return ok(router.restore(cache, target, original, guard));
     case 'application':
       return ok([]);
     case 'watchdog':
-      return ok(watchdogRequests(context, rollout.plan, seen));
+      return ok(watchdogRequests(context, rollout.plan, cache));
     case 'workload':
-      return workload.plan(seen, target, intent.stage, guard);
+      return workload.plan(cache, target, intent.stage, guard);
   }
 };
 
-const trafficRequests = (
+const buildTrafficRequests = (
   { router, guard }: ReconcileContext,
   { plan: { target, original }, committedAt }: Rollout,
-  want: Traffic,
-  seen: ObjectCache,
+  desiredTraffic: Traffic,
+  cache: ObjectCache,
 ): Result<readonly Request[], string> => {
-  const planned = router.plan(seen, target, want, guard, original);
+  const planned = router.plan(cache, target, desiredTraffic, guard, original);
   if (!planned.ok || committedAt === null) return planned;
   return ok(planned.value.map((request) => withoutRollbackToken(request, guard)));
 };
 
-const refusedWith = (code: ReasonCode, reason: string, final: boolean): WriteOutcome => ({
+const buildRejectedWriteOutcome = (code: ReasonCode, reason: string, final: boolean): WriteOutcome => ({
   kind: 'refused',
   code,
   reason,
   final,
 });
 
-/** The requests, or why there can be none. */
-const plannedFor = (
+/** Returns the requests for a write, or the outcome that explains why none can be sent. */
+const planWriteRequests = (
   context: ReconcileContext,
   rollout: Rollout,
   intent: Intent,
-  { seen, left, isWanted }: { readonly seen: ObjectCache; readonly left: Left; readonly isWanted: () => boolean },
+  {
+    seen: cache,
+    left,
+    isWanted,
+  }: { readonly seen: ObjectCache; readonly left: Left; readonly isWanted: () => boolean },
 ): Result<readonly Request[], WriteOutcome> => {
-  const foreign = intent.kind === 'traffic' ? strangeMade(seen, rollout.plan.target, context.guard) : null;
-  if (foreign !== null) {
-    const why = `${refText(foreign)} already exists and does not belong to this rollout, but the canary route needs that name`;
-    return problem(refusedWith('object-exists', why, true));
+  const foreignObject = intent.kind === 'traffic' ? strangeMade(cache, rollout.plan.target, context.guard) : null;
+  if (foreignObject !== null) {
+    const why = `${refText(foreignObject)} already exists and does not belong to this rollout, but the canary route needs that name`;
+    return problem(buildRejectedWriteOutcome('object-exists', why, true));
   }
-  const planned = requestsFor(context, rollout, intent, seen);
-  const changed = foreignChange(context, rollout, intent, { seen, left, planned });
-  if (changed !== null) return problem(isWanted() ? refusedWith('route-changed', changed, true) : NOT_WANTED);
-  return planned.ok ? planned : problem(refusedWith('refused-by-cluster', planned.problem, !isRollbackWrite(intent)));
+  const planned = requestsFor(context, rollout, intent, cache);
+  const changeMessage = foreignChange(context, rollout, intent, { seen: cache, left, planned });
+  if (changeMessage !== null)
+    return problem(isWanted() ? buildRejectedWriteOutcome('route-changed', changeMessage, true) : CANCELLED_OUTCOME);
+  return planned.ok
+    ? planned
+    : problem(buildRejectedWriteOutcome('refused-by-cluster', planned.problem, !isRollbackWrite(intent)));
 };
 
-/** Tolerated changes by other clients to our objects, each reported once. */
-const notesOf = (
+/**
+ * Returns warnings about tolerated changes that other clients made to the rollout's objects. Each is reported only
+ * once.
+ */
+const listToleratedChangeWarnings = (
   { router, workload }: ReconcileContext,
   { plan, warnings }: Rollout,
   intent: Intent,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): readonly string[] => {
   if (intent.kind === 'workload')
-    return (workload.notes?.(seen, plan.target, intent.stage) ?? []).filter((message) => !warnings.includes(message));
+    return (workload.notes?.(cache, plan.target, intent.stage) ?? []).filter((message) => !warnings.includes(message));
   if (intent.kind !== 'traffic') return [];
   return router
-    .check(seen, plan.target, plan.original)
+    .check(cache, plan.target, plan.original)
     .flatMap(({ severity, code, message }) => (severity === 'warning' && code === 'route-changed' ? [message] : []))
     .filter((message) => !warnings.includes(message));
 };
 
 /**
- * Carries out one write. Forward writes plan from a fresh read. A rollback uses the last snapshot, so that nothing
- * delays it, and reads only after a conflict, or
- * when it would have nothing to send. `remember` keeps what the reads showed.
+ * Carries out one write. A forward write is planned from a fresh read. A rollback uses the cached objects, so that
+ * nothing delays it, and reads only after a conflict or if it would have nothing to send. `remember` receives the
+ * updated cache.
  */
 export const write = async (
   context: ReconcileContext,
   rollout: Rollout,
   intent: Intent,
-  seen: ObjectCache,
+  cache: ObjectCache,
   options: {
     readonly signal: AbortSignal;
-    readonly remember: (seen: ObjectCache) => void;
-    /** Asked right before each forward request: a cancel or a lost lock since must stop it. */
+    readonly remember: (cache: ObjectCache) => void;
+    /** Called right before each forward request, so that a cancellation or a lost lock stops it. */
     readonly isWanted?: () => boolean;
-    /** Absent: nothing is known of what was set before. */
+    /**
+     * The traffic splits that this run has written. If unset, changes to the route by other clients are not detected.
+     */
     readonly left?: Left;
   },
 ): Promise<WriteOutcome> => {
-  let known = seen;
-  for (let round = 0; round < MAX_ROUNDS; round += 1) {
-    if (round > 0 || !isRollbackWrite(intent) || !isKnown(context, rollout, known)) {
+  let latestCache = cache;
+  for (let attempt = 0; attempt < MAX_WRITE_ATTEMPTS; attempt += 1) {
+    if (attempt > 0 || !isRollbackWrite(intent) || !areRoutesCached(context, rollout, latestCache)) {
       const { routes } = rollout.plan.target;
-      const fresh = await readAll(context.cluster, refsFor(context, rollout, intent), options.signal, routes);
-      if (fresh.kind === 'failed') return outcomeOf(fresh.problem, fresh.what, intent);
-      const lost = intent.kind === 'last-resort' ? null : lostRoute(fresh.seen, routes);
-      if (lost !== null) return refusedWith('refused-by-cluster', notServed(lost), false);
-      known = mergeCaches(known, fresh.seen);
-      options.remember(known);
+      const readResult = await readAll(
+        context.cluster,
+        listRefsForWrite(context, rollout, intent),
+        options.signal,
+        routes,
+      );
+      if (readResult.kind === 'failed') return toFailedWriteOutcome(readResult.problem, readResult.what, intent);
+      const unreadRoute = intent.kind === 'last-resort' ? null : lostRoute(readResult.seen, routes);
+      if (unreadRoute !== null)
+        return buildRejectedWriteOutcome('refused-by-cluster', describeUnservedRoute(unreadRoute), false);
+      latestCache = mergeCaches(latestCache, readResult.seen);
+      options.remember(latestCache);
     }
-    const isWanted = (): boolean => isRollbackWrite(intent) || (options.isWanted?.() ?? true);
-    const late = adoptions(context, rollout, intent, known);
-    if (late.length > 0 && (await adoptLate(context, late, { signal: options.signal, isWanted }))) continue;
-    const blocked = intent.kind === 'commit' ? await updateBlocked(context, rollout, known, options.signal) : null;
-    if (blocked !== null) return refusedWith('stable-changed', `Stable cannot be updated: ${blocked}`, true);
-    const planned = plannedFor(context, rollout, intent, { seen: known, left: options.left ?? null, isWanted });
+    const isWriteStillWanted = (): boolean => isRollbackWrite(intent) || (options.isWanted?.() ?? true);
+    const adoptionRequests = buildAdoptionRequests(context, rollout, intent, latestCache);
+    if (
+      adoptionRequests.length > 0 &&
+      (await adoptLateCreatedObjects(context, adoptionRequests, {
+        signal: options.signal,
+        isWanted: isWriteStillWanted,
+      }))
+    )
+      continue;
+    const updateBlocker =
+      intent.kind === 'commit' ? await findStableUpdateBlocker(context, rollout, latestCache, options.signal) : null;
+    if (updateBlocker !== null)
+      return buildRejectedWriteOutcome('stable-changed', `Stable cannot be updated: ${updateBlocker}`, true);
+    const planned = planWriteRequests(context, rollout, intent, {
+      seen: latestCache,
+      left: options.left ?? null,
+      isWanted: isWriteStillWanted,
+    });
     if (!planned.ok) return planned.problem;
-    // Nothing to return by what was seen last: a write that landed since would be missed.
-    if (isRollbackWrite(intent) && round === 0 && planned.value.length === 0) continue;
-    const closed = isRollbackWrite(intent) && round > 0 ? closedRollback(context, rollout, planned.value, known) : null;
-    if (closed !== null) return closed;
-    const sent = await sendAll(context, planned.value, {
+    // If the cache shows nothing to roll back, it is read again, because a write may have landed since.
+    if (isRollbackWrite(intent) && attempt === 0 && planned.value.length === 0) continue;
+    const rollbackBlocker =
+      isRollbackWrite(intent) && attempt > 0 ? findRollbackBlocker(context, rollout, planned.value, latestCache) : null;
+    if (rollbackBlocker !== null) return rollbackBlocker;
+    const sendResult = await sendWriteRequests(context, planned.value, {
       atOnce: isRollbackWrite(intent),
       signal: options.signal,
-      isWanted,
+      isWanted: isWriteStillWanted,
     });
-    if (sent === 'unwanted') return NOT_WANTED;
-    if (sent === null) return { kind: 'done', notes: notesOf(context, rollout, intent, known) };
-    if (sent.problem.kind !== 'conflict') return outcomeOf(sent.problem, sent.what, intent);
+    if (sendResult === 'unwanted') return CANCELLED_OUTCOME;
+    if (sendResult === null)
+      return { kind: 'done', notes: listToleratedChangeWarnings(context, rollout, intent, latestCache) };
+    if (sendResult.problem.kind !== 'conflict')
+      return toFailedWriteOutcome(sendResult.problem, sendResult.what, intent);
   }
-  return refusedWith('refused-by-cluster', `Another client keeps changing the object (${MAX_ROUNDS} conflicts)`, false);
+  return buildRejectedWriteOutcome(
+    'refused-by-cluster',
+    `Another client keeps changing the object (${MAX_WRITE_ATTEMPTS} conflicts)`,
+    false,
+  );
 };
 
-const notServed = (route: ObjectRef): string =>
+const describeUnservedRoute = (route: ObjectRef): string =>
   `${refText(route)} is no longer readable, because the cluster has stopped serving ${route.plural} in ${route.apiVersion}`;
 
-/** The traffic must not have to wait for a policy that cannot be read. */
-const isAboutCopies = (intent: Intent): boolean => {
+/**
+ * True if the write needs the canary's copied objects. Other writes skip reading them, so that an unreadable policy
+ * cannot block a traffic shift.
+ */
+const touchesCopiedResources = (intent: Intent): boolean => {
   if (intent.kind === 'workload')
     return intent.stage.kind === 'companions' || intent.stage.kind === 'remove-companions';
   return ['claim', 'hold', 'commit', 'unclaim'].includes(intent.kind);
 };
 
-const refsFor = (context: ReconcileContext, { plan }: Rollout, intent: Intent): readonly ReadRef[] => [
+const listRefsForWrite = (context: ReconcileContext, { plan }: Rollout, intent: Intent): readonly ReadRef[] => [
   ...refsOf(context, plan, 'full'),
-  ...(isAboutCopies(intent) ? plan.target.companions.map(({ ref }) => ref) : []),
+  ...(touchesCopiedResources(intent) ? plan.target.companions.map(({ ref }) => ref) : []),
   ...(intent.kind === 'watchdog' ? watchdogReads(context, plan) : []),
 ];
 
-/** Whether the routes were ever read. A rollback planned without them would write nothing. */
-const isKnown = ({ router }: ReconcileContext, { plan }: Rollout, seen: ObjectCache): boolean =>
-  router.reads(plan.target).every((ref) => isListRef(ref) || seen.objects.has(refKey(ref)));
+/** True if the routes have been read at least once. A rollback planned without them would write nothing. */
+const areRoutesCached = ({ router }: ReconcileContext, { plan }: Rollout, cache: ObjectCache): boolean =>
+  router.reads(plan.target).every((ref) => isListRef(ref) || cache.objects.has(refKey(ref)));
 
-const closedRollback = (
+const findRollbackBlocker = (
   context: ReconcileContext,
   { plan: { target } }: Rollout,
   requests: readonly Request[],
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): WriteOutcome | null => {
-  const [unread] = requests.length > 0 ? [] : (context.router.unread?.(seen, target) ?? []);
+  const [unread] = requests.length > 0 ? [] : (context.router.unread?.(cache, target) ?? []);
   if (unread !== undefined)
-    return refusedWith(
+    return buildRejectedWriteOutcome(
       'refused-by-cluster',
       `${refText(unread)} is no longer readable and still points to the canary`,
       false,
     );
-  const closed = requests.find(({ ref }) => isRollbackClosed(seen.objects.get(refKey(ref)) ?? null, context.guard));
-  if (closed === undefined) return null;
+  const disabledRequest = requests.find(({ ref }) =>
+    isRollbackClosed(cache.objects.get(refKey(ref)) ?? null, context.guard),
+  );
+  if (disabledRequest === undefined) return null;
   return {
     kind: 'refused',
     code: 'lock-lost',
-    reason: `The rollback annotation on ${refText(closed.ref)} was removed`,
+    reason: `The rollback annotation on ${refText(disabledRequest.ref)} was removed`,
     final: true,
   };
 };
@@ -259,14 +309,17 @@ interface SendProblem {
   readonly what: string;
 }
 
-const NOT_WANTED: WriteOutcome = {
+const CANCELLED_OUTCOME: WriteOutcome = {
   kind: 'failed',
   code: 'cancelled',
   reason: 'The change was cancelled before it was sent',
 };
 
-/** Forward in order, stopping at the first problem; back all at once, because every route that returns traffic counts. */
-const sendAll = async (
+/**
+ * Sends a write's requests. Forward requests go in order and stop at the first problem. Rollback requests go in
+ * parallel, because every route that returns traffic helps.
+ */
+const sendWriteRequests = async (
   context: ReconcileContext,
   requests: readonly Request[],
   {
@@ -276,33 +329,33 @@ const sendAll = async (
   }: { readonly atOnce: boolean; readonly signal: AbortSignal; readonly isWanted: () => boolean },
 ): Promise<SendProblem | 'unwanted' | null> => {
   if (atOnce) {
-    const answers = await Promise.all(requests.map((request) => sendOne(context, request, signal)));
-    return answers.find((answer) => answer !== null) ?? null;
+    const responses = await Promise.all(requests.map((request) => sendWriteRequest(context, request, signal)));
+    return responses.find((response) => response !== null) ?? null;
   }
   for (const request of requests) {
     if (!isWanted()) return 'unwanted';
-    const answer = await sendOne(context, request, signal);
-    if (answer !== null) return answer;
+    const response = await sendWriteRequest(context, request, signal);
+    if (response !== null) return response;
   }
   return null;
 };
 
-const sendOne = async (
+const sendWriteRequest = async (
   { cluster }: ReconcileContext,
   request: Request,
   signal: AbortSignal,
 ): Promise<SendProblem | null> => {
-  const answer = await cluster.send(request, { dryRun: false, signal });
-  if (answer.kind === 'ok') return null;
-  // An object to delete is already gone. A missing object to patch is left to the next plan.
-  if (answer.kind === 'missing' && request.verb === 'delete') return null;
-  if (answer.kind === 'missing')
-    return { problem: { kind: 'conflict', message: answer.message }, what: refText(request.ref) };
-  return { problem: answer, what: `${request.verb} ${refText(request.ref)}` };
+  const response = await cluster.send(request, { dryRun: false, signal });
+  if (response.kind === 'ok') return null;
+  // Deleting a missing object counts as success. Patching one counts as a conflict, so that the write is planned again.
+  if (response.kind === 'missing' && request.verb === 'delete') return null;
+  if (response.kind === 'missing')
+    return { problem: { kind: 'conflict', message: response.message }, what: refText(request.ref) };
+  return { problem: response, what: `${request.verb} ${refText(request.ref)}` };
 };
 
-const outcomeOf = (problem: CallProblem, what: string, intent: Intent): WriteOutcome => {
-  const reason = `${what}: ${problem.message}`;
+const toFailedWriteOutcome = (problem: CallProblem, subject: string, intent: Intent): WriteOutcome => {
+  const reason = `${subject}: ${problem.message}`;
   switch (problem.kind) {
     case 'forbidden':
       return { kind: 'refused', code: 'forbidden', reason, final: !isRollbackWrite(intent) };
@@ -319,22 +372,23 @@ const outcomeOf = (problem: CallProblem, what: string, intent: Intent): WriteOut
 };
 
 /**
- * A creation cannot test who holds the rollout: one that a run had sent before it lost its lock may arrive after the next run
- * has claimed everything. What it makes bears the mark of a holder that is gone, and would be nobody's.
+ * True if the object belongs to this rollout but has an earlier holder's fencing token. A create request cannot be
+ * fenced, so one sent before a run lost its lock may arrive after the next run has claimed all objects. No run would
+ * then manage the new object.
  */
-const isLate = (seen: ObjectCache, ref: ObjectRef, { holder, wayBack }: Guard): boolean => {
-  const object = objectIn(seen, ref);
+const wasCreatedByPreviousHolder = (cache: ObjectCache, ref: ObjectRef, { holder, wayBack }: Guard): boolean => {
+  const object = objectIn(cache, ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return false;
-  const mark = markOn(object, holder);
+  const token = markOn(object, holder);
   return (
     object.metadata.labels?.[MANAGED_BY] === MANAGER &&
     markOn(object, wayBack) === wayBack.value &&
-    mark !== null &&
-    mark !== holder.value
+    token !== null &&
+    token !== holder.value
   );
 };
 
-const createdRefs = (target: Target): readonly ObjectRef[] => [
+const listRolloutCreatedRefs = (target: Target): readonly ObjectRef[] => [
   ...madeRefs(target),
   ...(target.canaryService === null ? [] : [objectRef(SERVICE, target.namespace, target.canaryService)]),
   objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
@@ -342,80 +396,86 @@ const createdRefs = (target: Target): readonly ObjectRef[] => [
   ...target.companions.map(({ ref }) => ref),
 ];
 
-/** Past the point of no return rollback is never re-enabled. */
-const adoption = (seen: ObjectCache, ref: ObjectRef, guard: Guard, isCommitted: boolean): Request | null => {
-  const claim = claimRequest(seen, ref, [guard.holder]);
+/**
+ * Builds the patch that claims an object which an earlier holder created. Past the point of no return it also removes
+ * the rollback token, because rollback is never re-enabled.
+ */
+const buildAdoptionPatch = (cache: ObjectCache, ref: ObjectRef, guard: Guard, isCommitted: boolean): Request | null => {
+  const claim = claimRequest(cache, ref, [guard.holder]);
   if (claim === null || !isCommitted || !Array.isArray(claim.body)) return claim;
   return { ...claim, body: [...claim.body, removeAt(markPath(ref.kind, guard.wayBack))] };
 };
 
-const ADOPTING: readonly Intent['kind'][] = ['traffic', 'restore-route', 'workload', 'unclaim'];
+const ADOPTING_INTENTS: readonly Intent['kind'][] = ['traffic', 'restore-route', 'workload', 'unclaim'];
 
-/** The claims on objects of this rollout that came too late for the claim of everything. Pure. */
-const adoptions = (
+/** Builds the claims for this rollout's objects that were created after the takeover had claimed all others. */
+const buildAdoptionRequests = (
   { guard }: Pick<ReconcileContext, 'guard'>,
   { plan: { target }, committedAt }: Rollout,
   intent: Intent,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): readonly Request[] => {
-  if (!ADOPTING.includes(intent.kind)) return [];
-  // At the very end only what can still be removed.
-  const refs = intent.kind === 'unclaim' ? madeRefs(target) : createdRefs(target);
+  if (!ADOPTING_INTENTS.includes(intent.kind)) return [];
+  // At the final `unclaim` stage, only the router's objects can still be deleted, so only they are adopted.
+  const refs = intent.kind === 'unclaim' ? madeRefs(target) : listRolloutCreatedRefs(target);
   return refs
-    .filter((ref) => isLate(seen, ref, guard))
-    .flatMap((ref) => adoption(seen, ref, guard, committedAt !== null) ?? []);
+    .filter((ref) => wasCreatedByPreviousHolder(cache, ref, guard))
+    .flatMap((ref) => buildAdoptionPatch(cache, ref, guard, committedAt !== null) ?? []);
 };
 
 /**
- * Makes what came late this run's, so that it is written and removed like the rest. Only after the lock was renewed: whoever
- * still holds it after the read that showed another holder's mark knows that mark to be a predecessor's. Whether anything was
- * claimed, so that all has to be read again.
+ * Claims the objects that an earlier holder created late, so that they are updated and deleted like the rest. The Lease
+ * is renewed first, which proves that the other token belongs to a predecessor and not to a successor. Returns true if
+ * the objects must be read again.
  */
-const adoptLate = async (
+const adoptLateCreatedObjects = async (
   { cluster, store }: Pick<ReconcileContext, 'cluster' | 'store'>,
   requests: readonly Request[],
   { signal, isWanted }: { readonly signal: AbortSignal; readonly isWanted: () => boolean },
 ): Promise<boolean> => {
-  const renewed = await store.renew(signal);
-  if (renewed.kind !== 'saved' || !isWanted()) return false;
-  const answers = await Promise.all(requests.map((request) => cluster.send(request, { dryRun: false, signal })));
-  return answers.some(({ kind }) => kind === 'ok' || kind === 'conflict');
+  const renewal = await store.renew(signal);
+  if (renewal.kind !== 'saved' || !isWanted()) return false;
+  const responses = await Promise.all(requests.map((request) => cluster.send(request, { dryRun: false, signal })));
+  return responses.some(({ kind }) => kind === 'ok' || kind === 'conflict');
 };
 
-// The last check before the point of no return: can stable still be updated?
+// The functions below make the last check before the point of no return: whether stable can still be updated.
 
-/** After an attempt whose answer was lost, or a crash in the middle of the commit, a rollback may be closed already. */
+/**
+ * True if a rollback is certain to be possible still. After a commit attempt whose response was lost, or a crash during
+ * the commit, it may already be disabled.
+ */
 const canRollBack = (
   { guard, workload }: ReconcileContext,
   { plan: { target }, stage }: Rollout,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): boolean => {
   const service = target.canaryService === null ? [] : [objectRef(SERVICE, target.namespace, target.canaryService)];
   const refs = [...service, ...target.routes, workload.canary(target)];
-  return stage.attempts === 0 && refs.every((ref) => !isRollbackClosed(objectIn(seen, ref), guard));
+  return stage.attempts === 0 && refs.every((ref) => !isRollbackClosed(objectIn(cache, ref), guard));
 };
 
 /**
- * Why stable's update would fail, from a fresh read and a dry run; null when nothing is known against it, or a rollback is no
- * longer possible. With `until: promotion` the update is the user's.
+ * Returns why updating stable would fail, based on a fresh read and a dry run. Returns null if no problem is found, or
+ * if a rollback is not possible any more. With `until: promotion`, the user updates stable, so nothing is checked.
  */
-const updateBlocked = async (
+const findStableUpdateBlocker = async (
   context: ReconcileContext,
   rollout: Rollout,
-  seen: ObjectCache,
+  cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<string | null> => {
   const { workload, guard, cluster } = context;
   const { target } = rollout.plan;
-  if (workload.cannotUpdate === undefined || leavesAtPromotion(rollout) || !canRollBack(context, rollout, seen))
+  if (workload.cannotUpdate === undefined || leavesAtPromotion(rollout) || !canRollBack(context, rollout, cache))
     return null;
-  const known = workload.cannotUpdate(seen, target, guard);
-  if (known !== null) return known;
-  if (!isOldVersion(rollout.plan, workload.observe(seen, target).stable)) return 'its pod template was changed';
-  const planned = workload.plan(seen, target, { kind: 'update-stable' }, guard);
+  const blocker = workload.cannotUpdate(cache, target, guard);
+  if (blocker !== null) return blocker;
+  if (!isOldVersion(rollout.plan, workload.observe(cache, target).stable)) return 'its pod template was changed';
+  const planned = workload.plan(cache, target, { kind: 'update-stable' }, guard);
   if (!planned.ok) return planned.problem;
-  const answers = await Promise.all(planned.value.map((request) => cluster.send(request, { dryRun: true, signal })));
-  const refusal = answers.find(({ kind }) => kind === 'forbidden' || kind === 'invalid');
+  const responses = await Promise.all(planned.value.map((request) => cluster.send(request, { dryRun: true, signal })));
+  const refusal = responses.find(({ kind }) => kind === 'forbidden' || kind === 'invalid');
   return refusal === undefined || refusal.kind === 'ok'
     ? null
     : `the server-side dry run was rejected: ${refusal.message}`;

@@ -17,97 +17,118 @@ import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { Command, StateStore } from '../../ports/state-store.ts';
 import type { Ms } from '../../util/units.ts';
 
-const MOST_CONFLICTS = 5;
-const AGAIN_MS: Ms = 500;
-const OURS = [COMMAND, COMMAND_BY, COMMAND_ID] as const;
+const MAX_CONFLICTS = 5;
+const RETRY_DELAY_MS: Ms = 500;
+const COMMAND_ANNOTATIONS = [COMMAND, COMMAND_BY, COMMAND_ID] as const;
 
 export type CommandChannel = Pick<StateStore, 'commands' | 'pending' | 'hand' | 'acknowledge'>;
 
-interface Channel {
+interface ConfigMapAccess {
   readonly cluster: Cluster;
   readonly ref: ObjectRef;
 }
 
-/** Commands are annotations on the ConfigMap: one at a time, and the last write wins. */
+/**
+ * Creates the channel for commands, which are annotations on the state ConfigMap. Only one can be pending, and the last
+ * write wins.
+ */
 export const commandChannel = (cluster: Cluster, ref: ObjectRef, clock: Clock): CommandChannel => {
   const channel = { cluster, ref };
   return {
-    commands: (signal) => commands(channel, clock, signal),
+    commands: (signal) => streamPendingCommands(channel, clock, signal),
     pending: async (signal) => {
-      const heard = await receive(channel, null, signal);
-      return heard.kind === 'missing' ? { kind: 'ok', value: null } : heard;
+      const received = await receivePendingCommand(channel, null, signal);
+      return received.kind === 'missing' ? { kind: 'ok', value: null } : received;
     },
-    hand: (command, signal) => hand(channel, command, signal),
+    hand: (command, signal) => writePendingCommand(channel, command, signal),
     acknowledge: async (command, signal) => {
-      const removed = await remove(channel, command, signal);
-      return removed.kind === 'ok' || removed.kind === 'missing'
+      const result = await removeCommandAnnotations(channel, command, signal);
+      return result.kind === 'ok' || result.kind === 'missing'
         ? { kind: 'saved' }
-        : { kind: 'failed', problem: removed };
+        : { kind: 'failed', problem: result };
     },
   };
 };
 
-/** Yields each command once. Whoever sees one that another look saw too knows it by its id. */
-async function* commands(channel: Channel, clock: Clock, signal: AbortSignal): AsyncGenerator<Command> {
-  let last: string | null = null;
+/**
+ * Watches the state ConfigMap and yields each command once. If a command is also read elsewhere, its id identifies the
+ * duplicate.
+ */
+async function* streamPendingCommands(
+  channel: ConfigMapAccess,
+  clock: Clock,
+  signal: AbortSignal,
+): AsyncGenerator<Command> {
+  let lastRaw: string | null = null;
   for await (const object of follow({ ...channel, clock, signal })) {
-    const given = object === null ? null : commandIn(object);
-    if (given?.raw === last) continue;
-    last = given?.raw ?? null;
-    if (given === null) continue;
-    let heard = await receive(channel, object, signal);
-    while (isAway(heard) && !signal.aborted) {
-      await clock.sleepUntil(clock.now() + AGAIN_MS, signal).catch(() => undefined);
-      heard = await receive(channel, null, signal);
+    const pendingCommand = object === null ? null : commandIn(object);
+    if (pendingCommand?.raw === lastRaw) continue;
+    lastRaw = pendingCommand?.raw ?? null;
+    if (pendingCommand === null) continue;
+    let received = await receivePendingCommand(channel, object, signal);
+    while (isRetryableResult(received) && !signal.aborted) {
+      await clock.sleepUntil(clock.now() + RETRY_DELAY_MS, signal).catch(() => undefined);
+      received = await receivePendingCommand(channel, null, signal);
     }
-    // Where the write is refused it is known by its text alone: nobody is kept from stopping a rollout.
-    const command = heard.kind === 'ok' ? heard.value : heard.kind === 'missing' ? null : given;
-    last = command?.raw ?? null;
+    // If the command cannot be marked as received, it is still yielded and is identified by its text. A rejected write
+    // must not keep a user from stopping a rollout.
+    const command = received.kind === 'ok' ? received.value : received.kind === 'missing' ? null : pendingCommand;
+    lastRaw = command?.raw ?? null;
     if (command !== null) yield command;
   }
 }
 
-/** Asking again can help. */
-const isAway = ({ kind }: CallResult<unknown>): boolean =>
+/** True for a temporary API error, which a retry may resolve. */
+const isRetryableResult = ({ kind }: CallResult<unknown>): boolean =>
   kind === 'unreachable' || kind === 'throttled' || kind === 'conflict';
 
-/** No operations: there is nothing to do. */
-interface Change<Value> {
+/** A JSON Patch, and the value to return once it is applied. If there are no operations, nothing is sent. */
+interface PlannedPatch<Value> {
   readonly operations: readonly Operation[];
   readonly done: Value;
 }
 
-/** Conflicts are read and planned again. `seen`: as the object was a moment ago, for the first attempt. */
-const change = async <Value>(
-  { cluster, ref }: Channel,
-  plan: (found: KubeObject) => Change<Value>,
+/**
+ * Patches the state ConfigMap, and reads and plans again after each conflict. If `cachedObject` is set, the first
+ * attempt uses it instead of a read.
+ */
+const patchWithConflictRetry = async <Value>(
+  { cluster, ref }: ConfigMapAccess,
+  planPatch: (configMap: KubeObject) => PlannedPatch<Value>,
   signal: AbortSignal,
-  seen: KubeObject | null = null,
+  cachedObject: KubeObject | null = null,
 ): Promise<CallResult<Value>> => {
-  let found: CallResult<KubeObject> = seen === null ? await cluster.read(ref, signal) : { kind: 'ok', value: seen };
-  for (let conflicts = 0; conflicts < MOST_CONFLICTS; conflicts += 1) {
-    if (found.kind !== 'ok') return found;
-    const { operations, done } = plan(found.value);
+  let readResult: CallResult<KubeObject> =
+    cachedObject === null ? await cluster.read(ref, signal) : { kind: 'ok', value: cachedObject };
+  for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts += 1) {
+    if (readResult.kind !== 'ok') return readResult;
+    const { operations, done } = planPatch(readResult.value);
     if (operations.length === 0) return { kind: 'ok', value: done };
-    const answer = await cluster.send(jsonPatch(ref, operations), { dryRun: false, signal });
-    if (answer.kind === 'ok') return { kind: 'ok', value: done };
-    if (answer.kind !== 'conflict') return answer;
-    found = await cluster.read(ref, signal);
+    const response = await cluster.send(jsonPatch(ref, operations), { dryRun: false, signal });
+    if (response.kind === 'ok') return { kind: 'ok', value: done };
+    if (response.kind !== 'conflict') return response;
+    readResult = await cluster.read(ref, signal);
   }
   return { kind: 'conflict', message: 'too many conflicts while updating the commands in the state ConfigMap' };
 };
 
-/** Gives the pending command a unique id, and writes it back as received; null: there is none. */
-const receive = (
-  channel: Channel,
-  seen: KubeObject | null,
+/**
+ * Gives the pending command a unique id, and marks it as received in the ConfigMap. The result is null if no command is
+ * pending.
+ */
+const receivePendingCommand = (
+  channel: ConfigMapAccess,
+  cachedObject: KubeObject | null,
   signal: AbortSignal,
 ): Promise<CallResult<Command | null>> => {
-  const plan = (found: KubeObject): Change<Command | null> => {
-    const given = commandIn(found);
-    if (given === null || isHeard(found)) return { operations: [], done: given };
-    const { resourceVersion = '', annotations } = found.metadata;
-    const command = { ...given, id: (given.id ?? `by-hand-${resourceVersion}`).replaceAll(/\s/gu, '_') };
+  const planPatch = (configMap: KubeObject): PlannedPatch<Command | null> => {
+    const pendingCommand = commandIn(configMap);
+    if (pendingCommand === null || isHeard(configMap)) return { operations: [], done: pendingCommand };
+    const { resourceVersion = '', annotations } = configMap.metadata;
+    const command = {
+      ...pendingCommand,
+      id: (pendingCommand.id ?? `by-hand-${resourceVersion}`).replaceAll(/\s/gu, '_'),
+    };
     const raw = heardText(command);
     const operations: readonly Operation[] = [
       { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },
@@ -118,37 +139,48 @@ const receive = (
     ];
     return { operations, done: { ...command, raw } };
   };
-  return change(channel, plan, signal, seen);
+  return patchWithConflictRetry(channel, planPatch, signal, cachedObject);
 };
 
-/** A pending command is overwritten, whatever it is. */
-const hand = (channel: Channel, command: Omit<Command, 'raw'>, signal: AbortSignal): Promise<CallResult<Command>> => {
+/** Writes a command to the state ConfigMap's annotations, overwriting any pending one. */
+const writePendingCommand = (
+  channel: ConfigMapAccess,
+  command: Omit<Command, 'raw'>,
+  signal: AbortSignal,
+): Promise<CallResult<Command>> => {
   const [by, id] = [lineOf(command.by), lineOf(command.id)];
-  const wanted = { [COMMAND]: textOf(command), [COMMAND_BY]: by, [COMMAND_ID]: id };
-  const written = Object.entries(wanted).flatMap(([key, value]) => (value === null ? [] : [[key, value] as const]));
+  const desiredAnnotations = { [COMMAND]: textOf(command), [COMMAND_BY]: by, [COMMAND_ID]: id };
+  const annotationsToAdd = Object.entries(desiredAnnotations).flatMap(([key, value]) =>
+    value === null ? [] : [[key, value] as const],
+  );
   const done = { ...command, by, id, raw: rawOf(textOf(command), id) };
-  const plan = ({ metadata }: KubeObject): Change<Command> => ({
+  const planPatch = ({ metadata }: KubeObject): PlannedPatch<Command> => ({
     operations: [
       { op: 'test', path: '/metadata/uid', value: metadata.uid ?? '' },
       ...(metadata.annotations === undefined ? [{ op: 'add', path: '/metadata/annotations', value: {} } as const] : []),
-      ...OURS.filter((key) => wanted[key] === null && metadata.annotations?.[key] !== undefined).map(
-        (key) => ({ op: 'remove', path: annotationPath(key) }) as const,
-      ),
-      ...written.map(([key, value]) => ({ op: 'add', path: annotationPath(key), value }) as const),
+      ...COMMAND_ANNOTATIONS.filter(
+        (key) => desiredAnnotations[key] === null && metadata.annotations?.[key] !== undefined,
+      ).map((key) => ({ op: 'remove', path: annotationPath(key) }) as const),
+      ...annotationsToAdd.map(([key, value]) => ({ op: 'add', path: annotationPath(key), value }) as const),
     ],
     done,
   });
-  return change(channel, plan, signal);
+  return patchWithConflictRetry(channel, planPatch, signal);
 };
 
-/** Takes the annotations away together, unless they are another command by now. */
-const remove = (channel: Channel, { raw, id }: Command, signal: AbortSignal): Promise<CallResult<null>> => {
-  const plan = (found: KubeObject): Change<null> => {
-    const standing = commandIn(found);
-    // A job's own command is not stored, and may have the same name as one that a user wrote.
-    if (standing?.raw !== raw || standing.id !== id) return { operations: [], done: null };
-    const operations = OURS.flatMap((key) => {
-      const value = found.metadata.annotations?.[key];
+/** Removes a command's annotations in one patch, unless they hold a different command by now. */
+const removeCommandAnnotations = (
+  channel: ConfigMapAccess,
+  { raw, id }: Command,
+  signal: AbortSignal,
+): Promise<CallResult<null>> => {
+  const planPatch = (configMap: KubeObject): PlannedPatch<null> => {
+    const pendingCommand = commandIn(configMap);
+    // The id is compared too, because a job's own command is not stored, and may have the same text as one that a user
+    // wrote.
+    if (pendingCommand?.raw !== raw || pendingCommand.id !== id) return { operations: [], done: null };
+    const operations = COMMAND_ANNOTATIONS.flatMap((key) => {
+      const value = configMap.metadata.annotations?.[key];
       if (value === undefined) return [];
       return [
         { op: 'test', path: annotationPath(key), value } as const,
@@ -157,5 +189,5 @@ const remove = (channel: Channel, { raw, id }: Command, signal: AbortSignal): Pr
     });
     return { operations, done: null };
   };
-  return change(channel, plan, signal);
+  return patchWithConflictRetry(channel, planPatch, signal);
 };

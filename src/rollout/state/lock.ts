@@ -7,102 +7,120 @@ import type { Ms } from '../../util/units.ts';
 
 /** How long a Lease must go unrenewed, on the observer's own clock, before its holder counts as dead. */
 export const LEASE_SECONDS = 30;
-const POLL_MS: Ms = 1_000;
-/** What one look counts at most: a clock that jumps, or a read that hangs, is no time in which the Lease was watched. */
-const LONGEST_POLL_MS: Ms = 3 * POLL_MS;
-const MOST_CONFLICTS = 5;
+const POLL_INTERVAL_MS: Ms = 1_000;
+/**
+ * The most time that one poll adds to a Lease's observed age. A clock jump or a hanging read does not count as time in
+ * which the Lease was watched.
+ */
+const MAX_COUNTED_POLL_MS: Ms = 3 * POLL_INTERVAL_MS;
+const MAX_CONFLICTS = 5;
 
 export const RUN_URL = 'canary-rollout.github.io/run-url';
 export const TOKEN = 'canary-rollout.github.io/token';
 export const MANAGED_BY = { 'app.kubernetes.io/managed-by': 'canary-rollout' } as const;
 
-/** When the request that proves it was sent. The Lease cannot be taken until a full duration after that. */
+/**
+ * The time at which a successful Lease write was sent. No other run can take the Lease until its full duration has
+ * passed since then.
+ */
 export interface Proof {
   readonly sentAt: Ms;
 }
 
 export type Locked =
-  /** `isNew`: there was none before. */
+  /** The lock was acquired. `isNew` is true if no Lease existed before. */
   | ({ readonly kind: 'acquired'; readonly isNew: boolean } & Proof)
   | { readonly kind: 'held'; readonly lease: KubeObject }
   | { readonly kind: 'failed'; readonly problem: CallProblem };
 
-/** `gone`: there is no Lease. */
+/** The result of renewing a Lease. `gone` means that the Lease does not exist. */
 export type Renewed =
   | ({ readonly kind: 'saved' } & Proof)
   | Exclude<Saved, { kind: 'saved' }>
   | { readonly kind: 'gone' };
 
-/** The lock of one Deployment's rollouts. It is won by one request each time: a create, or a patch that tests what was read. */
+/**
+ * The lock for one Deployment's rollouts. It is always won by a single request: either a create, or a patch that tests
+ * the version that was read.
+ */
 export interface Lock {
-  /** null: there is none. */
+  /** Reads the Lease. The value is null if it does not exist. */
   read(signal: AbortSignal): Promise<{ kind: 'ok'; value: KubeObject | null } | CallProblem>;
   acquire(holder: Holder, token: string, signal: AbortSignal): Promise<Locked>;
   renew(holder: Holder, token: string, signal: AbortSignal): Promise<Renewed>;
-  /** Where somebody deleted it. Of two who do, or who take it, one wins. */
+  /** Recreates a Lease that was deleted. If two runs create it at the same time, only one wins. */
   restore(holder: Holder, token: string, signal: AbortSignal): Promise<Renewed>;
-  /** The Lease stays, held by nobody. */
+  /** Clears the Lease's holder, and keeps the Lease. */
   free(holder: Holder, token: string, signal: AbortSignal): Promise<Renewed>;
   remove(holder: Holder, token: string, signal: AbortSignal): Promise<Saved>;
 }
 
 export const createLock = (cluster: Cluster, namespace: string, name: string, clock: Clock): Lock => {
   const ref = objectRef(LEASE, namespace, name);
-  const read: Lock['read'] = async (signal) => {
-    const found = await cluster.read(ref, signal);
-    return found.kind === 'missing' ? { kind: 'ok', value: null } : found;
+  const readLease: Lock['read'] = async (signal) => {
+    const readResult = await cluster.read(ref, signal);
+    return readResult.kind === 'missing' ? { kind: 'ok', value: null } : readResult;
   };
-  const patch = async (operations: readonly Operation[], signal: AbortSignal): Promise<Renewed> => {
+  const patchLease = async (operations: readonly Operation[], signal: AbortSignal): Promise<Renewed> => {
     const sentAt = clock.now();
-    const answer = await cluster.send(jsonPatch(ref, operations), { dryRun: false, signal });
-    if (answer.kind === 'ok') return { kind: 'saved', sentAt };
-    const isRefused = answer.kind === 'conflict' || answer.kind === 'missing';
-    return isRefused ? lostTo(read, signal) : { kind: 'failed', problem: answer };
+    const response = await cluster.send(jsonPatch(ref, operations), { dryRun: false, signal });
+    if (response.kind === 'ok') return { kind: 'saved', sentAt };
+    const isRefused = response.kind === 'conflict' || response.kind === 'missing';
+    return isRefused ? diagnoseRejectedLeasePatch(readLease, signal) : { kind: 'failed', problem: response };
   };
-  const renew: Lock['renew'] = (holder, token, signal) =>
-    patch([...mine(holder, token), { op: 'add', path: '/spec/renewTime', value: microTime(clock.now()) }], signal);
+  const renewLease: Lock['renew'] = (holder, token, signal) =>
+    patchLease(
+      [
+        ...buildLeaseHolderTests(holder, token),
+        { op: 'add', path: '/spec/renewTime', value: formatMicroTime(clock.now()) },
+      ],
+      signal,
+    );
   return {
-    read,
-    acquire: (holder, token, signal) => acquire(cluster, ref, read, clock, { holder, token }, signal),
-    renew,
+    read: readLease,
+    acquire: (holder, token, signal) => acquireLease(cluster, ref, readLease, clock, { holder, token }, signal),
+    renew: renewLease,
     restore: async (holder, token, signal) => {
       const sentAt = clock.now();
-      const request = creation(ref, { holder, token }, sentAt);
-      const answer = await cluster.send(request, { dryRun: false, signal });
-      if (answer.kind === 'ok') return { kind: 'saved', sentAt };
-      return answer.kind === 'conflict' ? renew(holder, token, signal) : { kind: 'failed', problem: answer };
+      const request = buildLeaseCreateRequest(ref, { holder, token }, sentAt);
+      const response = await cluster.send(request, { dryRun: false, signal });
+      if (response.kind === 'ok') return { kind: 'saved', sentAt };
+      return response.kind === 'conflict' ? renewLease(holder, token, signal) : { kind: 'failed', problem: response };
     },
     free: (holder, token, signal) =>
-      patch([...mine(holder, token), { op: 'remove', path: '/spec/holderIdentity' }], signal),
-    remove: (holder, token, signal) => remove(cluster, ref, read, { holder, token }, signal),
+      patchLease([...buildLeaseHolderTests(holder, token), { op: 'remove', path: '/spec/holderIdentity' }], signal),
+    remove: (holder, token, signal) => deleteLease(cluster, ref, readLease, { holder, token }, signal),
   };
 };
 
-interface Claim {
+interface LockClaim {
   readonly holder: Holder;
   readonly token: string;
 }
 
-const mine = (holder: Holder, token: string): readonly Operation[] => [
+const buildLeaseHolderTests = (holder: Holder, token: string): readonly Operation[] => [
   { op: 'test', path: '/spec/holderIdentity', value: holder.id },
   { op: 'test', path: annotationPath(TOKEN), value: token },
 ];
 
-/** Kubernetes writes Lease times with microseconds. */
-const microTime = (at: Ms): string => new Date(at).toISOString().replace('Z', '000Z');
+/** Formats a time as a Kubernetes MicroTime, which a Lease requires. */
+const formatMicroTime = (at: Ms): string => new Date(at).toISOString().replace('Z', '000Z');
 
-const specOf = (lease: KubeObject): Readonly<Record<string, unknown>> => {
+const getLeaseSpec = (lease: KubeObject): Readonly<Record<string, unknown>> => {
   const { spec } = lease;
   return typeof spec === 'object' && spec !== null ? { ...spec } : {};
 };
 
-/** null: nobody. */
+/** Returns the Lease's `holderIdentity`, or null if it has no holder. */
 export const holderOf = (lease: KubeObject): string | null => {
-  const identity = specOf(lease)['holderIdentity'];
+  const identity = getLeaseSpec(lease)['holderIdentity'];
   return typeof identity === 'string' && identity !== '' ? identity : null;
 };
 
-/** What became of the lock, for the run that lost it: names the other by its address rather than the id that proves who it is. */
+/**
+ * Explains to a run how it lost the lock. The new holder is named by its run URL if possible, and not by the id that
+ * proves its identity.
+ */
 export const lossOf = (lease: KubeObject): string => {
   const holder = holderOf(lease);
   return holder === null
@@ -110,62 +128,63 @@ export const lossOf = (lease: KubeObject): string => {
     : `${lease.metadata.annotations?.[RUN_URL] ?? holder} took over the Lease`;
 };
 
-/** RFC 3339, by the holder's clock. */
+/** Returns the Lease's `acquireTime` in RFC 3339 format, by the holder's clock, or null. */
 export const acquiredAt = (lease: KubeObject): string | null => {
-  const time = specOf(lease)['acquireTime'];
+  const time = getLeaseSpec(lease)['acquireTime'];
   return typeof time === 'string' ? time : null;
 };
 
 export const isHeldBy = (lease: KubeObject, holder: Holder, token: string): boolean =>
   holderOf(lease) === holder.id && lease.metadata.annotations?.[TOKEN] === token;
 
-const lostTo = async (read: Lock['read'], signal: AbortSignal): Promise<Renewed> => {
-  const found = await read(signal);
-  if (found.kind !== 'ok') return { kind: 'failed', problem: found };
-  if (found.value === null) return { kind: 'gone' };
-  return { kind: 'lost', how: lossOf(found.value) };
+const diagnoseRejectedLeasePatch = async (readLease: Lock['read'], signal: AbortSignal): Promise<Renewed> => {
+  const readResult = await readLease(signal);
+  if (readResult.kind !== 'ok') return { kind: 'failed', problem: readResult };
+  if (readResult.value === null) return { kind: 'gone' };
+  return { kind: 'lost', how: lossOf(readResult.value) };
 };
 
-const acquire = async (
+const acquireLease = async (
   cluster: Cluster,
   ref: ObjectRef,
-  read: Lock['read'],
+  readLease: Lock['read'],
   clock: Clock,
-  claim: Claim,
+  claim: LockClaim,
   signal: AbortSignal,
 ): Promise<Locked> => {
-  let last: CallProblem = { kind: 'conflict', message: 'too many conflicts while acquiring the Lease' };
+  let lastProblem: CallProblem = { kind: 'conflict', message: 'too many conflicts while acquiring the Lease' };
   let isNew = false;
-  for (let conflicts = 0; conflicts < MOST_CONFLICTS; ) {
-    const found = await read(signal);
-    if (found.kind !== 'ok') return { kind: 'failed', problem: found };
-    const lease = found.value;
+  for (let conflicts = 0; conflicts < MAX_CONFLICTS; ) {
+    const readResult = await readLease(signal);
+    if (readResult.kind !== 'ok') return { kind: 'failed', problem: readResult };
+    const lease = readResult.value;
     const holder = lease === null ? null : holderOf(lease);
     if (lease !== null && holder !== null && holder !== claim.holder.id) {
-      const watched = await isUnrenewed(lease, read, clock, signal);
-      if (watched.kind !== 'still') return watched;
+      const expiry = await waitForLeaseExpiry(lease, readLease, clock, signal);
+      if (expiry.kind !== 'still') return expiry;
     }
     isNew = lease === null || (isNew && holder === claim.holder.id);
     const sentAt = clock.now();
-    const request = lease === null ? creation(ref, claim, sentAt) : takeover(ref, lease, claim, sentAt);
-    const answer = await cluster.send(request, { dryRun: false, signal });
-    if (answer.kind === 'ok') return { kind: 'acquired', sentAt, isNew };
-    // An answer that is lost does not tell whether the Lease is ours by now: the next read does.
-    const isOpen = answer.kind === 'conflict' || answer.kind === 'missing' || answer.kind === 'unreachable';
-    if (!isOpen) return { kind: 'failed', problem: answer };
-    if (answer.kind === 'unreachable') last = answer;
+    const request =
+      lease === null ? buildLeaseCreateRequest(ref, claim, sentAt) : buildLeaseTakeoverPatch(ref, lease, claim, sentAt);
+    const response = await cluster.send(request, { dryRun: false, signal });
+    if (response.kind === 'ok') return { kind: 'acquired', sentAt, isNew };
+    // After a lost response, only the next read can show whether this run holds the Lease.
+    const isRetryable = response.kind === 'conflict' || response.kind === 'missing' || response.kind === 'unreachable';
+    if (!isRetryable) return { kind: 'failed', problem: response };
+    if (response.kind === 'unreachable') lastProblem = response;
     conflicts += 1;
   }
-  return { kind: 'failed', problem: last };
+  return { kind: 'failed', problem: lastProblem };
 };
 
 /**
- * Watches a foreign Lease for as long as it is valid. Two machines' clocks are never compared: what counts is that the
- * holder renews it. `held` when it changed to or stayed with a living holder.
+ * Watches another run's Lease for its whole duration. The clocks of two machines are never compared, and only a renewal
+ * counts. Returns `held` if a live holder renews or takes the Lease, and `still` if it can be taken.
  */
-const isUnrenewed = async (
+const waitForLeaseExpiry = async (
   lease: KubeObject,
-  read: Lock['read'],
+  readLease: Lock['read'],
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Locked | { readonly kind: 'still' }> => {
@@ -173,52 +192,61 @@ const isUnrenewed = async (
   let readAt = clock.now();
   while (watchedMs < LEASE_SECONDS * 1000) {
     try {
-      await clock.sleepUntil(clock.now() + POLL_MS, signal);
+      await clock.sleepUntil(clock.now() + POLL_INTERVAL_MS, signal);
     } catch {
       return { kind: 'held', lease };
     }
-    const found = await read(signal);
-    if (found.kind !== 'ok') return { kind: 'failed', problem: found };
-    const now = found.value;
-    if (now === null || holderOf(now) === null) return { kind: 'still' };
-    if (now.metadata.resourceVersion !== lease.metadata.resourceVersion) return { kind: 'held', lease: now };
-    watchedMs += Math.min(clock.now() - readAt, LONGEST_POLL_MS);
+    const readResult = await readLease(signal);
+    if (readResult.kind !== 'ok') return { kind: 'failed', problem: readResult };
+    const currentLease = readResult.value;
+    if (currentLease === null || holderOf(currentLease) === null) return { kind: 'still' };
+    if (currentLease.metadata.resourceVersion !== lease.metadata.resourceVersion)
+      return { kind: 'held', lease: currentLease };
+    watchedMs += Math.min(clock.now() - readAt, MAX_COUNTED_POLL_MS);
     readAt = clock.now();
   }
   return { kind: 'still' };
 };
 
-const annotationsOf = ({ holder, token }: Claim): Readonly<Record<string, string>> => ({
+const buildLockAnnotations = ({ holder, token }: LockClaim): Readonly<Record<string, string>> => ({
   [TOKEN]: token,
   ...(holder.runUrl === null ? {} : { [RUN_URL]: holder.runUrl }),
 });
 
-const creation = (ref: ObjectRef, claim: Claim, now: Ms): Request => ({
+const buildLeaseCreateRequest = (ref: ObjectRef, claim: LockClaim, now: Ms): Request => ({
   verb: 'create',
   ref,
   contentType: 'application/json',
   body: {
     apiVersion: ref.apiVersion,
     kind: ref.kind,
-    metadata: { name: ref.name, namespace: ref.namespace, labels: MANAGED_BY, annotations: annotationsOf(claim) },
+    metadata: {
+      name: ref.name,
+      namespace: ref.namespace,
+      labels: MANAGED_BY,
+      annotations: buildLockAnnotations(claim),
+    },
     spec: {
       holderIdentity: claim.holder.id,
       leaseDurationSeconds: LEASE_SECONDS,
-      acquireTime: microTime(now),
-      renewTime: microTime(now),
+      acquireTime: formatMicroTime(now),
+      renewTime: formatMicroTime(now),
       leaseTransitions: 0,
     },
   },
 });
 
-/** Tests the version that was read: of two who find the same dead holder, one wins. */
-const takeover = (ref: ObjectRef, lease: KubeObject, claim: Claim, now: Ms): Request => {
-  const transitions = specOf(lease)['leaseTransitions'];
+/**
+ * Builds the patch that takes over a Lease. It tests the `resourceVersion`, so only one of two runs that find the same
+ * dead holder wins.
+ */
+const buildLeaseTakeoverPatch = (ref: ObjectRef, lease: KubeObject, claim: LockClaim, now: Ms): Request => {
+  const transitions = getLeaseSpec(lease)['leaseTransitions'];
   const spec = {
     holderIdentity: claim.holder.id,
     leaseDurationSeconds: LEASE_SECONDS,
-    acquireTime: microTime(now),
-    renewTime: microTime(now),
+    acquireTime: formatMicroTime(now),
+    renewTime: formatMicroTime(now),
     leaseTransitions: (typeof transitions === 'number' ? transitions : 0) + 1,
   };
   const { [RUN_URL]: _url, ...annotations } = lease.metadata.annotations ?? {};
@@ -229,7 +257,7 @@ const takeover = (ref: ObjectRef, lease: KubeObject, claim: Claim, now: Ms): Req
     body: [
       { op: 'test', path: '/metadata/uid', value: lease.metadata.uid ?? '' },
       { op: 'test', path: '/metadata/resourceVersion', value: lease.metadata.resourceVersion ?? '' },
-      { op: 'add', path: '/metadata/annotations', value: { ...annotations, ...annotationsOf(claim) } },
+      { op: 'add', path: '/metadata/annotations', value: { ...annotations, ...buildLockAnnotations(claim) } },
       { op: 'add', path: '/spec', value: spec },
     ],
   };
@@ -245,23 +273,23 @@ export const deletion = (ref: ObjectRef, object: KubeObject): Request => ({
   },
 });
 
-const remove = async (
+const deleteLease = async (
   cluster: Cluster,
   ref: ObjectRef,
-  read: Lock['read'],
-  claim: Claim,
+  readLease: Lock['read'],
+  claim: LockClaim,
   signal: AbortSignal,
 ): Promise<Saved> => {
-  for (let conflicts = 0; conflicts < MOST_CONFLICTS; conflicts += 1) {
-    const found = await read(signal);
-    if (found.kind !== 'ok') return { kind: 'failed', problem: found };
-    if (found.value === null) return { kind: 'saved' };
-    if (!isHeldBy(found.value, claim.holder, claim.token)) {
-      return { kind: 'lost', how: lossOf(found.value) };
+  for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts += 1) {
+    const readResult = await readLease(signal);
+    if (readResult.kind !== 'ok') return { kind: 'failed', problem: readResult };
+    if (readResult.value === null) return { kind: 'saved' };
+    if (!isHeldBy(readResult.value, claim.holder, claim.token)) {
+      return { kind: 'lost', how: lossOf(readResult.value) };
     }
-    const answer = await cluster.send(deletion(ref, found.value), { dryRun: false, signal });
-    if (answer.kind === 'ok' || answer.kind === 'missing') return { kind: 'saved' };
-    if (answer.kind !== 'conflict') return { kind: 'failed', problem: answer };
+    const response = await cluster.send(deletion(ref, readResult.value), { dryRun: false, signal });
+    if (response.kind === 'ok' || response.kind === 'missing') return { kind: 'saved' };
+    if (response.kind !== 'conflict') return { kind: 'failed', problem: response };
   }
   return { kind: 'failed', problem: { kind: 'conflict', message: 'too many conflicts while deleting the Lease' } };
 };

@@ -5,66 +5,82 @@ import type { OpenRollout } from '../../ports/state-store.ts';
 import { isFields, parseJson } from '../../util/shape.ts';
 import { MANAGED_BY } from './lock.ts';
 
-const PREFIX = stateName('');
-/** What the API server accepts as a name: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/ */
-const NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
-const SELECTOR = Object.entries(MANAGED_BY)
+const STATE_NAME_PREFIX = stateName('');
+/**
+ * Matches the object names that the API server accepts:
+ * https://kubernetes.io/docs/concepts/overview/working-with-objects/names/
+ */
+const OBJECT_NAME_PATTERN = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
+const STATE_LABEL_SELECTOR = Object.entries(MANAGED_BY)
   .map(([key, value]) => `${key}=${value}`)
   .join(',');
 
 /**
- * The Deployments whose state lies in a namespace, or in all of them (null), sorted. Needs the right to list ConfigMaps
- * there. A state that cannot be read is listed too: by the name in its ConfigMap's name, which leads back to it.
+ * Lists the Deployments that have a rollout state in one namespace, or in all namespaces if it is null. This needs
+ * permission to list ConfigMaps there. An unreadable state is listed too, under the name derived from its ConfigMap's
+ * name. The result is sorted.
  */
 export const listOpen = async (
   cluster: Cluster,
   namespace: string | null,
   signal: AbortSignal,
 ): Promise<CallResult<readonly OpenRollout[]>> => {
-  const found = await cluster.list(listRef(CONFIG_MAP, namespace ?? '', SELECTOR), signal);
-  if (found.kind !== 'ok') return found;
-  const open = found.value.map((object) => openIn(object, namespace)).filter((one) => one !== null);
-  const leases = await cluster.list(listRef(LEASE, namespace ?? '', SELECTOR), signal);
-  const alone = leases.kind === 'ok' ? withoutState(leases.value, found.value, namespace) : [];
-  return { kind: 'ok', value: [...open, ...alone].toSorted(byName) };
+  const configMaps = await cluster.list(listRef(CONFIG_MAP, namespace ?? '', STATE_LABEL_SELECTOR), signal);
+  if (configMaps.kind !== 'ok') return configMaps;
+  const rollouts = configMaps.value
+    .map((object) => toOpenRollout(object, namespace))
+    .filter((rollout) => rollout !== null);
+  const leases = await cluster.list(listRef(LEASE, namespace ?? '', STATE_LABEL_SELECTOR), signal);
+  const lockOnlyRollouts =
+    leases.kind === 'ok' ? listLeasesWithoutState(leases.value, configMaps.value, namespace) : [];
+  return { kind: 'ok', value: [...rollouts, ...lockOnlyRollouts].toSorted(compareByNamespaceAndName) };
 };
 
-/** Locks of runs that died before they saved anything. Without the right to list them they stay for the next run. */
-const withoutState = (
+/**
+ * Lists the Leases of runs that died before saving any state. Without permission to list Leases, they stay until the
+ * next run.
+ */
+const listLeasesWithoutState = (
   leases: readonly KubeObject[],
   states: readonly KubeObject[],
-  asked: string | null,
+  listedNamespace: string | null,
 ): readonly OpenRollout[] => {
-  const keyOf = ({ metadata }: KubeObject): string => `${metadata.namespace ?? asked ?? ''}/${metadata.name}`;
-  const known = new Set(states.map(keyOf));
+  const toNamespacedName = ({ metadata }: KubeObject): string =>
+    `${metadata.namespace ?? listedNamespace ?? ''}/${metadata.name}`;
+  const stateKeys = new Set(states.map(toNamespacedName));
   return leases
-    .filter((lease) => !known.has(keyOf(lease)))
+    .filter((lease) => !stateKeys.has(toNamespacedName(lease)))
     .flatMap((lease) => {
-      const open = openIn(lease, asked);
-      return open === null ? [] : [{ ...open, lockOnly: true }];
+      const rollout = toOpenRollout(lease, listedNamespace);
+      return rollout === null ? [] : [{ ...rollout, lockOnly: true }];
     });
 };
 
-const byName = (a: OpenRollout, b: OpenRollout): number => {
-  const [one, other] = [`${a.namespace}/${a.deployment}`, `${b.namespace}/${b.deployment}`];
-  return one < other ? -1 : Number(one > other);
+const compareByNamespaceAndName = (a: OpenRollout, b: OpenRollout): number => {
+  const [keyA, keyB] = [`${a.namespace}/${a.deployment}`, `${b.namespace}/${b.deployment}`];
+  return keyA < keyB ? -1 : Number(keyA > keyB);
 };
 
-/** null: it is no state of ours, whatever its label says. */
-const openIn = (configMap: KubeObject, asked: string | null): OpenRollout | null => {
-  const { name, namespace = asked ?? '' } = configMap.metadata;
-  if (!name.startsWith(PREFIX) || !NAME.test(namespace)) return null;
-  const told = deploymentIn(configMap);
-  // Only the Deployment that this ConfigMap is for: the state of one cannot send a sweep to another.
-  const deployment = told !== null && stateName(told) === name ? told : name.slice(PREFIX.length);
-  return NAME.test(deployment) ? { namespace, deployment } : null;
+/**
+ * Returns the rollout that a state ConfigMap or a Lease belongs to. Returns null if its name is not a state's name,
+ * whatever its labels are.
+ */
+const toOpenRollout = (configMap: KubeObject, listedNamespace: string | null): OpenRollout | null => {
+  const { name, namespace = listedNamespace ?? '' } = configMap.metadata;
+  if (!name.startsWith(STATE_NAME_PREFIX) || !OBJECT_NAME_PATTERN.test(namespace)) return null;
+  const savedName = readDeploymentNameFromState(configMap);
+  // The saved name is used only if it matches the ConfigMap's name, so that one Deployment's state cannot direct a
+  // sweep to another.
+  const deployment =
+    savedName !== null && stateName(savedName) === name ? savedName : name.slice(STATE_NAME_PREFIX.length);
+  return OBJECT_NAME_PATTERN.test(deployment) ? { namespace, deployment } : null;
 };
 
-/** From the state itself, the only place that has a shortened name in full. */
-const deploymentIn = ({ data }: KubeObject): string | null => {
+/** Reads the Deployment's name from the saved state. The ConfigMap's own name may contain only a shortened form. */
+const readDeploymentNameFromState = ({ data }: KubeObject): string | null => {
   const state = isFields(data) && typeof data['state'] === 'string' ? parseJson(data['state']) : null;
   const plan = isFields(state) ? state['plan'] : null;
   const target = isFields(plan) ? plan['target'] : null;
   const deployment = isFields(target) ? target['deployment'] : null;
-  return typeof deployment === 'string' && NAME.test(deployment) ? deployment : null;
+  return typeof deployment === 'string' && OBJECT_NAME_PATTERN.test(deployment) ? deployment : null;
 };

@@ -9,25 +9,28 @@ import type { SavedRollout } from '../../ports/state-store.ts';
 import { fieldsOf, parseJson } from '../../util/shape.ts';
 import { type MetricState, type Rollout, rolloutSchema, type Stream } from '../model/rollout.ts';
 
-/** Half of what a ConfigMap may hold. */
+/** The size limit of the saved state, which is half of a ConfigMap's limit. */
 export const LARGEST_STATE_BYTES = 512 * 1024;
 
-/** What must hold for the state to be of this Deployment, beside its form. */
+/** The limits that a saved state must stay within, in addition to its schema, to be accepted for this Deployment. */
 export interface StateBounds {
   readonly namespace: string;
   readonly deployment: string;
-  /** Kinds of objects that a router may write. */
+  /** The kinds of objects that a router may write. */
   readonly routeKinds: readonly ResourceKind[];
 }
 
-/** Enough to tell what went on; a rollout that is steered every minute for days must be saved all the same. */
-const MOST_ENTRIES = 200;
-const LONGEST_TEXT = 4_000;
+/**
+ * The most commands, warnings or similar entries that are saved in each list. A rollout that gets a command every
+ * minute for days must still fit in its ConfigMap.
+ */
+const MAX_LIST_ENTRIES = 200;
+const MAX_TEXT_LENGTH = 4_000;
 
 /**
- * Open effects and series cursors are not saved: a resume observes anew, and drops each series' first sample. What grows
- * without end is cut: texts, old commands, warnings, and, only where it would not fit otherwise, the measurements of the
- * oldest steps, and then the counts by route.
+ * Serialises a rollout for its ConfigMap. Open effects and series cursors are not saved, because a resumed rollout
+ * polls again and drops each series' first sample. Long texts, old commands and old warnings are truncated. If the
+ * state is still too large, the metrics of the oldest steps are dropped, and then the counts by HTTP route.
  */
 export const serialise = (
   rollout: Rollout,
@@ -40,82 +43,85 @@ export const serialise = (
     open: [],
     metrics: rest.metrics.map(withoutReadings).map((metric) => ({
       ...metric,
-      streams: metric.streams.map(savedStream),
+      streams: metric.streams.map(toSavedStream),
       cursors: {},
       lives: {},
       doubts: [],
       unshared: NONE_UNSHARED,
     })),
-    asked: newestAsked(rest.asked),
-    warnings: rest.warnings.slice(-MOST_ENTRIES),
-    ...(rest.findings === undefined ? {} : { findings: rest.findings.slice(-MOST_ENTRIES) }),
-    unwatched: rest.unwatched.slice(-MOST_ENTRIES),
-    ...(rest.workflows === undefined ? {} : { workflows: rest.workflows.slice(-MOST_ENTRIES) }),
+    asked: keepNewestCommands(rest.asked),
+    warnings: rest.warnings.slice(-MAX_LIST_ENTRIES),
+    ...(rest.findings === undefined ? {} : { findings: rest.findings.slice(-MAX_LIST_ENTRIES) }),
+    unwatched: rest.unwatched.slice(-MAX_LIST_ENTRIES),
+    ...(rest.workflows === undefined ? {} : { workflows: rest.workflows.slice(-MAX_LIST_ENTRIES) }),
   };
-  const count = rest.steps.length;
+  const stepCount = rest.steps.length;
   const { application, template } = plan.target;
-  const saved = application === undefined || template === null ? template : withEnvDigests(fieldsOf(template));
-  const planText = JSON.stringify({ ...plan, target: { ...plan.target, template: saved } });
+  const savedTemplate = application === undefined || template === null ? template : withEnvDigests(fieldsOf(template));
+  const planText = JSON.stringify({ ...plan, target: { ...plan.target, template: savedTemplate } });
   let state = '';
-  for (const without of [0, Math.floor(count / 2), Math.max(0, count - 1), count]) {
-    const steps = rest.steps.map((step, index) => (index < without ? { ...step, metrics: [] } : step));
-    state = `${JSON.stringify({ ...bounded, steps }, cut).slice(0, -1)},"plan":${planText}}`;
+  for (const strippedSteps of [0, Math.floor(stepCount / 2), Math.max(0, stepCount - 1), stepCount]) {
+    const steps = rest.steps.map((step, index) => (index < strippedSteps ? { ...step, metrics: [] } : step));
+    state = `${JSON.stringify({ ...bounded, steps }, truncateLongStrings).slice(0, -1)},"plan":${planText}}`;
     if (Buffer.byteLength(state) <= LARGEST_STATE_BYTES) return state;
   }
   const hasRoutes = rest.metrics.some(
     ({ counts, responses, latency }) => (counts ?? responses ?? latency) !== undefined,
   );
-  return hasRoutes ? serialise({ ...rollout, metrics: rest.metrics.map(withoutRoutes) }, holder) : state;
+  return hasRoutes ? serialise({ ...rollout, metrics: rest.metrics.map(withoutPerRouteCounts) }, holder) : state;
 };
 
-const withoutRoutes = ({
+const withoutPerRouteCounts = ({
   counts: _counts,
   responses: _responses,
   latency: _latency,
   ...metric
 }: MetricState): MetricState => metric;
 
-const savedStream = (stream: Stream): Stream =>
+const toSavedStream = (stream: Stream): Stream =>
   stream.clumps === undefined ? stream : { ...stream, clumps: closed(stream.clumps) };
 
-const cut = (_key: string, value: unknown): unknown =>
-  typeof value === 'string' ? value.slice(0, LONGEST_TEXT) : value;
+const truncateLongStrings = (_key: string, value: unknown): unknown =>
+  typeof value === 'string' ? value.slice(0, MAX_TEXT_LENGTH) : value;
 
-/** A command still in the cluster must stay known, or it would be applied again. The oldest acknowledged are dropped first. */
-const newestAsked = (asked: Rollout['asked']): Rollout['asked'] => {
-  const surplus = Math.max(0, asked.length - MOST_ENTRIES);
-  const old = new Set(asked.filter(({ acknowledged }) => acknowledged).slice(0, surplus));
-  return asked.filter((one) => !old.has(one)).slice(-MOST_ENTRIES);
+/**
+ * Limits the list of saved commands. The oldest acknowledged ones are dropped first, because a command that is still in
+ * the cluster must stay known or it would be applied again.
+ */
+const keepNewestCommands = (commands: Rollout['asked']): Rollout['asked'] => {
+  const surplus = Math.max(0, commands.length - MAX_LIST_ENTRIES);
+  const droppedCommands = new Set(commands.filter(({ acknowledged }) => acknowledged).slice(0, surplus));
+  return commands.filter((command) => !droppedCommands.has(command)).slice(-MAX_LIST_ENTRIES);
 };
 
 /**
- * Reads a state that anybody with write access to the ConfigMap may have made. What is not of the known form, or points
- * at objects that this rollout may not touch, is refused as a whole.
+ * Parses a saved state, which anyone with write access to the ConfigMap may have written. The whole state is rejected
+ * if it does not match the schema, or refers to objects that this rollout may not touch.
  */
 export const deserialise = (text: string | undefined, bounds: StateBounds): SavedRollout => {
-  if (text === undefined || text === '') return unreadable('the ConfigMap has no state');
-  if (Buffer.byteLength(text) > LARGEST_STATE_BYTES) return unreadable('the state exceeds the size limit');
+  if (text === undefined || text === '') return buildUnreadableResult('the ConfigMap has no state');
+  if (Buffer.byteLength(text) > LARGEST_STATE_BYTES) return buildUnreadableResult('the state exceeds the size limit');
   const content = parseJson(text);
-  if (typeof content !== 'object' || content === null) return unreadable('the state is not a JSON object');
+  if (typeof content !== 'object' || content === null) return buildUnreadableResult('the state is not a JSON object');
   const version = 'schemaVersion' in content ? content.schemaVersion : undefined;
   if (typeof version === 'number' && version > 1) {
-    return unreadable(`it was written by a newer version of this action (state version ${version})`);
+    return buildUnreadableResult(`it was written by a newer version of this action (state version ${version})`);
   }
-  const parsed = parse(content);
-  if (parsed === null) return unreadable('the state is nested too deeply');
+  const parsed = parseRolloutState(content);
+  if (parsed === null) return buildUnreadableResult('the state is nested too deeply');
   if (!parsed.success) {
     const issues = parsed.error.issues
       .slice(0, 3)
       .map((issue) => `${issue.path.join('.') || 'state'}: ${issue.message}`);
-    return unreadable(`the state is invalid (${issues.join('; ')})`);
+    return buildUnreadableResult(`the state is invalid (${issues.join('; ')})`);
   }
   const rollout: Rollout = parsed.data;
-  const foreign = foreignIn(rollout, bounds);
-  return foreign === null ? { kind: 'rollout', rollout } : unreadable(foreign);
+  const violation = findStateBoundsViolation(rollout, bounds);
+  return violation === null ? { kind: 'rollout', rollout } : buildUnreadableResult(violation);
 };
 
-/** null: deeper than the parser can go. */
-const parse = (content: object): ReturnType<typeof rolloutSchema.safeParse> | null => {
+/** Validates the state against its schema. Returns null if it is nested too deeply for the parser. */
+const parseRolloutState = (content: object): ReturnType<typeof rolloutSchema.safeParse> | null => {
   try {
     return rolloutSchema.safeParse(content);
   } catch (error) {
@@ -124,10 +130,13 @@ const parse = (content: object): ReturnType<typeof rolloutSchema.safeParse> | nu
   }
 };
 
-const unreadable = (why: string): SavedRollout => ({ kind: 'unreadable', why });
+const buildUnreadableResult = (why: string): SavedRollout => ({ kind: 'unreadable', why });
 
-/** What in the state is not this rollout's business; null when all is. */
-const foreignIn = ({ plan, step, metrics }: Rollout, bounds: StateBounds): string | null => {
+/**
+ * Returns a message if the state refers to objects that this rollout may not touch, or does not match its own plan.
+ * Returns null otherwise.
+ */
+const findStateBoundsViolation = ({ plan, step, metrics }: Rollout, bounds: StateBounds): string | null => {
   const { target } = plan;
   if (target.namespace !== bounds.namespace || target.deployment !== bounds.deployment) {
     return `the state belongs to ${target.namespace}/${target.deployment}`;
@@ -136,24 +145,26 @@ const foreignIn = ({ plan, step, metrics }: Rollout, bounds: StateBounds): strin
   const route = target.routes.find(
     (ref) =>
       (ref.namespace !== bounds.namespace && !crossesNamespaces(ref)) ||
-      !routeKinds.some((kind) => isSameKind(kind, ref)),
+      !routeKinds.some((kind) => isSameGroupAndKind(kind, ref)),
   );
   if (route !== undefined) return `the state lists ${route.kind} ${route.namespace}/${route.name} as a route`;
-  const strange = (target.made ?? []).find((ref) => !bounds.routeKinds.some((kind) => groupOf(kind) === groupOf(ref)));
-  if (strange !== undefined) return `the state lists ${refText(strange)} as a router object`;
+  const unexpectedObject = (target.made ?? []).find(
+    (ref) => !bounds.routeKinds.some((kind) => groupOf(kind) === groupOf(ref)),
+  );
+  if (unexpectedObject !== undefined) return `the state lists ${refText(unexpectedObject)} as a router object`;
   const { autoscaler, hpa, companions, made = [] } = target;
-  const others = [...[autoscaler, hpa, ...companions].flatMap((one) => one?.ref ?? []), ...made];
-  const outside = others.find((ref) => ref.namespace !== bounds.namespace);
-  if (outside !== undefined) return `the state lists ${refText(outside)}, which is in another namespace`;
+  const otherRefs = [...[autoscaler, hpa, ...companions].flatMap((entry) => entry?.ref ?? []), ...made];
+  const foreignRef = otherRefs.find((ref) => ref.namespace !== bounds.namespace);
+  if (foreignRef !== undefined) return `the state lists ${refText(foreignRef)}, which is in another namespace`;
   if (step >= plan.steps.length) return 'the state refers to a step that is not in its plan';
   const isPlanned = plan.metrics.every(({ name }, index) => metrics[index]?.name === name);
   return isPlanned && metrics.length === plan.metrics.length ? null : 'the metrics in the state do not match its plan';
 };
 
-const isSameKind = (a: ResourceKind, b: ResourceKind): boolean =>
+const isSameGroupAndKind = (a: ResourceKind, b: ResourceKind): boolean =>
   groupOf(a) === groupOf(b) && a.kind === b.kind && a.plural === b.plural;
 
-/** A rollout's position in a few words: `step 2/5 at 10%`, `rolling-back`. */
+/** Describes a rollout's position in a few words, such as `step 2/5 at 10%` or `rolling-back`. */
 export const stepText = ({ plan, phase, step }: Rollout): string => {
   const weight = plan.steps[step]?.weight;
   return phase === 'progressing' && weight !== undefined

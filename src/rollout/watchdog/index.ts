@@ -28,118 +28,139 @@ import type { Progress } from '../model/rollout.ts';
 import type { WatchdogSpec } from '../model/spec.ts';
 import { SEES_SCRIPT, WATCHDOG_SCRIPT } from './script.ts';
 
-const isOurs = (job: KubeObject): boolean =>
-  Object.entries(MANAGED_BY).every(([key, value]) => job.metadata.labels?.[key] === value);
+const isManagedByAction = (job: KubeObject): boolean =>
+  Object.entries(MANAGED_BY_LABELS).every(([key, value]) => job.metadata.labels?.[key] === value);
 
-/** The Job of the current state; null for one of an earlier rollout, or one that is being deleted. */
-const currentJob = (seen: ObjectCache, target: Target): KubeObject | null => {
-  const job = objectIn(seen, jobRef(target));
-  const uid = objectIn(seen, stateRef(target))?.metadata.uid;
+/**
+ * Returns the watchdog Job that the current state ConfigMap owns. Returns null if the Job belongs to an earlier
+ * rollout, or is being deleted.
+ */
+const findCurrentWatchdogJob = (cache: ObjectCache, target: Target): KubeObject | null => {
+  const job = objectIn(cache, getWatchdogJobRef(target));
+  const uid = objectIn(cache, getStateConfigMapRef(target))?.metadata.uid;
   const isOwned = job?.metadata.ownerReferences?.some((owner) => owner.uid === uid) ?? false;
-  return job !== null && isOurs(job) && isOwned && job.metadata.deletionTimestamp === undefined ? job : null;
+  return job !== null && isManagedByAction(job) && isOwned && job.metadata.deletionTimestamp === undefined ? job : null;
 };
 
-const deletion = (job: KubeObject, target: Target): Request => ({
+const buildJobDeleteRequest = (job: KubeObject, target: Target): Request => ({
   verb: 'delete',
-  ref: jobRef(target),
+  ref: getWatchdogJobRef(target),
   contentType: 'application/json',
   body: {
     preconditions: { uid: job.metadata.uid ?? '', resourceVersion: job.metadata.resourceVersion ?? '' },
-    // A Job's pods are orphaned otherwise.
+    // Without this policy, deleting a Job orphans its pods.
     propagationPolicy: 'Background',
   },
 });
 
-/** What a condition says that is true. null: it is not. */
-const trueOf = (job: KubeObject, type: string): string | null => {
-  const found = conditionOf(asKind('Job', job).status, type);
-  if (found === null || !isTrue(found)) return null;
-  return [textOf(found['reason']), textOf(found['message'])].filter((part) => part !== null && part !== '').join(': ');
+/** Returns the reason and message of a Job condition whose status is true, and otherwise null. */
+const describeTrueCondition = (job: KubeObject, type: string): string | null => {
+  const condition = conditionOf(asKind('Job', job).status, type);
+  if (condition === null || !isTrue(condition)) return null;
+  return [textOf(condition['reason']), textOf(condition['message'])]
+    .filter((part) => part !== null && part !== '')
+    .join(': ');
 };
 
-const healthOf = (job: KubeObject): WatchdogHealth => {
-  const failure = trueOf(job, 'Failed');
+const getWatchdogHealth = (job: KubeObject): WatchdogHealth => {
+  const failure = describeTrueCondition(job, 'Failed');
   if (failure !== null) return { kind: 'dead', reason: failure === '' ? 'the Job failed' : failure };
-  if (trueOf(job, 'Complete') !== null) return { kind: 'dead', reason: 'it exited unexpectedly' };
+  if (describeTrueCondition(job, 'Complete') !== null) return { kind: 'dead', reason: 'it exited unexpectedly' };
   return { kind: (countOf(asKind('Job', job).status?.ready) ?? 0) > 0 ? 'alive' : 'unready' };
 };
 
-const removals = (seen: ObjectCache, target: Target): readonly Request[] => {
-  const job = objectIn(seen, jobRef(target));
-  return job === null || !isOurs(job) || job.metadata.deletionTimestamp !== undefined ? [] : [deletion(job, target)];
+const buildWatchdogRemovalRequests = (cache: ObjectCache, target: Target): readonly Request[] => {
+  const job = objectIn(cache, getWatchdogJobRef(target));
+  return job === null || !isManagedByAction(job) || job.metadata.deletionTimestamp !== undefined
+    ? []
+    : [buildJobDeleteRequest(job, target)];
 };
 
-const creationOf =
-  (own: WatchdogSpec | null): Watchdog['creation'] =>
+const createWatchdogJobRequestBuilder =
+  (configuredSpec: WatchdogSpec | null): Watchdog['creation'] =>
   (orders, stateUid) => {
     const { target, watchdog } = orders.plan;
-    if (own === null || watchdog === null) return [];
-    const body: Json = JSON.parse(JSON.stringify(jobOf(orders, stateUid, own)));
-    return [{ verb: 'create', ref: jobRef(target), contentType: 'application/json', body }];
+    if (configuredSpec === null || watchdog === null) return [];
+    const body: Json = JSON.parse(JSON.stringify(buildWatchdogJob(orders, stateUid, configuredSpec)));
+    return [{ verb: 'create', ref: getWatchdogJobRef(target), contentType: 'application/json', body }];
   };
 
-const starterOf =
-  (own: WatchdogSpec | null): Watchdog['start'] =>
-  (seen, orders) => {
+const createWatchdogStarter =
+  (configuredSpec: WatchdogSpec | null): Watchdog['start'] =>
+  (cache, orders) => {
     const { target } = orders.plan;
-    const stateUid = objectIn(seen, stateRef(target))?.metadata.uid;
+    const stateUid = objectIn(cache, getStateConfigMapRef(target))?.metadata.uid;
     if (stateUid === undefined) return [];
-    const job = currentJob(seen, target);
-    if (job !== null && healthOf(job).kind !== 'dead') return [];
-    const created = creationOf(own)(orders, stateUid);
-    return created.length === 0 ? [] : [...removals(seen, target), ...created];
+    const job = findCurrentWatchdogJob(cache, target);
+    if (job !== null && getWatchdogHealth(job).kind !== 'dead') return [];
+    const createRequests = createWatchdogJobRequestBuilder(configuredSpec)(orders, stateUid);
+    return createRequests.length === 0 ? [] : [...buildWatchdogRemovalRequests(cache, target), ...createRequests];
   };
 
 /**
- * The dead man's switch as a Job that needs kubectl and a shell, and nothing installed in the cluster. `own`: image and
- * account as this job's inputs name them. Those of a saved plan are never used: who can write a ConfigMap could else have
- * any image run as any account of the namespace.
+ * Creates the watchdog adapter. The watchdog is a Job that needs only kubectl and a shell, and nothing installed in the
+ * cluster. Its image and ServiceAccount come from this job's inputs (`configuredSpec`), never from a saved plan.
+ * Otherwise anyone who can write a ConfigMap could run any image as any ServiceAccount in the namespace.
  */
-export const jobWatchdog = (own: WatchdogSpec | null): Watchdog => ({
+export const jobWatchdog = (configuredSpec: WatchdogSpec | null): Watchdog => ({
   permissions: [
     { group: 'batch', resource: 'jobs', verbs: ['get', 'create', 'delete'], why: 'create and delete the watchdog Job' },
   ],
-  ref: jobRef,
-  reads: (target) => [jobRef(target), stateRef(target)],
-  creation: creationOf(own),
-  start: starterOf(own),
-  remove: removals,
-  health: (seen, target) => {
-    const job = currentJob(seen, target);
-    return job === null ? { kind: 'absent' } : healthOf(job);
+  ref: getWatchdogJobRef,
+  reads: (target) => [getWatchdogJobRef(target), getStateConfigMapRef(target)],
+  creation: createWatchdogJobRequestBuilder(configuredSpec),
+  start: createWatchdogStarter(configuredSpec),
+  remove: buildWatchdogRemovalRequests,
+  health: (cache, target) => {
+    const job = findCurrentWatchdogJob(cache, target);
+    return job === null ? { kind: 'absent' } : getWatchdogHealth(job);
   },
   startup: startupOf,
   role: roleOf,
 });
 
-/** What returns traffic: the routes and the canary Service, or the canary Deployment where its size is the weight. */
-const patched = ({ namespace, routes, made = [], canaryService, canaryDeployment }: Target): readonly ObjectRef[] =>
+/**
+ * Lists the objects that the watchdog patches to return traffic: the routes and the canary Service, or the canary
+ * Deployment with `route: replicas`.
+ */
+const listRollbackPatchTargets = ({
+  namespace,
+  routes,
+  made = [],
+  canaryService,
+  canaryDeployment,
+}: Target): readonly ObjectRef[] =>
   routes.length === 0
     ? [objectRef(DEPLOYMENT, namespace, canaryDeployment)]
     : [...routes, ...made, ...(canaryService === null ? [] : [objectRef(SERVICE, namespace, canaryService)])];
 
-const rule = (ref: ObjectRef, verbs: string): string =>
+const formatPolicyRule = (ref: ObjectRef, verbs: string): string =>
   `  - { apiGroups: ["${groupOf(ref)}"], resources: ["${ref.plural}"], resourceNames: [${JSON.stringify(ref.name)}], verbs: [${verbs}] }`;
 
-/** The Job's Role and RoleBinding, limited to named objects. The action never creates them. */
+/**
+ * Formats the watchdog's Role and RoleBinding as YAML, limited to named objects. The action never creates them itself.
+ */
 export const roleOf: Watchdog['role'] = ({ target, watchdog }) => {
   if (watchdog === null) return null;
   const { namespace, deployment } = target;
-  const own = [LEASE, CONFIG_MAP].map((type) => objectRef(type, namespace, stateName(deployment)));
+  const stateRefs = [LEASE, CONFIG_MAP].map((type) => objectRef(type, namespace, stateName(deployment)));
   const rules = [
-    ...own.map((ref) => [ref, 'get'] as const),
-    ...patched(target).map((ref) => [ref, 'get, patch'] as const),
+    ...stateRefs.map((ref) => [ref, 'get'] as const),
+    ...listRollbackPatchTargets(target).map((ref) => [ref, 'get, patch'] as const),
   ];
-  const roles = [...Map.groupBy(rules, ([ref]) => ref.namespace)].map(([where, some]) => {
-    // Deployments of the same name in several namespaces may share the gateway's.
-    const name = JSON.stringify(`${where === namespace ? '' : `${namespace}-`}${watchdogName(deployment)}`);
-    const metadata = `metadata: { name: ${name}, namespace: ${JSON.stringify(where)} }`;
+  const roles = [...Map.groupBy(rules, ([ref]) => ref.namespace)].map(([roleNamespace, namespaceRules]) => {
+    // In another namespace the name gets a prefix, because Deployments of the same name in several namespaces may share
+    // the gateway's namespace.
+    const name = JSON.stringify(
+      `${roleNamespace === namespace ? '' : `${namespace}-`}${buildWatchdogName(deployment)}`,
+    );
+    const metadata = `metadata: { name: ${name}, namespace: ${JSON.stringify(roleNamespace)} }`;
     return [
       'apiVersion: rbac.authorization.k8s.io/v1',
       'kind: Role',
       metadata,
       'rules:',
-      ...some.map(([ref, verbs]) => rule(ref, verbs)),
+      ...namespaceRules.map(([ref, verbs]) => formatPolicyRule(ref, verbs)),
       '---',
       'apiVersion: rbac.authorization.k8s.io/v1',
       'kind: RoleBinding',
@@ -153,57 +174,72 @@ export const roleOf: Watchdog['role'] = ({ target, watchdog }) => {
   return roles.join('---\n');
 };
 
-const LONGEST = 300;
+const MAX_MESSAGE_LENGTH = 300;
 
-const plain = (text: string): string => text.replace(/[\s\p{C}]+/gu, ' ').slice(0, LONGEST);
+const toShortSingleLine = (text: string): string => text.replace(/[\s\p{C}]+/gu, ' ').slice(0, MAX_MESSAGE_LENGTH);
 
-const causeOf = ({ watchdog }: Plan, pods: readonly KubeObject[], lastLine: string): string => {
+const describeWatchdogStartDelay = ({ watchdog }: Plan, pods: readonly KubeObject[], lastLine: string): string => {
   if (pods.length === 0)
     return `the Job has no pod. Check that the ServiceAccount ${watchdog?.serviceAccount} exists, and that no quota or admission policy rejects the pod`;
-  return plain(podTrouble(pods) ?? (lastLine === '' ? 'its pod is not ready' : `its log ends with: ${lastLine}`));
+  return toShortSingleLine(
+    podTrouble(pods) ?? (lastLine === '' ? 'its pod is not ready' : `its log ends with: ${lastLine}`),
+  );
 };
 
-/** Whether the watchdog has read the Lease. Its readiness probe passes only after a successful read. */
+/**
+ * Reports whether the watchdog has read the Lease, is still starting, or has failed. Its readiness probe passes only
+ * after a successful read.
+ */
 export const startupOf = (plan: Plan, health: WatchdogHealth, { pods, log }: WatchdogPods): Progress => {
-  // A Job counts its ready pods only from Kubernetes 1.24 on (feature gate JobReadyPods, KEP-2879).
+  // The pods are checked too, because a Job reports its ready pods only from Kubernetes 1.24 on (feature gate
+  // JobReadyPods, KEP-2879).
   if (health.kind === 'alive' || (health.kind === 'unready' && pods.some(isReady))) return { kind: 'done' };
-  const name = `watchdog (${refText(jobRef(plan.target))})`;
-  const failed = (text: string): Progress => ({
+  const name = `watchdog (${refText(getWatchdogJobRef(plan.target))})`;
+  const buildStartupFailure = (text: string): Progress => ({
     kind: 'failed',
     code: 'watchdog-not-ready',
     reason: `The ${name} ${text}`,
   });
-  if (health.kind === 'absent') return failed('was deleted before it read the Lease');
-  if (health.kind === 'dead') return failed(`stopped before it read the Lease: ${plain(health.reason)}`);
-  const hopeless = cannotStart(pods);
-  if (hopeless !== null) return failed(`cannot start: ${plain(hopeless)}`);
-  const lastLine = plain(log.trimEnd().split('\n').at(-1) ?? '');
+  if (health.kind === 'absent') return buildStartupFailure('was deleted before it read the Lease');
+  if (health.kind === 'dead')
+    return buildStartupFailure(`stopped before it read the Lease: ${toShortSingleLine(health.reason)}`);
+  const startError = cannotStart(pods);
+  if (startError !== null) return buildStartupFailure(`cannot start: ${toShortSingleLine(startError)}`);
+  const lastLine = toShortSingleLine(log.trimEnd().split('\n').at(-1) ?? '');
   if (lastLine.includes('(Forbidden)'))
-    return failed(
+    return buildStartupFailure(
       `lacks RBAC permissions to read the Lease. Apply the Role and RoleBinding that \`command: plan\` prints for the ServiceAccount ${plan.watchdog?.serviceAccount}`,
     );
-  return { kind: 'pending', waitingFor: `the ${name} to read the Lease: ${causeOf(plan, pods, lastLine)}` };
+  return {
+    kind: 'pending',
+    waitingFor: `the ${name} to read the Lease: ${describeWatchdogStartDelay(plan, pods, lastLine)}`,
+  };
 };
 
-/** A Job's name is a label of its pods. */
-const NAME_LIMIT = 63;
-const POLL_EVERY_SECONDS = 5;
-/** What the end of a rollout may take beyond its `timeout`. */
-const RESERVE_SECONDS = 3600;
-/** Long enough to read the log of one that ended. */
-const KEPT_SECONDS = 3600;
-/** Each restart of its container counts; the pauses between them grow to five minutes. */
-const RESTARTS = 100;
-/** Any UID but 0: many kubectl images run as root by default. */
-const USER = 65_532;
-const HOME = '/tmp';
-const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
-/** The first weight waits for the readiness probe. */
-const PROBE_EVERY_SECONDS = 2;
+/** A Job's name becomes a label value on its pods, which limits its length. */
+const MAX_JOB_NAME_LENGTH = 63;
+const POLL_INTERVAL_SECONDS = 5;
+/** Extra lifetime for the watchdog Job, because ending a rollout can take longer than its `timeout`. */
+const EXTRA_LIFETIME_SECONDS = 3600;
+/** A finished watchdog Job is kept long enough to read its log. */
+const TTL_AFTER_FINISHED_SECONDS = 3600;
+/**
+ * The Job's `backoffLimit`. Each restart of its container counts, and the delay between restarts grows to five minutes.
+ */
+const MAX_RESTARTS = 100;
+/** Any UID other than 0 works. It is set because many kubectl images run as root by default. */
+const NON_ROOT_UID = 65_532;
+const HOME_DIR = '/tmp';
+const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount';
+/** The readiness probe runs often, because the first weight waits for it. */
+const PROBE_INTERVAL_SECONDS = 2;
 
-const MANAGED_BY = { 'app.kubernetes.io/managed-by': 'canary-rollout' } as const;
+const MANAGED_BY_LABELS = { 'app.kubernetes.io/managed-by': 'canary-rollout' } as const;
 
-/** A sidecar proxy would keep the Job from completing, and would intercept its requests to the API server. */
+/**
+ * These labels disable sidecar injection. A sidecar proxy would keep the Job from completing, and would intercept its
+ * requests to the API server.
+ */
 const NO_MESH_LABELS = {
   'sidecar.istio.io/inject': 'false',
   'istio.io/dataplane-mode': 'none',
@@ -217,64 +253,78 @@ const NO_MESH_ANNOTATIONS = {
   'openservicemesh.io/sidecar-injection': 'disabled',
 } as const;
 
-const watchdogName = (deployment: string): string => fitName(`${deployment}-canary-watchdog`, NAME_LIMIT);
+const buildWatchdogName = (deployment: string): string => fitName(`${deployment}-canary-watchdog`, MAX_JOB_NAME_LENGTH);
 
-const jobRef = ({ namespace, deployment }: Target): ObjectRef => objectRef(JOB, namespace, watchdogName(deployment));
+const getWatchdogJobRef = ({ namespace, deployment }: Target): ObjectRef =>
+  objectRef(JOB, namespace, buildWatchdogName(deployment));
 
-const stateRef = ({ namespace, deployment }: Target): ObjectRef =>
+const getStateConfigMapRef = ({ namespace, deployment }: Target): ObjectRef =>
   objectRef(CONFIG_MAP, namespace, stateName(deployment));
 
-/** Kubernetes replaces `$(NAME)` in arguments and variables, and `$$` by `$`. */
-const literal = (text: string): string => text.replaceAll('$', '$$$$');
+/**
+ * Escapes `$` in a container's arguments and environment. Kubernetes would otherwise expand `$(NAME)`, and replace `$$`
+ * with `$`.
+ */
+const escapeDollarSigns = (text: string): string => text.replaceAll('$', '$$$$');
 
-/** `httproutes.v1.gateway.networking.k8s.io`: no other kind of that name can be meant. */
-const resourceText = (ref: ObjectRef): string => {
+/**
+ * Formats a resource's fully qualified name, such as `httproutes.v1.gateway.networking.k8s.io`, so that kubectl cannot
+ * pick another kind with the same name.
+ */
+const formatQualifiedResource = (ref: ObjectRef): string => {
   const version = ref.apiVersion.split('/').at(-1) ?? '';
   return groupOf(ref) === '' ? ref.plural : `${ref.plural}.${version}.${groupOf(ref)}`;
 };
 
-const markJsonPath = (kind: string, key: string): string =>
+const buildFencingTokenJsonPath = (kind: string, key: string): string =>
   `{.metadata.${markField(kind)}.${key.replaceAll('.', '\\.')}}`;
 
-const argumentsOf = ({ returns, guard, plan }: WatchdogOrders): readonly string[] =>
+const buildWatchdogScriptArguments = ({ returns, guard, plan }: WatchdogOrders): readonly string[] =>
   returns.flatMap(({ ref, body }) => [
-    resourceText(ref),
+    formatQualifiedResource(ref),
     ref.namespace === plan.target.namespace ? ref.name : `${ref.namespace}/${ref.name}`,
-    markJsonPath(ref.kind, guard.wayBack.key),
+    buildFencingTokenJsonPath(ref.kind, guard.wayBack.key),
     asGoWrites(body),
   ]);
 
-const lastResortOf = (request: Request | null, { guard }: WatchdogOrders): Readonly<Record<string, string>> => ({
+const buildLastResortEnv = (request: Request | null, { guard }: WatchdogOrders): Readonly<Record<string, string>> => ({
   LAST_NAME: request?.ref.name ?? '',
-  LAST_MARK: request === null ? '' : markJsonPath(request.ref.kind, guard.wayBack.key),
+  LAST_MARK: request === null ? '' : buildFencingTokenJsonPath(request.ref.kind, guard.wayBack.key),
   LAST_PATCH: request === null ? '' : asGoWrites(request.body),
 });
 
-const variablesOf = (orders: WatchdogOrders, stateUid: string, afterMs: Ms): Readonly<Record<string, string>> => ({
+const buildWatchdogScriptEnv = (
+  orders: WatchdogOrders,
+  stateUid: string,
+  afterMs: Ms,
+): Readonly<Record<string, string>> => ({
   NAMESPACE: orders.plan.target.namespace,
   STORE: stateName(orders.plan.target.deployment),
   STATE: stateUid,
   ROLLOUT: orders.guard.wayBack.value,
-  AFTER: String(seconds(afterMs)),
-  EVERY: String(POLL_EVERY_SECONDS),
-  ...lastResortOf(orders.lastResort, orders),
-  // Since the machine's start: monotonic.
+  AFTER: String(toWholeSeconds(afterMs)),
+  EVERY: String(POLL_INTERVAL_SECONDS),
+  ...buildLastResortEnv(orders.lastResort, orders),
+  // The time since boot is used because it is monotonic.
   CLOCK: '/proc/uptime',
-  HOME,
-  ACCOUNT,
+  HOME: HOME_DIR,
+  ACCOUNT: SERVICE_ACCOUNT_DIR,
 });
 
-const seconds = (ms: Ms): number => Math.ceil(ms / 1000);
+const toWholeSeconds = (ms: Ms): number => Math.ceil(ms / 1000);
 
-const containerOf = (orders: WatchdogOrders, stateUid: string, { image, afterMs }: WatchdogSpec): Json => ({
+const buildWatchdogContainer = (orders: WatchdogOrders, stateUid: string, { image, afterMs }: WatchdogSpec): Json => ({
   name: 'watchdog',
   image,
   command: ['sh', '-c', WATCHDOG_SCRIPT],
-  args: ['watchdog', ...argumentsOf(orders).map(literal)],
-  env: Object.entries(variablesOf(orders, stateUid, afterMs)).map(([name, value]) => ({ name, value: literal(value) })),
+  args: ['watchdog', ...buildWatchdogScriptArguments(orders).map(escapeDollarSigns)],
+  env: Object.entries(buildWatchdogScriptEnv(orders, stateUid, afterMs)).map(([name, value]) => ({
+    name,
+    value: escapeDollarSigns(value),
+  })),
   readinessProbe: {
     exec: { command: ['sh', '-c', SEES_SCRIPT] },
-    periodSeconds: PROBE_EVERY_SECONDS,
+    periodSeconds: PROBE_INTERVAL_SECONDS,
     timeoutSeconds: 5,
   },
   resources: { requests: { cpu: '10m', memory: '64Mi' }, limits: { cpu: '500m', memory: '128Mi' } },
@@ -283,10 +333,10 @@ const containerOf = (orders: WatchdogOrders, stateUid: string, { image, afterMs 
     readOnlyRootFilesystem: true,
     capabilities: { drop: ['ALL'] },
   },
-  volumeMounts: [{ name: 'home', mountPath: HOME }],
+  volumeMounts: [{ name: 'home', mountPath: HOME_DIR }],
 });
 
-const podSpec = (orders: WatchdogOrders, stateUid: string, spec: WatchdogSpec): Json => ({
+const buildWatchdogPodSpec = (orders: WatchdogOrders, stateUid: string, spec: WatchdogSpec): Json => ({
   serviceAccountName: spec.serviceAccount,
   automountServiceAccountToken: true,
   enableServiceLinks: false,
@@ -294,44 +344,44 @@ const podSpec = (orders: WatchdogOrders, stateUid: string, spec: WatchdogSpec): 
   terminationGracePeriodSeconds: 10,
   securityContext: {
     runAsNonRoot: true,
-    runAsUser: USER,
-    runAsGroup: USER,
+    runAsUser: NON_ROOT_UID,
+    runAsGroup: NON_ROOT_UID,
     seccompProfile: { type: 'RuntimeDefault' },
   },
-  containers: [containerOf(orders, stateUid, spec)],
+  containers: [buildWatchdogContainer(orders, stateUid, spec)],
   volumes: [{ name: 'home', emptyDir: { sizeLimit: '64Mi' } }],
 });
 
-const lifeSeconds = ({ timings, conduct }: Plan): number =>
-  seconds(timings.timeoutMs) + seconds(conduct.holdMs) + RESERVE_SECONDS;
+const getWatchdogLifetimeSeconds = ({ timings, conduct }: Plan): number =>
+  toWholeSeconds(timings.timeoutMs) + toWholeSeconds(conduct.holdMs) + EXTRA_LIFETIME_SECONDS;
 
 /**
- * The Job of a rollout. It carries none of the arms' labels, so that no Service selects it, and it is owned by the state's
- * ConfigMap: whoever removes that removes the Job.
+ * Builds the watchdog Job of a rollout. It has none of stable's or the canary's labels, so that no Service selects it.
+ * The state ConfigMap owns it, so deleting the state also deletes the Job.
  */
-const jobOf = (orders: WatchdogOrders, stateUid: string, spec: WatchdogSpec): KubeObject => {
+const buildWatchdogJob = (orders: WatchdogOrders, stateUid: string, spec: WatchdogSpec): KubeObject => {
   const { target } = orders.plan;
-  const state = stateRef(target);
+  const state = getStateConfigMapRef(target);
   return {
     apiVersion: JOB.apiVersion,
     kind: JOB.kind,
     metadata: {
-      name: jobRef(target).name,
+      name: getWatchdogJobRef(target).name,
       namespace: target.namespace,
-      labels: MANAGED_BY,
+      labels: MANAGED_BY_LABELS,
       annotations: target.annotations,
       ownerReferences: [{ apiVersion: state.apiVersion, kind: state.kind, name: state.name, uid: stateUid }],
     },
     spec: {
-      backoffLimit: RESTARTS,
-      activeDeadlineSeconds: lifeSeconds(orders.plan),
-      ttlSecondsAfterFinished: KEPT_SECONDS,
+      backoffLimit: MAX_RESTARTS,
+      activeDeadlineSeconds: getWatchdogLifetimeSeconds(orders.plan),
+      ttlSecondsAfterFinished: TTL_AFTER_FINISHED_SECONDS,
       template: {
         metadata: {
-          labels: { ...MANAGED_BY, ...NO_MESH_LABELS },
+          labels: { ...MANAGED_BY_LABELS, ...NO_MESH_LABELS },
           annotations: NO_MESH_ANNOTATIONS,
         },
-        spec: podSpec(orders, stateUid, spec),
+        spec: buildWatchdogPodSpec(orders, stateUid, spec),
       },
     },
   };

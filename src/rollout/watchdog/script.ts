@@ -1,20 +1,29 @@
 /**
- * What the Job runs: POSIX sh with kubectl and nothing else. Everything that comes from objects arrives in variables and
- * arguments and is only ever used in double quotes: no value is read as a program.
+ * The script that the watchdog Job runs. It needs only a POSIX shell and kubectl. Values from cluster objects arrive in
+ * variables and arguments, and are used only inside double quotes, so none is executed as code.
  *
- * Arguments: four for each object that returns traffic: resource, name (`NAMESPACE/NAME` in another namespace), jsonpath
- * of its way-back mark, JSON Patch.
- * Variables: NAMESPACE; STORE, the name of Lease and ConfigMap; STATE, the ConfigMap's uid; ROLLOUT, the value of the
- * way-back marks; AFTER and EVERY, seconds; LAST_NAME, LAST_MARK and LAST_PATCH, the last resort, empty when there is none;
- * CLOCK, a file that begins with seconds since some instant; HOME, a folder that can be written, for kubectl's cache and for
- * `sees`, which the readiness probe reads; ACCOUNT, the folder in which the kubelet mounts the ServiceAccount's token and CA.
- * The kubelet adds KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT.
+ * There are four arguments for each object that returns traffic: its resource, its name (`NAMESPACE/NAME` in another
+ * namespace), the JSONPath of its rollback token, and the JSON Patch.
  *
- * The script writes its own kubeconfig. kubectl uses the in-cluster configuration only while no flag changes its defaults, and
- * `--request-timeout` does: it would dial localhost:8080 (k8s.io/client-go v0.34.3, tools/clientcmd/merged_client_builder.go,
- * `ClientConfig`). `tokenFile` is read on every call, so a rotated token is picked up.
+ * Environment variables:
+ * - NAMESPACE: the rollout's namespace.
+ * - STORE: the name of the Lease and of the state ConfigMap.
+ * - STATE: the uid of the state ConfigMap.
+ * - ROLLOUT: the value of the rollback tokens.
+ * - AFTER, EVERY: the seconds without a Lease renewal before traffic is returned, and between two polls.
+ * - LAST_NAME, LAST_MARK, LAST_PATCH: the last resort. They are empty if there is none.
+ * - CLOCK: a file that starts with the seconds since some fixed time.
+ * - HOME: a writable folder for kubectl's cache and for the file `sees`, which the readiness probe reads.
+ * - ACCOUNT: the folder in which the kubelet mounts the ServiceAccount's token and CA.
+ * - KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT: set by the kubelet.
  *
- * Kubernetes expands `$(NAME)` and `$$` in commands: there is no `$$` here, and no variable has the name of a command.
+ * The script writes its own kubeconfig. kubectl uses the in-cluster configuration only if no flag changes its defaults.
+ * `--request-timeout` does, so kubectl would dial localhost:8080 (k8s.io/client-go v0.34.3,
+ * tools/clientcmd/merged_client_builder.go, `ClientConfig`). `tokenFile` is read on every call, so a rotated token is
+ * picked up.
+ *
+ * Kubernetes expands `$(NAME)` and `$$` in commands. The script therefore contains no `$$`, and no variable has the
+ * name of a command.
  */
 export const WATCHDOG_SCRIPT = `set -u
 trap 'exit 143' TERM INT
@@ -128,5 +137,5 @@ while :; do
 done
 `;
 
-/** Whether the Lease was seen at the last look, for the readiness probe. */
+/** The readiness probe's script. It succeeds if the watchdog's last poll could read the Lease. */
 export const SEES_SCRIPT = 'read -r sees < "$HOME/sees" && [ "$sees" = yes ]';
