@@ -37,7 +37,7 @@ export interface Aligned {
    */
   readonly provisional: readonly Pair[];
   readonly open: readonly OpenReading[];
-  /** The open readings that no scrape of the reference version covers yet. */
+  /** The readings of the version under test that no scrape of the reference version covers yet. */
   readonly uncovered: readonly OpenReading[];
 }
 

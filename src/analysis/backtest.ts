@@ -33,7 +33,7 @@ export const runBacktest = (history: readonly PastMetric[], plan: Course): Backt
   return {
     kind: 'replayed',
     pods: new Set(trials.map(({ pod }) => pod)).size,
-    windowMs: countCellsPerTrial(grid, plan) * plan.sampleMs,
+    windowMs: countTimeSlotsPerTrial(grid, plan) * plan.sampleMs,
     releases: trials.length,
     rolledBack: alarms.length,
     held: verdicts.filter(({ held, rolledBack }) => held && !rolledBack).length,
@@ -55,11 +55,11 @@ const countByName = (names: readonly string[]): Readonly<Record<string, number>>
 interface TrialResult {
   readonly rolledBack: boolean;
   readonly held: boolean;
-  /** The names of the metrics that failed the analysis in this trial. */
+  /** The names of the metrics that failed the analysis in this simulated release. */
   readonly loud: readonly string[];
 }
 
-/** The replay state of one stream: its evidence, and each version's counts that are waiting for the other version's. */
+/** The replay state of one error or latency test: its evidence, and each version's counts that are not paired yet. */
 interface ReplayStream {
   readonly evidence: Evidence;
   readonly subject: Tally | null;
@@ -82,7 +82,7 @@ const replayTrial = (
     replayStreams = history.map((metric, index) =>
       (grid.metrics[index] ?? []).map((stream, at) => {
         const before = replayStreams[index]?.[at] ?? EMPTY_REPLAY_STREAM;
-        const next = withCellCounts(before, stream, pod, cell);
+        const next = addTimeSlotCounts(before, stream, pod, cell);
         if (next.subject === null || next.reference === null) return next;
         const tick = { step, subject: next.subject, reference: next.reference, frozen: null };
         const settings = settingsOf(metric.spec, metric.calibration, plan.steps.length, stream.bound);
@@ -119,12 +119,18 @@ const canReachHoldThreshold = (replayStreams: readonly (readonly ReplayStream[])
 };
 
 /**
- * Adds one time cell to the pending counts, so that the trial's pod and the other pods are counted over the same time.
+ * Adds one time slot to the pending counts, so that the pod that plays the canary and the other pods are counted over
+ * the same time.
  */
-const withCellCounts = (before: ReplayStream, { pods, all }: StreamGrid, pod: number, cell: number): ReplayStream => {
+const addTimeSlotCounts = (
+  before: ReplayStream,
+  { pods, all }: StreamGrid,
+  pod: number,
+  cell: number,
+): ReplayStream => {
   const podGrid = pods[pod];
-  const podCounts = getCellCounts(podGrid, cell);
-  const allCounts = getCellCounts(all, cell);
+  const podCounts = getTimeSlotCounts(podGrid, cell);
+  const allCounts = getTimeSlotCounts(all, cell);
   const others = {
     requests: allCounts.requests - podCounts.requests,
     failures: allCounts.failures - podCounts.failures,
@@ -194,9 +200,9 @@ interface FalsePositives {
 }
 
 /**
- * Tries each remedy on its own, and returns its mildest setting that is sufficient. Only the trials that were rolled
- * back are replayed. With a higher threshold, a floor or a larger phi, a score that stayed below the threshold cannot
- * exceed it, because a power mean falls with its exponent.
+ * Tries each remedy for false positives on its own, and returns its mildest setting that is sufficient. Only the
+ * simulated releases that were rolled back are replayed. With a higher threshold, a floor or a larger phi, a score that
+ * stayed below the threshold cannot exceed it, because a power mean falls with its exponent.
  */
 const findFalsePositiveRemedies = ({ grid, past, course, alarms, releases }: FalsePositives): readonly Remedy[] => {
   const [name = ''] =
@@ -266,7 +272,7 @@ export interface PastMetric {
 }
 
 interface StreamHistory {
-  /** The latency bound in the histogram's unit. Null if the stream counts failed requests. */
+  /** The latency bound in the histogram's unit. Null if failed requests are counted instead of slow ones. */
   readonly bound: number | null;
   readonly ticks: readonly PodTick[];
 }
@@ -274,16 +280,19 @@ interface StreamHistory {
 /** The part of a rollout plan that the backtest needs. */
 export interface Course {
   readonly steps: readonly { readonly ms: Ms }[];
-  /** The time between two polls, which is also the length of a grid cell. */
+  /** The time between two polls, which is also the length of a time slot in the backtest. */
   readonly sampleMs: Ms;
   readonly judgement: PlannedAnalysis;
 }
 
-/** Stable's history, divided into time cells of one poll interval each. */
+/** Stable's history, divided into time slots (cells) of one poll interval each. */
 interface HistoryGrid {
   readonly pods: readonly string[];
   readonly cells: number;
-  /** The streams of each metric, in the same order as the metric histories. */
+  /**
+   * Each metric's counts, with one entry for its errors or for each latency bound. The metrics are in the same order as
+   * their histories.
+   */
   readonly metrics: readonly (readonly StreamGrid[])[];
 }
 
@@ -295,7 +304,7 @@ interface StreamGrid {
 }
 
 /**
- * A pod's counts in each time cell. `incrementCounts` is the number of counter increments in the cell, including those
+ * A pod's counts in each time slot. `incrementCounts` is the number of counter increments in the slot, including those
  * of zero.
  */
 interface PodGrid {
@@ -304,26 +313,26 @@ interface PodGrid {
   readonly brought: Uint16Array;
 }
 
-/** One simulated release: the index of the pod that plays the canary, and the range of time cells. */
+/** One simulated release: the index of the pod that plays the canary, and the range of time slots. */
 interface Trial {
   readonly pod: number;
   readonly from: number;
   readonly to: number;
 }
 
-/** Limits the cells replayed over all pods and streams to about one second of computation. */
-const MAX_REPLAYED_CELLS = 200_000;
+/** Limits the time slots that the backtest replays, over all pods and metrics, to about one second of computation. */
+const MAX_REPLAYED_TIME_SLOTS = 200_000;
 
 /**
- * Puts each counter increment into the cell in which it ends, because the live analysis would see it then. Returns null
- * if the history is shorter than one cell.
+ * Puts each counter increment into the time slot in which it ends, because the live analysis would see it then. Returns
+ * null if the history is shorter than one slot.
  */
 const buildHistoryGrid = (history: readonly PastMetric[], { sampleMs }: Course): HistoryGrid | null => {
   const { from, to, pods } = measureHistoryExtent(history);
   const cells = Math.floor((to - from) / sampleMs);
   if (!(cells >= 1)) return null;
   const podIndexes = new Map(pods.map((pod, index) => [pod, index]));
-  // The oldest part of the history is dropped if it does not fill a whole cell.
+  // The oldest part of the history is dropped if it does not fill a whole time slot.
   const start = to - cells * sampleMs;
   const buildStreamGrid = ({ bound, ticks }: StreamHistory): StreamGrid => {
     const [allPods, podGrids] = [createEmptyPodGrid(cells), pods.map(() => createEmptyPodGrid(cells))];
@@ -331,8 +340,8 @@ const buildHistoryGrid = (history: readonly PastMetric[], { sampleMs }: Course):
       const cell = Math.ceil((tick.to - start) / sampleMs) - 1;
       const pod = podGrids[podIndexes.get(tick.pod) ?? -1];
       if (cell < 0 || cell >= cells || pod === undefined) continue;
-      addIntervalToCell(pod, cell, tick);
-      addIntervalToCell(allPods, cell, tick);
+      addIntervalToTimeSlot(pod, cell, tick);
+      addIntervalToTimeSlot(allPods, cell, tick);
     }
     return { bound, pods: podGrids, all: allPods };
   };
@@ -358,30 +367,30 @@ const createEmptyPodGrid = (cells: number): PodGrid => ({
   brought: new Uint16Array(cells),
 });
 
-const addIntervalToCell = (pod: PodGrid, cell: number, { requests, failures }: PodTick): void => {
+const addIntervalToTimeSlot = (pod: PodGrid, cell: number, { requests, failures }: PodTick): void => {
   pod.requests[cell] = (pod.requests[cell] ?? 0) + requests;
   pod.failures[cell] = (pod.failures[cell] ?? 0) + failures;
   pod.brought[cell] = (pod.brought[cell] ?? 0) + 1;
 };
 
-const getCellCounts = (pod: PodGrid | undefined, cell: number): Tally => ({
+const getTimeSlotCounts = (pod: PodGrid | undefined, cell: number): Tally => ({
   requests: pod?.requests[cell] ?? 0,
   failures: pod?.failures[cell] ?? 0,
 });
 
-/** Returns the plan's length in time cells, capped at the length of the history. */
-const countCellsPerTrial = ({ cells }: HistoryGrid, { steps, sampleMs }: Course): number =>
+/** Returns the plan's length in time slots, capped at the length of the history. */
+const countTimeSlotsPerTrial = ({ cells }: HistoryGrid, { steps, sampleMs }: Course): number =>
   Math.min(cells, Math.max(1, Math.ceil(steps.reduce((sum, { ms }) => sum + ms, 0) / sampleMs)));
 
 /**
- * Lists one trial for each pod in each time window. With very many pods, only a sample of them is used. The windows are
- * consecutive, and end at the newest cell.
+ * Lists one simulated release for each pod in each time window. With very many pods, only a sample of them is used. The
+ * windows are consecutive, and end where the history ends.
  */
 const listBacktestTrials = (grid: HistoryGrid, plan: Course): readonly Trial[] => {
-  const length = countCellsPerTrial(grid, plan);
+  const length = countTimeSlotsPerTrial(grid, plan);
   const windows = Math.floor(grid.cells / length);
   const streams = grid.metrics.reduce((sum, streamGrids) => sum + streamGrids.length, 0);
-  const stride = Math.max(1, Math.ceil((grid.pods.length * windows * length * streams) / MAX_REPLAYED_CELLS));
+  const stride = Math.max(1, Math.ceil((grid.pods.length * windows * length * streams) / MAX_REPLAYED_TIME_SLOTS));
   const pods = grid.pods.map((_, index) => index).filter((index) => index % stride === 0);
   return Array.from({ length: windows }, (_, index) => grid.cells - (windows - index) * length).flatMap((from) =>
     pods.map((pod) => ({ pod, from, to: from + length })).filter((trial) => hasTrafficThroughoutTrial(grid, trial)),
@@ -389,7 +398,8 @@ const listBacktestTrials = (grid: HistoryGrid, plan: Course): readonly Trial[] =
 };
 
 /**
- * A trial is only valid if its pod existed for the whole time window, and both that pod and the others had requests.
+ * A simulated release is only valid if its pod existed for the whole time window, and both that pod and the others had
+ * requests.
  */
 const hasTrafficThroughoutTrial = ({ metrics }: HistoryGrid, { pod, from, to }: Trial): boolean => {
   const stream = metrics.find((streamGrids) => streamGrids.length > 0)?.[0];
@@ -398,14 +408,14 @@ const hasTrafficThroughoutTrial = ({ metrics }: HistoryGrid, { pod, from, to }: 
   const quarter = Math.max(1, Math.floor((to - from) / 4));
   const hasDataBetween = (start: number, end: number): boolean =>
     podGrid.brought.subarray(start, end).some((count) => count > 0);
-  const podRequests = sumCellRange(podGrid.requests, from, to);
+  const podRequests = sumTimeSlotRange(podGrid.requests, from, to);
   return (
     hasDataBetween(from, from + quarter) &&
     hasDataBetween(to - quarter, to) &&
     podRequests > 0 &&
-    sumCellRange(stream.all.requests, from, to) > podRequests
+    sumTimeSlotRange(stream.all.requests, from, to) > podRequests
   );
 };
 
-const sumCellRange = (values: Float64Array, from: number, to: number): number =>
+const sumTimeSlotRange = (values: Float64Array, from: number, to: number): number =>
   values.subarray(from, to).reduce((sum, value) => sum + value, 0);

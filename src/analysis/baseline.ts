@@ -15,7 +15,7 @@ import { requestSeries } from './new-series.ts';
 export const usesBaseline = ({ plan }: Pick<Rollout, 'plan'>, spec: MetricSpec): boolean =>
   plan.target.selectors !== undefined && spec.kind !== 'measured';
 
-/** True during the step that records stable's baseline, which comes before the selector switch. */
+/** True if the current step records stable's baseline, which happens before the selector switch. */
 export const isBaselineStep = ({ plan, phase, traffic }: Rollout): boolean =>
   plan.target.selectors !== undefined && phase === 'progressing' && traffic.wanted.canary === 0;
 

@@ -20,7 +20,10 @@ const NO_RECENT_READINGS: Recent = { readings: { stable: [], canary: [] }, open:
 /** Returns how long recent readings are kept for time alignment. */
 const getReadingRetentionMs = ({ plan }: Rollout): Ms => Math.max(45_000, 4 * plan.timings.counterMs);
 
-/** Returns the metric state without the evidence that is only provisional. */
+/**
+ * Returns the metric state without its provisional evidence, which was computed before all of the reference version's
+ * pods had been scraped.
+ */
 export const settledOf = (metric: MetricState): MetricState =>
   metric.recent?.settled == null
     ? metric
@@ -43,7 +46,10 @@ export interface Scraped {
   readonly targets: number;
 }
 
-/** Compares the readings of one poll. `metric` must not contain provisional evidence. */
+/**
+ * Compares both versions' readings from one poll, and adds them to the evidence. `metric` must contain only final
+ * evidence.
+ */
 export const compare = (
   rollout: Rollout,
   spec: EvidenceSpec,
@@ -167,7 +173,9 @@ const addPendingCounts = (stream: Stream, version: Arm, counts: Tally): Stream =
 /** After the promotion, traffic returns to stable in two analysed steps. */
 const RETURN_STEPS = 2;
 
-/** Adds a stream's pending counts to its evidence, once the reference version has had at least one request. */
+/**
+ * Adds the pending request and failure counts to the evidence, once the reference version has had at least one request.
+ */
 const movePendingIntoEvidence = (rollout: Rollout, spec: EvidenceSpec, stream: Stream, step: number): Stream => {
   const subject = subjectOf(rollout);
   const [subjectCounts, referenceCounts] = [stream.pending[subject], stream.pending[other(subject)]];

@@ -40,7 +40,8 @@ export const foldCounted = (
   now: Ms,
 ): Folded => {
   const subject = subjectOf(rollout);
-  // A rollback keeps the provisional evidence that caused it, for the report.
+  // During a rollback, even the evidence from incomplete scrapes is kept, so that the report shows the numbers that
+  // caused it.
   const baseState = rollout.phase === 'rolling-back' ? before : settledOf(before);
   // Evidence about the canary does not apply to the updated stable.
   const metric = before.subject === subject ? baseState : { ...withoutEvidence(before), subject };
@@ -52,7 +53,7 @@ export const foldCounted = (
   };
   const canary = updateVersionCounts(rollout, metric, 'canary', poll);
   const stable = updateVersionCounts(rollout, canary.metric, 'stable', poll);
-  const withObservedShare = commitObservedShare(stable.metric, [canary.gap, stable.gap]);
+  const withObservedShare = updateObservedTrafficShare(stable.metric, [canary.gap, stable.gap]);
   const withEvidence = compare(rollout, spec, withObservedShare, { canary, stable }, now);
   const updatedMetric = withDegraded(rollout, spec, withTraffic(rollout, spec, withEvidence));
   const noDataReason = subject === 'canary' ? (canary.why ?? stable.why) : (stable.why ?? canary.why);
@@ -105,7 +106,7 @@ const buildCountingOptions = (
 ): CountingScope => {
   const { plan, observation, smoked } = rollout;
   const { signals } = spec;
-  const isUnbucketedCanary = version === 'canary' && spec.store === undefined;
+  const isScrapedCanary = version === 'canary' && spec.store === undefined;
   return {
     arm: version,
     bounds: metric.streams.map(({ bound }) => bound),
@@ -115,14 +116,14 @@ const buildCountingOptions = (
     // A workload that manages its own versions, such as a Knative Service, may scale to zero and back between two
     // requests.
     bornAfter: kindOf(plan.target).updatesStable ? undefined : (metric.sampledAt ?? undefined),
-    ...(isUnbucketedCanary && newSeriesScope(rollout, metric, { stable: of('stable'), since, signals })),
+    ...(isScrapedCanary && newSeriesScope(rollout, metric, { stable: of('stable'), since, signals })),
     ...(spec.store === undefined && { analysedSince: getAnalysisStartTime(rollout, since) }),
     signals,
-    checks: isUnbucketedCanary && smoked !== undefined ? { at: smoked.at, requests: plan.smoke ?? [] } : undefined,
+    checks: isScrapedCanary && smoked !== undefined ? { at: smoked.at, requests: plan.smoke ?? [] } : undefined,
     update: updateOf(rollout, version),
     seen: observation?.[version] ?? null,
     seenAt: observation?.at ?? 0,
-    ...buildBucketedProviderOptions(rollout, metric, version),
+    ...buildDelayedProviderOptions(rollout, metric, version),
     now,
   };
 };
@@ -153,7 +154,7 @@ const updateVersionCounts = (
     gap: pollCounts.gap,
     readings: pollCounts.analysed,
     targets: pollCounts.pods,
-    metric: { ...next, ...addPendingShareCounts(next, version, verifiedReadings, pollCounts.pods, scrapes) },
+    metric: { ...next, ...recordRequestsForTrafficShare(next, version, verifiedReadings, pollCounts.pods, scrapes) },
   };
 };
 
@@ -224,13 +225,13 @@ const addPollCounts = (metric: MetricState, version: Arm, pollCounts: Counted): 
   })),
   step: { ...metric.step, [version]: addTallies(metric.step[version], pollCounts.step) },
   total: { ...metric.total, [version]: addTallies(metric.total[version], pollCounts.all) },
-  ...(metric.subject === 'canary' && addRouteCounts(metric, version, pollCounts.readings)),
+  ...(metric.subject === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
   ...(pollCounts.dropped.length > 0 && { isPartial: true }),
   ...(version === 'canary' && { failuresByPod: mergeFailuresByPod(metric.failuresByPod, pollCounts.failuresByPod) }),
   ...(version === 'canary' && pollCounts.scrapedUntil !== null && { scrapedUntil: pollCounts.scrapedUntil }),
 });
 
-const addRouteCounts = (
+const accumulateRouteCounts = (
   { counts }: MetricState,
   version: Arm,
   readings: readonly Reading[],
@@ -287,7 +288,7 @@ const computeMeanCoveredMs = (verifiedReadings: readonly Reading[], pods: number
  * The observed traffic share needs both versions counted over the same time. If one version's counts have a gap, the
  * pending requests wait until it closes, or are discarded if it never will.
  */
-const commitObservedShare = (metric: MetricState, gaps: readonly Gap[]): MetricState => {
+const updateObservedTrafficShare = (metric: MetricState, gaps: readonly Gap[]): MetricState => {
   const { share, shareScrapes, shareMs, unshared } = metric;
   const { ms = NO_TIME } = unshared;
   if (gaps.includes('lost')) return { ...metric, unshared: NONE_UNSHARED };
@@ -302,7 +303,7 @@ const commitObservedShare = (metric: MetricState, gaps: readonly Gap[]): MetricS
 };
 
 /** Pods are scraped at different moments, so scrapes are counted per pod and not by distinct timestamps. */
-const addPendingShareCounts = (
+const recordRequestsForTrafficShare = (
   { unshared, quietScrapes }: MetricState,
   version: Arm,
   verifiedReadings: readonly Reading[],
@@ -324,9 +325,9 @@ const addPendingShareCounts = (
 };
 
 /**
- * Returns the time from which a bucketed provider's counts are evidence. They can arrive several steps late, so this is
- * not the start of the current step. A bucket is skipped entirely if it may contain mirrored requests, a cohort or
- * stable's old version.
+ * Returns the time from which counts are evidence, for a provider that reports in time buckets. Its counts can arrive
+ * several steps late, so this is not the start of the current step. A bucket is skipped entirely if it may contain
+ * mirrored requests, a cohort or stable's old version.
  */
 export const evidenceSince = (rollout: Rollout, provider: Buckets): Ms => {
   const { steps, stage } = rollout;
@@ -340,7 +341,7 @@ export const evidenceSince = (rollout: Rollout, provider: Buckets): Ms => {
  * Returns the counting options that differ for a metrics provider with time buckets. Returns no overrides for other
  * providers.
  */
-const buildBucketedProviderOptions = (
+const buildDelayedProviderOptions = (
   rollout: Rollout,
   { name, toldUntil }: MetricState,
   version: Arm,

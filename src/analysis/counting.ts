@@ -36,8 +36,8 @@ export interface Counted {
   /** The routes that are counted under their own name. */
   readonly routes: readonly string[];
   /**
-   * The first stream's counts from this poll. `step` has only the readings since the step began, and `all` has every
-   * reading.
+   * This poll's requests and failures, which for a latency are those at its first bound. `step` has only the readings
+   * since the step began, and `all` has every reading.
    */
   readonly step: Tally;
   readonly all: Tally;
@@ -54,9 +54,9 @@ export interface Counted {
 
 export interface CountingScope {
   readonly arm: Arm;
-  /** The latency bound of each stream, or null for the stream that counts failed requests. */
+  /** The latency bounds to count slow requests at. A null entry counts failed requests instead. */
   readonly bounds: readonly (number | null)[];
-  /** The time at which the step's totals start. Series without a cursor are also counted from here. */
+  /** The time at which the step's totals start. A series that was not read before is also counted from here. */
   readonly since: Ms;
   /**
    * The start of the step's totals for a metrics provider with time buckets. Its data from before `since` does not
@@ -113,8 +113,8 @@ export const countArm = (metric: MetricState, sample: CounterSample, options: Co
   const firstScrapeCounts = { requests: started, failures: sample.kind === 'counters' ? failed : 0 };
   return {
     cursors,
-    doubts: updateUnexplainedDecreases(metric, decreases, options),
-    lives: updateLivesAfterDecrease(metric, decreases, options),
+    doubts: trackUnexplainedCounterDrops(metric, decreases, options),
+    lives: recordContainerInstanceAfterReset(metric, decreases, options),
     readings,
     analysed: readings.filter(
       (reading) => reading.to > analysedSince && shouldAnalyseReading(reading, cursors, options),
@@ -130,7 +130,10 @@ export const countArm = (metric: MetricState, sample: CounterSample, options: Co
   };
 };
 
-/** Deletes the cursors that lie at or before the end of their series. `ends` maps series ids to end times. */
+/**
+ * Forgets the last processed point of each deleted series, unless it is newer than the deletion. `ends` maps series ids
+ * to end times.
+ */
 export const forgetCursors = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
   if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
   const remaining = { ...cursors };
@@ -144,7 +147,7 @@ export const forgetCursors = (cursors: Cursors, sample: Sample, ends: ReadonlyMa
   return remaining;
 };
 
-/** Sums the requests and failures of one stream over several readings. */
+/** Sums the requests and failures of several readings. For a latency metric, `stream` is the index of the bound. */
 export const tallyOf = (readings: readonly Pick<Reading, 'requests' | 'failures'>[], stream = 0): Tally => ({
   requests: readings.reduce((total, { requests, failures }) => total + (stream < failures.length ? requests : 0), 0),
   failures: readings.reduce((total, { failures }) => total + (failures[stream] ?? 0), 0),
@@ -208,14 +211,21 @@ const extractAllIncrements = (
     { cursors, sides: [] },
   );
 
-const isWithinIgnoreFirst = ({ pod, to }: Reading, cursors: Cursors, { arm, ignoreFirstMs }: CountingScope): boolean =>
-  ignoreFirstMs > 0 && to <= (seenSince(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
+const isInIgnoreFirstPeriod = (
+  { pod, to }: Reading,
+  cursors: Cursors,
+  { arm, ignoreFirstMs }: CountingScope,
+): boolean => ignoreFirstMs > 0 && to <= (seenSince(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
 
-const mayContainOldVersion = ({ pod, from }: Reading, cursors: Cursors, { arm, update }: CountingScope): boolean =>
+const mayReadingIncludeOldVersion = (
+  { pod, from }: Reading,
+  cursors: Cursors,
+  { arm, update }: CountingScope,
+): boolean =>
   update != null && from < update.to && (pod === null || (seenSince(cursors, `pod|${arm}`, pod) ?? 0) <= update.from);
 
 const shouldAnalyseReading = (reading: Reading, cursors: Cursors, options: CountingScope): boolean =>
-  !isWithinIgnoreFirst(reading, cursors, options) && !mayContainOldVersion(reading, cursors, options);
+  !isInIgnoreFirstPeriod(reading, cursors, options) && !mayReadingIncludeOldVersion(reading, cursors, options);
 
 /**
  * Counts the canary pods that were scraped more than once. Pods that start for the next step are ready before they can
@@ -265,14 +275,14 @@ const classifyPodCounterDecrease = (
   const lives = seen?.lives ?? null;
   if (doubt === undefined || lives === null || seenAt <= doubt.since) return 'wait';
   const life = Object.hasOwn(lives, pod) ? lives[pod] : undefined;
-  const countedLife = metric.lives[buildPodLifeKey(arm, pod)];
+  const countedLife = metric.lives[buildVersionPodKey(arm, pod)];
   if (deep && life !== undefined && countedLife !== undefined && life !== countedLife) return 'reset';
   return isTold ? 'restart' : 'drop';
 };
 
-const buildPodLifeKey = (arm: Arm, pod: string): string => `${arm}|${pod}`;
+const buildVersionPodKey = (arm: Arm, pod: string): string => `${arm}|${pod}`;
 
-const updateUnexplainedDecreases = (
+const trackUnexplainedCounterDrops = (
   metric: MetricState,
   decreases: Falls,
   { arm, now }: CountingScope,
@@ -289,17 +299,17 @@ const updateUnexplainedDecreases = (
 };
 
 /**
- * After a counter reset, records the pod's current container instance (its life) as the source of its counters. The
- * same is done after a drop on a pod without a recorded life.
+ * After a counter reset, records the pod's current container instance as the source of its counters. The same is done
+ * after any other drop, if no instance was recorded for the pod yet.
  */
-const updateLivesAfterDecrease = (
+const recordContainerInstanceAfterReset = (
   metric: MetricState,
   decreases: Falls,
   { arm, seen }: CountingScope,
 ): MetricState['lives'] => {
   const lives = seen?.lives ?? {};
   const newLives = [...decreases].flatMap(([pod, decrease]) => {
-    const key = buildPodLifeKey(arm, pod);
+    const key = buildVersionPodKey(arm, pod);
     const life = Object.hasOwn(lives, pod) ? lives[pod] : undefined;
     const shouldRecord = decrease === 'reset' || (decrease === 'drop' && metric.lives[key] === undefined);
     return shouldRecord && life !== undefined ? [[key, life] as const] : [];
@@ -308,13 +318,13 @@ const updateLivesAfterDecrease = (
 };
 
 /**
- * Records which container instance (life) each pod's counters belong to, from a poll of the pods. The record follows
- * the newest instance until the pod is first counted, and then stays fixed.
+ * Records which container instance each pod's counters belong to, so that a later restart can be detected. The record
+ * follows the newest instance until the pod is first counted, and then stays fixed.
  */
 export const withLives = (metric: MetricState, arm: Arm, lives: ArmStatus['lives']): MetricState => {
   if (lives === null || metric.streams.length === 0) return metric;
   const newLives = Object.entries(lives).flatMap(([pod, life]) => {
-    const key = buildPodLifeKey(arm, pod);
+    const key = buildVersionPodKey(arm, pod);
     const isAlreadyCounted = metric.lives[key] !== undefined && seenSince(metric.cursors, `pod|${arm}`, pod) !== null;
     return isAlreadyCounted ? [] : [[key, life] as const];
   });
@@ -326,7 +336,10 @@ export const withLives = (metric: MetricState, arm: Arm, lives: ArmStatus['lives
 
 type CounterSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
 
-/** The counter series with one role in a metric. The role is also the prefix of their cursor keys. */
+/**
+ * The counter series that have one role in a metric, such as its requests or its failures. The role also prefixes their
+ * keys in the state.
+ */
 interface SeriesGroup {
   readonly word: 'requests' | 'failures' | 'buckets' | 'sums';
   readonly series: readonly Series[];

@@ -22,8 +22,9 @@ interface ScrapeContext {
 }
 
 /**
- * Removes the points that a series had before the router deleted it, and the cursors that were set on them. The rollout then
- * sees the same series as a first release does. A series that kept counting is unchanged, and is counted from its last old point.
+ * Removes the points that a series had before the router deleted it, and forgets that they were read. The rollout then
+ * sees the same series as a first release does. A series that kept counting is unchanged, and is counted from its last
+ * old point.
  */
 export const excludeEarlierCanary = (
   { plan, steps, traffic }: Rollout,

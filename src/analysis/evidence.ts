@@ -47,13 +47,13 @@ const CONFIDENCE_95_ODDS = 20;
 const MAX_EVIDENCE_SCORE = 1e12;
 
 export const NONE: Tally = { requests: 0, failures: 0 };
-const createZerosLike = (template: readonly unknown[]): readonly number[] => template.map(() => 0);
+const createZeroArray = (template: readonly unknown[]): readonly number[] => template.map(() => 0);
 
 export const NO_EVIDENCE: Evidence = {
   starts: [],
   ceiling: { subject: [], reference: [] },
   floor: [],
-  safe: createZerosLike(MULTIPLES),
+  safe: createZeroArray(MULTIPLES),
   subject: NONE,
   reference: NONE,
 };
@@ -86,13 +86,13 @@ export const addTick = (evidence: Evidence, observation: Tick, settings: Evidenc
   const logRatios =
     observation.frozen === null
       ? computeTwoSampleLogRatios(subject, reference, settings)
-      : computeFrozenReferenceLogRatios(subject, observation.frozen, settings);
+      : computeLogRatiosAgainstPastRate(subject, observation.frozen, settings);
   // The limit is recomputed with phi = 1, because `observation.frozen` allows for bursts and the backstop must not.
   const difference =
     observation.frozen === null
       ? compareRates(subject, reference)
       : compareWithLimit(subject, frozenLimit(evidence.reference, 1));
-  const starts = ensureTestForStep(evidence, observation.step, settings);
+  const starts = startTestForNewStep(evidence, observation.step, settings);
   const updateLimitTest = (logs: readonly number[], tally: Tally, limit: number | null): readonly number[] =>
     limit === null
       ? []
@@ -123,10 +123,10 @@ export const addTick = (evidence: Evidence, observation: Tick, settings: Evidenc
  * Starts a separate test for a step that is seen for the first time. Steps beyond the plan get none, because they have
  * no weight in the mixture.
  */
-const ensureTestForStep = ({ starts }: Evidence, step: number, { steps }: EvidenceSettings): Evidence['starts'] =>
+const startTestForNewStep = ({ starts }: Evidence, step: number, { steps }: EvidenceSettings): Evidence['starts'] =>
   starts.some((start) => start.step === step) || starts.length >= Math.max(1, steps)
     ? starts
-    : [...starts, { step, logs: createZerosLike(ALTERNATIVE_RATIOS), subject: NONE, reference: NONE }];
+    : [...starts, { step, logs: createZeroArray(ALTERNATIVE_RATIOS), subject: NONE, reference: NONE }];
 
 const addLogRatios = (logs: readonly number[], logRatios: readonly number[]): readonly number[] =>
   logRatios.map((logRatio, index) => (logs[index] ?? 0) + logRatio);
@@ -153,7 +153,7 @@ const computeTwoSampleLogRatios = (
   reference: Tally,
   { tolerance, phi }: EvidenceSettings,
 ): readonly number[] => {
-  if (subject.requests === 0 || reference.requests === 0) return createZerosLike(ALTERNATIVE_RATIOS);
+  if (subject.requests === 0 || reference.requests === 0) return createZeroArray(ALTERNATIVE_RATIOS);
   const w = computeSubjectTrafficShare(subject, reference);
   const totalFailures = subject.failures + reference.failures;
   const nullLogTerm = Math.log1p((tolerance - 1) * w);
@@ -164,7 +164,7 @@ const computeTwoSampleLogRatios = (
   );
 };
 
-const computeFrozenReferenceLogRatios = (
+const computeLogRatiosAgainstPastRate = (
   subject: Tally,
   referenceLimit: number,
   { tolerance, phi }: EvidenceSettings,
@@ -182,7 +182,7 @@ const computeOneSampleLogRatios = (
   requestedLimit: number,
   phi: number,
 ): readonly number[] => {
-  if (requestedLimit >= 1) return createZerosLike(ALTERNATIVE_RATIOS);
+  if (requestedLimit >= 1) return createZeroArray(ALTERNATIVE_RATIOS);
   const limit = Math.max(MIN_FAILURE_RATIO_LIMIT, requestedLimit);
   return ALTERNATIVE_RATIOS.map((ratio) => {
     const alternativeRatio = Math.min(limit * ratio, (1 + limit) / 2);
@@ -195,7 +195,7 @@ const computeOneSampleLogRatios = (
 };
 
 const computeUpperBoundLogRatios = (subject: Tally, reference: Tally, phi: number): readonly number[] => {
-  if (subject.requests === 0 || reference.requests === 0) return createZerosLike(MULTIPLES);
+  if (subject.requests === 0 || reference.requests === 0) return createZeroArray(MULTIPLES);
   const w = computeSubjectTrafficShare(subject, reference);
   const totalFailures = subject.failures + reference.failures;
   return MULTIPLES.map(
@@ -210,7 +210,7 @@ const mixLikelihoodRatios = (logs: readonly number[]): number =>
  * Combines the tests that start at each step, with weights that are fixed in advance. A test that has not started yet
  * counts as 1.
  */
-const combineStepTests = (starts: readonly (readonly number[])[], steps: number): number => {
+const combinePerStepScores = (starts: readonly (readonly number[])[], steps: number): number => {
   const plannedStarts = starts.slice(0, Math.max(1, steps));
   const startedWeight = plannedStarts.reduce((sum, _, index) => sum + getStepTestWeight(index, steps), 0);
   return plannedStarts.reduce(
@@ -235,7 +235,7 @@ const splitLogRatiosByStep = (logs: readonly number[]): readonly (readonly numbe
  * tolerated. A score of 1 is neutral.
  */
 export const oddsOf = (evidence: Evidence, { steps, ceiling, floor }: EvidenceSettings): number => {
-  const relativeScore = combineStepTests(
+  const relativeScore = combinePerStepScores(
     evidence.starts.map(({ logs }) => logs),
     steps,
   );
@@ -243,7 +243,7 @@ export const oddsOf = (evidence: Evidence, { steps, ceiling, floor }: EvidenceSe
   const flooredScore =
     floor === null
       ? relativeScore
-      : Math.min(relativeScore, combineStepTests(splitLogRatiosByStep(evidence.floor), steps));
+      : Math.min(relativeScore, combinePerStepScores(splitLogRatiosByStep(evidence.floor), steps));
   const odds =
     ceiling === null
       ? flooredScore
@@ -256,7 +256,7 @@ export const oddsOf = (evidence: Evidence, { steps, ceiling, floor }: EvidenceSe
  * count, because the version may only exceed it in a later step.
  */
 export const ceilingOdds = ({ ceiling }: Evidence, version: 'subject' | 'reference', steps = 1): number =>
-  Math.min(combineStepTests(splitLogRatiosByStep(ceiling[version]), steps), MAX_EVIDENCE_SCORE);
+  Math.min(combinePerStepScores(splitLogRatiosByStep(ceiling[version]), steps), MAX_EVIDENCE_SCORE);
 
 /**
  * Finds the step whose test contributes the most evidence, against the reference version or the ceiling. A later step

@@ -70,7 +70,7 @@ const buildForecastSchedule = (plan: Plan): Schedule => ({
 });
 
 /**
- * A bucketed provider's slow timing is assumed for all metrics, even if others are faster, so that the forecast never
+ * If one provider reports late, in time buckets, its timing is assumed for all metrics, so that the forecast never
  * promises too much.
  */
 const getProviderTimingOverrides = (plan: Plan): Partial<Schedule> => {

@@ -26,7 +26,10 @@ const CLOCK_SKEW_MS: Ms = 500;
 const MIN_REQUESTS_TO_DETECT_COUNTING = 10;
 const IS_LOAD_COUNTED_KEY = 'load|counted';
 
-/** State that is kept between polls. It is stored with the series cursors, and like them is not saved. */
+/**
+ * Bookkeeping for generated requests that is kept in memory between polls. It shares the map of last processed points,
+ * which is not saved.
+ */
 type PollMemory = Record<string, Cursors[string]>;
 
 /**

@@ -18,13 +18,13 @@ export interface Increment {
 export type Cursors = Readonly<Record<string, readonly [at: Ms, value: number]>>;
 
 /**
- * The options for extracting increments. `scope` is the key prefix that separates versions and counter roles. All
- * counters of one version share their pod records through `podScope`.
+ * The options for extracting counter increments. `scope` is a key prefix that separates the versions and their request
+ * and failure counters. `podScope` is the prefix of one version's pod records.
  */
 export interface Scope {
   readonly scope: string;
   readonly podScope: string;
-  /** A series without a cursor is counted from its last point before this time. */
+  /** A series that was not read before is counted from its last point before this time. */
   readonly since: Ms;
   readonly scrapeMs: Ms;
   readonly falls: Falls;
@@ -59,7 +59,7 @@ export interface Taken {
 }
 
 /**
- * Extracts the increments of cumulative counters since the cursors. Unlike Prometheus's `rate`, this does not
+ * Extracts the increments of cumulative counters since the last poll. Unlike Prometheus's `rate`, this does not
  * extrapolate.
  *
  * A pod's first point is only a starting value, unless `firstSince` is set. A series that appears on a known pod, such
@@ -74,7 +74,7 @@ export const takeIncrements = (cursors: Cursors, series: readonly Series[], opti
     const { id, pod, points: allPoints } = currentSeries;
     const key = `${options.scope}|${id}`;
     const decrease = options.falls.get(pod ?? '') ?? 'drop';
-    const points = decrease === 'wait' ? [] : listPointsAfterCursor(allPoints, next[key], options.since);
+    const points = decrease === 'wait' ? [] : listUnprocessedPoints(allPoints, next[key], options.since);
     const first = points[0];
     if (first === undefined) continue;
     const startPoint =
@@ -166,7 +166,10 @@ const countIncreasesAcrossReset = (from: Point, points: Series['points']): Count
  */
 export type Gap = 'none' | 'open' | 'lost';
 
-/** Determines whether a processed sample left requests uncounted, by comparing the cursors before and after it. */
+/**
+ * Determines whether a counter decrease left requests uncounted, by comparing each series' position before and after a
+ * poll.
+ */
 export const gapOf = (
   before: Cursors,
   after: Cursors,
@@ -191,7 +194,7 @@ export interface Depth {
   readonly isTold: boolean;
 }
 
-/** Finds the first decrease of each series since its cursor. */
+/** Finds the first decrease of each counter series since the last poll. */
 export const fallen = (
   cursors: Cursors,
   series: readonly Series[],
@@ -199,7 +202,7 @@ export const fallen = (
 ): readonly Depth[] =>
   series.flatMap(({ id, pod, points }) => {
     const cursor = cursors[`${scope}|${id}`];
-    const values = [...(cursor === undefined ? [] : [cursor]), ...listPointsAfterCursor(points, cursor, since)].map(
+    const values = [...(cursor === undefined ? [] : [cursor]), ...listUnprocessedPoints(points, cursor, since)].map(
       ([, value]) => value,
     );
     const index = values.findIndex((value, at) => value < (values[at - 1] ?? 0));
@@ -216,8 +219,8 @@ export const fallen = (
 const MIN_LOW_POINTS_FOR_RESTART = 3;
 
 /**
- * Finds the point at which a counter restarted, if the query result proves that by itself and reaches back to the
- * cursor. Returns null otherwise.
+ * Finds the point at which a counter restarted, if one query result proves that and reaches back to the last processed
+ * value. Returns null otherwise.
  */
 const findCounterRestartPoint = (points: Series['points'], cursor: Point | undefined): Point | null => {
   const index = points.findLastIndex(([, value], at) => value < (points[at - 1]?.[1] ?? 0));
@@ -228,7 +231,7 @@ const findCounterRestartPoint = (points: Series['points'], cursor: Point | undef
   return staysLow && reachesBackToCursor ? (after[0] ?? null) : null;
 };
 
-/** For pods in which a process restarted, moves each cursor to the counter's first value after the restart. */
+/** For pods in which a process restarted, continues counting from each counter's first value after the restart. */
 export const restarted = (
   cursors: Cursors,
   series: readonly Series[],
@@ -259,7 +262,7 @@ const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], opt
   for (const currentSeries of series) {
     const podKey = `${options.podScope}|${currentSeries.pod ?? ''}`;
     if (cursors[podKey] !== undefined) continue;
-    const first = listPointsAfterCursor(
+    const first = listUnprocessedPoints(
       currentSeries.points,
       cursors[`${options.scope}|${currentSeries.id}`],
       options.since,
@@ -272,8 +275,11 @@ const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], opt
   return firstSeenByPod;
 };
 
-/** Lists the points after a series' cursor. Without a cursor, counting starts at the last point before `since`. */
-const listPointsAfterCursor = (
+/**
+ * Lists the points of a series that were not processed yet. A series that is read for the first time starts at its last
+ * point before `since`.
+ */
+const listUnprocessedPoints = (
   points: Series['points'],
   cursor: readonly [Ms, number] | undefined,
   since: Ms,

@@ -2,7 +2,7 @@ import type { Evidence, Stream } from '../rollout/model/metric.ts';
 import type { Calibration } from '../rollout/model/plan.ts';
 import { LARGEST_GUESS, phiOf } from './overdispersion.ts';
 
-/** Returns the calibration with the dispersion factor (phi) that currently applies to the stream's evidence. */
+/** Returns the calibration with the dispersion factor (phi) that was learned during the rollout, if there is one. */
 export const inForce = (calibration: Calibration, { clumps }: Stream): Calibration =>
   clumps === undefined ? calibration : { ...calibration, phi: clumps.phi };
 

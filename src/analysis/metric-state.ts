@@ -11,8 +11,8 @@ export const NONE_UNSHARED: Unshared = { stable: 0, canary: 0, scrapes: 0 };
 const ZERO_COUNTS_BY_VERSION: Readonly<Record<Arm, Tally>> = { stable: NOTHING, canary: NOTHING };
 
 /**
- * Creates a metric's initial state, with one stream for each entry of `bounds`. A null bound counts failed requests,
- * and a threshold metric has no bounds.
+ * Creates a metric's initial state, with one sequential test for each entry of `bounds`. A null bound counts failed
+ * requests, and a threshold metric has no bounds.
  */
 export const newMetric = (name: string, bounds: readonly (number | null)[]): MetricState => ({
   name,
@@ -49,7 +49,7 @@ export const newStream = (bound: number | null): Stream => ({
 });
 
 /**
- * Clears a stream's evidence for or against a version. The totals and the burst size learned from the reference version
+ * Clears one test's evidence for or against a version. The totals and the burst size learned from the reference version
  * are kept.
  */
 const resetStreamEvidence = ({ bound, total, clumps }: Stream): Stream => ({
@@ -58,7 +58,10 @@ const resetStreamEvidence = ({ bound, total, clumps }: Stream): Stream => ({
   ...(clumps !== undefined && { clumps: { ...clumps, failures: 0, bursts: 0 } }),
 });
 
-/** Lists the bound of each stream of a metric: null for failed requests, or the calibrated latency bounds. */
+/**
+ * Lists the latency bounds at which a metric is tested. An error metric has the single entry null, and a threshold
+ * metric has none.
+ */
 export const boundsOf = (spec: MetricSpec, judgement: Rollout['plan']['judgement']): readonly (number | null)[] => {
   if (spec.kind === 'measured') return [];
   return spec.kind === 'counted' ? [null] : calibrationOf(judgement, spec.name).bounds;
@@ -85,7 +88,10 @@ export const newStep = (metric: MetricState, now: Ms): MetricState => ({
   verdict: { kind: 'pending', odds: null, explanation: 'not measured yet' },
 });
 
-/** The empty values of all comparison state that a metric keeps in addition to its streams. */
+/**
+ * Empty values for the metric state that is derived from comparing the versions, such as responses by route and latency
+ * profiles.
+ */
 export const NOT_COMPARED = {
   recent: undefined,
   responses: undefined,

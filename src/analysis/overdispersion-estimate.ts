@@ -167,9 +167,10 @@ const selectSignificantDispersion = (
   }, 1);
 
 /**
- * With equal request counts, this estimate equals Pearson's chi-squared divided by its degrees of freedom. Each group
- * is weighted by its failures, because they produce the evidence. Deviations are not normalised cell by cell, so one
- * failure on a pod with few requests has little effect. The mean and variance are those of a multinomial distribution.
+ * With equal request counts, this dispersion estimate equals Pearson's chi-squared divided by its degrees of freedom.
+ * Each group is weighted by its failures, because they produce the evidence. Deviations are not normalised pod by pod,
+ * so one failure on a pod with few requests has little effect. The mean and variance are those of a multinomial
+ * distribution.
  */
 const estimateDispersionOfGroups = (groups: readonly CellGroup[]): DispersionEstimate =>
   estimateOf(groups.reduce(withGroup, NO_SPLIT));

@@ -94,9 +94,7 @@ const addCountsToDispersionView = (
   return { split, block, open: [...cells] };
 };
 
-/**
- * A time block with a single cell is skipped, because that cell has all failures whether or not they came in bursts.
- */
+/** A time block with only one pod or scrape is skipped, because there is no split of failures to measure. */
 const addBlockToDispersionSums = (split: Split, cells: View['open']): Split =>
   cells.length < 2
     ? split

@@ -25,8 +25,8 @@ const MIN_LOG_ODDS = Math.log(20);
 const MIN_DEGRADED_FAILURES = 5;
 
 /**
- * Returns stable's usual failure ratio for a stream, or null if it is unknown. Without history, stable's ratio in the
- * first step is used.
+ * Returns stable's usual share of failed or slow requests, or null if it is unknown. Without history, stable's share in
+ * the first step is used.
  */
 export const baselineOf = ({ steps }: Rollout, spec: EvidenceSpec, index: number): number | null => {
   const firstStepMetric =

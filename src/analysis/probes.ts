@@ -59,7 +59,10 @@ const subtractRequestsFromReading = (
   return { ...reading, requests, failures: reading.failures.map((count) => count - removedFailures), counts };
 };
 
-/** State that is kept between polls. It is stored with the series cursors, and like them is not saved. */
+/**
+ * Bookkeeping for probes that is kept in memory between polls. It shares the map of last processed points, which is not
+ * saved.
+ */
 type PollMemory = Record<string, Cursors[string]>;
 
 const subtractProbesAndScrapes = (

@@ -12,7 +12,7 @@ const MAX_STORED_STEPS = 10;
 
 const MAX_STORED_PODS = 5;
 
-const keepLongestCountedPods = (msByPod: Counts): Counts =>
+const keepLongestObservedPods = (msByPod: Counts): Counts =>
   Object.fromEntries(
     Object.entries(msByPod)
       .sort(([, a], [, b]) => b - a)
@@ -30,7 +30,7 @@ export const withResponses = (
     const existing = steps.find((entry) => entry.step === step);
     const next = {
       step,
-      msByPod: keepLongestCountedPods(addCounts([existing?.msByPod ?? {}, msByPod])),
+      msByPod: keepLongestObservedPods(addCounts([existing?.msByPod ?? {}, msByPod])),
       canary: addCounts([existing?.canary ?? {}, subject.counts]),
       stable: addCounts([existing?.stable ?? {}, reference.counts]),
       due: (existing?.due ?? 0) + (referenceRequests * weight) / (1 - weight),

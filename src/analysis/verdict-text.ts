@@ -33,7 +33,7 @@ export interface Bench {
   readonly step?: number;
   /** True if the weight has already been held for the maximum time while waiting for evidence. */
   readonly isHeldLongEnough: boolean;
-  /** True during the last step, in which `require-evidence` must be satisfied. */
+  /** True if the current step is the last one, in which `require-evidence` must be satisfied. */
   readonly isLast: boolean;
   /** The number of canary pods, used to distinguish one bad pod from a bad version. */
   readonly canaryPods: number;
@@ -45,10 +45,13 @@ export interface Bench {
  */
 export interface Weighed extends Case {
   readonly calibration: Calibration;
-  /** The test settings of the stream with the strongest evidence. */
+  /** The settings of the test with the strongest evidence. */
   readonly settings: EvidenceSettings;
   readonly streams: readonly Stream[];
-  /** The stream with the strongest evidence of a regression. `mostInformativeStream` is the one with the most data. */
+  /**
+   * The test with the strongest evidence of a regression. A latency metric has one test for each bound, and
+   * `mostInformativeStream` is the one with the most data.
+   */
   readonly loudest: Stream;
   readonly telling: Stream;
   readonly odds: number;
@@ -58,7 +61,8 @@ export interface Weighed extends Case {
    */
   readonly gross: number;
   /**
-   * A stream in which both versions exceed the ceiling, or may do so. That is no reason to roll back either version.
+   * The test in which both versions exceed the ceiling, or may do so, which is no reason for a rollback. Null if there
+   * is none.
    */
   readonly shared: Stream | null;
   /**
@@ -87,10 +91,10 @@ export const rates = ({ canary, stable }: Readonly<Record<Arm, Tally>>): string 
   `canary ${formatFailureRate(canary)}, stable ${formatFailureRate(stable)}`;
 
 /**
- * Formats a stream's rates, such as `canary 2.4% (3/125), stable 0.08% (2/2,375)`. A latency stream adds its bound,
- * such as `slower than 250 ms`.
+ * Formats both versions' rates, such as `canary 2.4% (3/125), stable 0.08% (2/2,375)`. For a latency, the bound is
+ * added, such as `slower than 250 ms`.
  */
-const formatStreamComparison = (
+const formatRateComparison = (
   { spec }: Weighed,
   { bound }: Stream,
   counts: Start | Evidence,
@@ -119,11 +123,11 @@ const describeRegressionRates = (metric: Weighed, context: Bench): string => {
 const formatRatesSinceStep = (metric: Weighed, start: Start | null, context: Bench): string => {
   const { loudest } = metric;
   if (start === null || start === loudest.evidence.starts[0])
-    return formatStreamComparison(metric, loudest, loudest.evidence, context);
+    return formatRateComparison(metric, loudest, loudest.evidence, context);
   const since = context.subject === 'canary' ? `since step ${start.step + 1}` : 'since stable took all traffic';
   const counts = start.reference.requests > 0 ? start : { ...start, reference: loudest.evidence.reference };
   const earlierNote = counts === start ? '' : ` (${getOtherVersion(context.subject)} measured earlier)`;
-  return `${formatStreamComparison(metric, loudest, counts, context)} ${since}${earlierNote}`;
+  return `${formatRateComparison(metric, loudest, counts, context)} ${since}${earlierNote}`;
 };
 
 const describeVersionUnderTest = ({ subject }: Bench): string =>
@@ -247,7 +251,7 @@ const describeCeilingBreach = (metric: Weighed, sharedStream: Stream, context: B
     failures > (metric.spec.ceiling ?? 1) * requests
       ? `Both exceed the ceiling of ${formatCeiling(metric)}, so ${describeVersionUnderTest(context)} is not the likely cause`
       : `The rate exceeds the ceiling of ${formatCeiling(metric)}, but is not significantly worse than ${formatVersionName(getOtherVersion(context.subject))}`;
-  return `${formatStreamComparison(metric, sharedStream, start, context)}. ${conclusion}`;
+  return `${formatRateComparison(metric, sharedStream, start, context)}. ${conclusion}`;
 };
 
 /**
@@ -259,7 +263,7 @@ export const going = (metric: Weighed, otherMetricCount: number, context: Bench)
   const isSuspect = metric.odds >= context.judgement.holdOdds;
   const ratesText = isSuspect
     ? describeRegressionRates(metric, context)
-    : formatStreamComparison(metric, metric.telling, metric.telling.evidence, context);
+    : formatRateComparison(metric, metric.telling, metric.telling.evidence, context);
   const missingEvidence = context.isLast ? describeMissingRequiredEvidence(metric, context) : null;
   if (missingEvidence !== null) return { kind: 'pending', odds: null, explanation: `${ratesText}. ${missingEvidence}` };
   if (metric.shared !== null && !isSuspect)

@@ -34,7 +34,7 @@ export const ODDS = {
 } as const;
 
 /**
- * Builds the test settings for one stream, where a null `bound` means failed requests. For a latency, `ceiling` and
+ * Builds the settings of one sequential test, where a null `bound` means failed requests. For a latency, `ceiling` and
  * `floor` apply only to the user's own bound.
  */
 export const settingsOf = (
@@ -109,10 +109,10 @@ const scoreMetricEvidence = (input: Case, context: Bench): Weighed => {
   const isSharedCeilingBreach = (stream: Stream): boolean =>
     !isCanaryStillFailingEverything(stream, context) &&
     areBothVersionsAboveCeiling(stream.evidence, getFullSettings(stream), context);
-  const shared = streams.find(isSharedCeilingBreach) ?? null;
+  const sharedCeilingStream = streams.find(isSharedCeilingBreach) ?? null;
   // While stable also exceeds the ceiling, exceeding it is no evidence against the new version.
   const getStreamSettings = (stream: Stream): EvidenceSettings =>
-    shared === null ? getFullSettings(stream) : { ...getFullSettings(stream), ceiling: null };
+    sharedCeilingStream === null ? getFullSettings(stream) : { ...getFullSettings(stream), ceiling: null };
   const computeStreamScore = (stream: Stream): number => oddsOf(stream.evidence, getStreamSettings(stream));
   const computeRollbackScore = (stream: Stream): number =>
     stream.evidence.subject.failures >= judgement.minFailures
@@ -122,17 +122,16 @@ const scoreMetricEvidence = (input: Case, context: Bench): Weighed => {
     const evidence = unexcused(stream, calibration);
     return evidence === null ? 0 : oddsOf(evidence, getStreamSettings(stream));
   };
-  const weights = computeStreamWeights(input);
-  // A metric without streams has the neutral evidence score of 1.
+  const weights = computeLatencyBoundWeights(input);
+  // A latency metric without any analysed bound has the neutral evidence score of 1.
   const computeWeightedMean = (getScore: (stream: Stream) => number): number =>
     streams.length === 0
       ? 1
       : streams.reduce((sum, stream, index) => sum + (weights[index] ?? 0) * getScore(stream), 0);
-  const loudest = streams.toSorted((a, b) => computeStreamScore(b) - computeStreamScore(a))[0] ?? EMPTY_STREAM;
-  const telling =
-    streams.toSorted(
-      (a, b) => rateStreamInformativeness(b, input.spec) - rateStreamInformativeness(a, input.spec),
-    )[0] ?? EMPTY_STREAM;
+  const strongestStream = streams.toSorted((a, b) => computeStreamScore(b) - computeStreamScore(a))[0] ?? EMPTY_STREAM;
+  const mostInformativeStream =
+    streams.toSorted((a, b) => scoreAmountOfFailureData(b, input.spec) - scoreAmountOfFailureData(a, input.spec))[0] ??
+    EMPTY_STREAM;
   const slowdown = classifyMetricSlowdown(input, context);
   // A slowdown that is too small to matter is not evidence, and a slowdown of cold pods can only hold the weight.
   const capHoldScore = (odds: number): number => (slowdown?.kind === 'none' ? Math.min(1, odds) : odds);
@@ -141,14 +140,14 @@ const scoreMetricEvidence = (input: Case, context: Bench): Weighed => {
   return {
     ...input,
     calibration,
-    settings: getStreamSettings(loudest),
+    settings: getStreamSettings(strongestStream),
     streams,
-    loudest,
-    telling,
+    loudest: strongestStream,
+    telling: mostInformativeStream,
     odds: capHoldScore(computeWeightedMean(computeStreamScore)),
     sure: capRollbackScore(computeWeightedMean(computeRollbackScore)),
     gross: capHoldScore(computeWeightedMean(computeUnadjustedScore)),
-    shared,
+    shared: sharedCeilingStream,
     slowdown,
   };
 };
@@ -183,8 +182,8 @@ const areBothVersionsAboveCeiling = (evidence: Evidence, settings: EvidenceSetti
 const TOTAL_FAILURE_RATIO = 0.9;
 
 /**
- * If stable fails every request, only the ceiling can show whether the canary fixes it. After the maximum hold time, a
- * shared incident is no excuse any more.
+ * If stable fails every request, only the ceiling can show whether the canary fixes it. A shared incident only excuses
+ * the canary until the maximum hold time has elapsed.
  */
 const isCanaryStillFailingEverything = ({ bound, evidence: { subject } }: Stream, context: Bench): boolean =>
   context.isHeldLongEnough &&
@@ -200,7 +199,7 @@ const EMPTY_STREAM: Stream = {
 };
 
 /** The user's `bound` gets half of a latency metric's weight, and the other bounds share the rest. */
-const computeStreamWeights = ({ spec, state }: Case): readonly number[] => {
+const computeLatencyBoundWeights = ({ spec, state }: Case): readonly number[] => {
   const count = state.streams.length;
   const hasUserBound = state.streams.some(({ bound }) => isUserLatencyBound(bound, spec)) && count > 1;
   return state.streams.map(({ bound }) =>
@@ -212,8 +211,8 @@ const isUserLatencyBound = (bound: number | null, spec: EvidenceSpec): boolean =
   spec.kind === 'latency' && bound === spec.bound;
 
 /**
- * Rates how informative a stream is by the failures of both versions, because rare failures reveal little. The user's
- * `bound` always ranks first.
+ * Ranks a latency bound by how many requests of both versions exceeded it, because rare events reveal little. The
+ * user's `bound` always ranks first.
  */
-const rateStreamInformativeness = ({ bound, evidence }: Stream, spec: EvidenceSpec): number =>
+const scoreAmountOfFailureData = ({ bound, evidence }: Stream, spec: EvidenceSpec): number =>
   isUserLatencyBound(bound, spec) ? Number.POSITIVE_INFINITY : evidence.subject.failures + evidence.reference.failures;

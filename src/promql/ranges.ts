@@ -70,7 +70,7 @@ export interface Ranged {
   /** The name of the PromQL function that the range is passed to, such as `rate`. */
   readonly of: string;
   readonly selector: string;
-  /** The length of the range. It is 0 for `{{window}}`, which always lies within the current version's lifetime. */
+  /** The length of the range. It is 0 for `{{window}}`, which never has to be shortened or prorated. */
   readonly ms: Ms;
   readonly at: Range['at'];
 }

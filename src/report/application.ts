@@ -1,4 +1,4 @@
-// The report's lines about the rest of a whole application.
+// Reports on the other resources that a whole-application release changes in addition to the Deployment.
 import { changeLines, type PlannedApplication } from '../rollout/model/application.ts';
 import { type Section, section } from './document.ts';
 import { code, prose, say, toMarkdown } from './inline.ts';

@@ -6,28 +6,33 @@ import { cut } from './escape.ts';
 import { code, type Inline, prose, say, toMarkdown } from './inline.ts';
 import { instantOfDay } from './numbers.ts';
 
-/** The first and the last where somebody asked for very many. */
-const FIRST = 10;
-const LAST = 40;
-const BY_LIMIT = 120;
-const REFUSED_LIMIT = 300;
+/** If a rollout received very many commands, only the first and the last ones are listed. */
+const LEADING_COMMANDS_SHOWN = 10;
+const TRAILING_COMMANDS_SHOWN = 40;
+const MAX_ACTOR_LENGTH = 120;
+const MAX_REFUSAL_LENGTH = 300;
 
-/** Every command that reached the rollout: when, what, by whom, and why nothing was done. */
+/** Lists every command that reached the rollout, with its time, its sender and the reason if it was refused. */
 export const auditSection = ({ asked, startedAt }: Rollout): Section | null => {
-  const missing = asked.length - FIRST - LAST;
-  const lines = (commands: readonly Asked[]): readonly string[] => commands.map((one) => line(one, startedAt));
-  const shown =
-    missing <= 0
-      ? lines(asked)
-      : [...lines(asked.slice(0, FIRST)), `- … ${missing} omitted …`, ...lines(asked.slice(-LAST))];
-  return section(say`Commands (${asked.length})`, [shown.length === 0 ? null : shown.join('\n')]);
+  const omittedCount = asked.length - LEADING_COMMANDS_SHOWN - TRAILING_COMMANDS_SHOWN;
+  const formatLines = (commands: readonly Asked[]): readonly string[] =>
+    commands.map((command) => formatCommandAuditLine(command, startedAt));
+  const lines =
+    omittedCount <= 0
+      ? formatLines(asked)
+      : [
+          ...formatLines(asked.slice(0, LEADING_COMMANDS_SHOWN)),
+          `- … ${omittedCount} omitted …`,
+          ...formatLines(asked.slice(-TRAILING_COMMANDS_SHOWN)),
+        ];
+  return section(say`Commands (${asked.length})`, [lines.length === 0 ? null : lines.join('\n')]);
 };
 
-const line = ({ at, name, by, refused }: Asked, startedAt: Ms): string => {
-  const result: Inline = refused === null ? say`done` : say`refused: ${prose(cut(refused, REFUSED_LIMIT))}`;
+const formatCommandAuditLine = ({ at, name, by, refused }: Asked, startedAt: Ms): string => {
+  const result: Inline = refused === null ? say`done` : say`refused: ${prose(cut(refused, MAX_REFUSAL_LENGTH))}`;
   return `- ${toMarkdown(say`${instantOfDay(at, startedAt)}: ${code(name)} by ${actorName(by)}: ${result}`)}`;
 };
 
-/** As whoever wrote the command gave it; a command written by hand has no name. */
+/** Returns the sender's name as the command states it. A command that was written with kubectl has no sender. */
 export const actorName = (by: string | null): string =>
-  by === null ? 'someone with cluster access' : cut(by, BY_LIMIT);
+  by === null ? 'someone with cluster access' : cut(by, MAX_ACTOR_LENGTH);

@@ -7,7 +7,9 @@ import { statusOf } from './result.ts';
 import { SEE_ROLLED_BACK } from './rollback.ts';
 import { type Situation, wasAborted } from './subject.ts';
 
-/** How a release stands in one cluster, the worst first. `state`: of its commit status. */
+/**
+ * The icon and label of each release status in a cluster, worst first. `state` is the matching GitHub commit status.
+ */
 export const STANDINGS = {
   halted: { sign: '⛔', words: 'halted', state: 'error' },
   'rolled-back': { sign: '🔴', words: 'rolled back', state: 'failure' },
@@ -29,27 +31,28 @@ export const situationOf = (rollout: Rollout): Situation => ({
   rollout,
 });
 
-/** null: it says nothing of a release. */
-export const statusOfRelease = (situation: Situation): ControllerStatus | null => {
-  if (situation.kind === 'running') {
-    const { phase, undoes, waits } = situation.rollout;
-    // Clusters that are cancelled because of a bad one must not look like the cause.
-    if (phase === 'rolling-back' || undoes) return wasAborted(situation.rollout) ? 'aborted' : 'rolling-back';
+/** Returns null for a plan or a control command, because neither has a release status. */
+export const statusOfRelease = (subject: Situation): ControllerStatus | null => {
+  if (subject.kind === 'running') {
+    const { phase, undoes, waits } = subject.rollout;
+    // A cluster that was cancelled because another one failed is shown as aborted, so that it does not look like the
+    // cause.
+    if (phase === 'rolling-back' || undoes) return wasAborted(subject.rollout) ? 'aborted' : 'rolling-back';
     return waits.length > 0 ? 'waiting' : 'running';
   }
-  const status = statusOf(situation);
+  const status = statusOf(subject);
   if (status === 'planned' || status === 'accepted') return null;
   if (status === 'promoted' || status === 'unchanged') return 'done';
   return status === 'paused' ? 'waiting' : status;
 };
 
-/** A cluster, or a service of a monorepo. */
+/** One table row, for a cluster or for a service of a monorepo. */
 export interface Row {
   readonly name: string;
-  /** From 1; null: it belongs to no wave of `clusters`. */
+  /** The wave number, starting at 1. Null if the row belongs to no wave of the `clusters` input. */
   readonly wave: number | null;
   readonly standing: ControllerStatus;
-  /** Hostile text. */
+  /** The status description. It is untrusted text and must be escaped. */
   readonly text: string;
   readonly runUrl: string | null;
 }
@@ -62,74 +65,82 @@ export interface ClustersReport {
 }
 
 export const worstOf = (rows: readonly Row[]): ControllerStatus =>
-  WORST_FIRST.find((standing) => rows.some((row) => row.standing === standing)) ?? 'not-started';
+  WORST_FIRST.find((status) => rows.some((row) => row.standing === status)) ?? 'not-started';
 
-const NAMED = 3;
+const MAX_LISTED_NAMES = 3;
 
 export const firstNames = (names: readonly string[]): string =>
-  `${names.slice(0, NAMED).join(', ')}${names.length > NAMED ? ` and ${names.length - NAMED} more` : ''}`;
+  `${names.slice(0, MAX_LISTED_NAMES).join(', ')}${names.length > MAX_LISTED_NAMES ? ` and ${names.length - MAX_LISTED_NAMES} more` : ''}`;
 
-/** `🔴 checkout: rolled back in us-east · done in 1 of 3 clusters, 1 not started` */
+/** Builds a headline such as `🔴 checkout: rolled back in us-east · done in 1 of 3 clusters, 1 not started`. */
 export const clustersLine = ({ deployment, rows }: ClustersReport): Inline => {
   const worst = worstOf(rows);
   const { sign, words } = STANDINGS[worst];
-  const those = (standing: ControllerStatus): readonly string[] =>
-    rows.filter((row) => row.standing === standing).map(({ name }) => name);
+  const listNamesWithStatus = (status: ControllerStatus): readonly string[] =>
+    rows.filter((row) => row.standing === status).map(({ name }) => name);
   if (worst === 'done' && rows.length > 1) return say`${sign} ${deployment}: done in all ${rows.length} clusters`;
-  const where = firstNames(those(worst));
-  if (rows.length === 1) return say`${sign} ${deployment}: ${words} in ${where}`;
-  const done = `done in ${those('done').length} of ${rows.length} clusters`;
-  if (worst === 'not-started') return say`${STANDINGS.running.sign} ${deployment}: ${done} · ${words} in ${where}`;
-  const behind = those('not-started').length;
-  return say`${sign} ${deployment}: ${words} in ${where} · ${done}${behind === 0 ? '' : `, ${behind} not started`}`;
+  const clusterNames = firstNames(listNamesWithStatus(worst));
+  if (rows.length === 1) return say`${sign} ${deployment}: ${words} in ${clusterNames}`;
+  const doneText = `done in ${listNamesWithStatus('done').length} of ${rows.length} clusters`;
+  if (worst === 'not-started')
+    return say`${STANDINGS.running.sign} ${deployment}: ${doneText} · ${words} in ${clusterNames}`;
+  const notStartedCount = listNamesWithStatus('not-started').length;
+  return say`${sign} ${deployment}: ${words} in ${clusterNames} · ${doneText}${notStartedCount === 0 ? '' : `, ${notStartedCount} not started`}`;
 };
 
-const tableOf = (column: string, rows: readonly Row[], isWhole: (row: Row) => boolean): string => {
+const renderReleaseStatusTable = (
+  column: string,
+  rows: readonly Row[],
+  hasFullDetails: (row: Row) => boolean,
+): string => {
   const hasWaves = rows.some(({ wave }) => wave !== null && wave > 1);
   const lines = rows.map((row) =>
     [
       say`${STANDINGS[row.standing].sign}`,
       ...(hasWaves ? [say`${row.wave ?? ''}`] : []),
       code(row.name),
-      say`${isWhole(row) ? cut(row.text, 140) : STANDINGS[row.standing].words}`,
-      (isWhole(row) ? runLink(row.runUrl ?? '') : null) ?? NOTHING,
+      say`${hasFullDetails(row) ? cut(row.text, 140) : STANDINGS[row.standing].words}`,
+      (hasFullDetails(row) ? runLink(row.runUrl ?? '') : null) ?? NOTHING,
     ].map(toMarkdown),
   );
   const header = ['', ...(hasWaves ? ['Wave'] : []), column, 'Status', 'Report'];
   return markdownTable([header, ...lines], { alignDelimiters: false });
 };
 
-const isBad = ({ standing }: Row): boolean => ['failure', 'error'].includes(STANDINGS[standing].state);
+const isFailedReleaseRow = ({ standing }: Row): boolean => ['failure', 'error'].includes(STANDINGS[standing].state);
 
-const MIXED =
+const MIXED_OUTCOME_ADVICE =
   'Clusters that are done keep the new version. Use `command: rollback` to revert them. The report of each run has its metrics and next steps.';
 
-interface Table {
+interface SharedCommentContent {
   readonly headline: Inline;
   readonly subject: string;
   readonly commit: string;
   readonly column: string;
   readonly rows: readonly Row[];
-  /** Shown if some rows are done and others failed. */
+  /** The advice that is shown if some rows are done and others failed. */
   readonly mixed: string;
 }
 
 /**
- * A comment that several jobs share, without its marker. It depends only on the rows, not even on the time, so that every
- * job renders the same text. If it is too long, rows lose their descriptions; none is left out.
+ * Renders a pull request comment that several jobs share, without its hidden marker. The text depends only on the rows
+ * and not on the time, so every job renders the same text. If it is too long, rows lose their descriptions, but no row
+ * is dropped.
  */
-export const renderRows = ({ headline, subject, commit, column, rows, mixed }: Table): string => {
-  const isMixed = rows.some(isBad) && rows.some(({ standing }) => standing === 'done');
-  const withRows = (isWhole: (row: Row) => boolean): string =>
+export const renderRows = ({ headline, subject, commit, column, rows, mixed }: SharedCommentContent): string => {
+  const isMixed = rows.some(isFailedReleaseRow) && rows.some(({ standing }) => standing === 'done');
+  const renderWithDetails = (hasFullDetails: (row: Row) => boolean): string =>
     `${[
       `### ${toMarkdown(headline)}`,
       toMarkdown(say`${code(subject)} · commit ${code(commit.slice(0, 7))}`),
-      tableOf(column, rows, isWhole),
+      renderReleaseStatusTable(column, rows, hasFullDetails),
       ...(isMixed ? [mixed] : []),
       ...(rows.some(({ standing }) => standing === 'rolled-back') ? [SEE_ROLLED_BACK] : []),
     ].join('\n\n')}\n`;
-  const fitting = [() => true, isBad].map(withRows).find((text) => text.length <= COMMENT_LIMIT.maximum);
-  return fitting ?? withRows(() => false);
+  const fittingText = [() => true, isFailedReleaseRow]
+    .map(renderWithDetails)
+    .find((text) => text.length <= COMMENT_LIMIT.maximum);
+  return fittingText ?? renderWithDetails(() => false);
 };
 
 export const renderClusters = (report: ClustersReport): string =>
@@ -138,5 +149,5 @@ export const renderClusters = (report: ClustersReport): string =>
     headline: clustersLine(report),
     subject: `${report.namespace}/${report.deployment}`,
     column: 'Cluster',
-    mixed: MIXED,
+    mixed: MIXED_OUTCOME_ADVICE,
   });

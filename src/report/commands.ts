@@ -1,4 +1,4 @@
-// `kubectl` commands for reports.
+// Builds the `kubectl` commands and control hints that reports show.
 import { COMMAND } from '../kube/objects/command-annotation.ts';
 import { stateName } from '../kube/objects/state-name.ts';
 import { refusal } from '../rollout/machine/commands.ts';
@@ -9,70 +9,84 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import { markdownFence } from './escape.ts';
 import { code, type Inline, joined, say, toMarkdown } from './inline.ts';
 
-/** Names that can stand in a command someone will paste. */
+/** True if a Kubernetes name is safe to put into a shell command that a user will paste. */
 export const isPlainName = (name: string): boolean => /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(name);
 
-/** Whether every word can be pasted into a shell as it is. */
-const isPlainWord = (word: string): boolean => /^[A-Za-z0-9._:/@=-]{1,512}$/.test(word) && !word.startsWith('-');
+/** True if a word can be pasted into a shell without quoting, and cannot be mistaken for a flag. */
+const isShellSafeWord = (word: string): boolean => /^[A-Za-z0-9._:/@=-]{1,512}$/.test(word) && !word.startsWith('-');
 
-/** The line that hands a command over without GitHub; null where a name could not be pasted safely. */
+/**
+ * Builds the `kubectl annotate` line that sends a command without GitHub. Returns null if a name is not safe to paste.
+ */
 export const annotateLine = (target: Target, command: CommandName): string | null => {
   const { namespace, deployment, rolloutId } = target;
   const names = [namespace, stateName(deployment)];
-  // For this rollout only: a line that is pasted too late must not steer the next one.
+  // The command includes the rollout id, so that a line that is pasted too late cannot control the next rollout.
   const value = `${command}@${rolloutId}`;
-  if (!names.every(isPlainName) || !isPlainWord(value)) return null;
+  if (!names.every(isPlainName) || !isShellSafeWord(value)) return null;
   return `kubectl -n ${namespace} annotate configmap ${stateName(deployment)} --overwrite ${COMMAND}=${value}`;
 };
 
-/** A line of `kubectl` for the namespace of the rollout; null where a word could not be pasted safely. */
+/** Builds a `kubectl` command for the rollout's namespace. Returns null if an argument is not safe to paste. */
 export const kubectlLine = (target: Target, ...words: readonly string[]): string | null =>
-  isPlainName(target.namespace) && words.every((word) => isPlainWord(word))
+  isPlainName(target.namespace) && words.every((word) => isShellSafeWord(word))
     ? `kubectl -n ${target.namespace} ${words.join(' ')}`
     : null;
 
-/** What a job does, or several do, with the canary at the end: one that was made goes, the user's own is given back. */
+/**
+ * Describes the final cleanup: a generated canary is removed, and the user's own canary Deployment is restored. `jobs`
+ * selects the singular or plural verb.
+ */
 export const canaryEnds = ({ pair }: Target, jobs: 'one' | 'several'): string => {
-  const [end, object] = pair === null ? ['remove', 'the canary'] : ['restore', 'the canary Deployment'];
-  return `${end}${jobs === 'one' ? 's' : ''} ${object}`;
+  const [verb, object] = pair === null ? ['remove', 'the canary'] : ['restore', 'the canary Deployment'];
+  return `${verb}${jobs === 'one' ? 's' : ''} ${object}`;
 };
 
-/** A job's command, and the comment where the rollout knows its pull request. */
+/** Describes how to send a command: with a job, or also with a comment if the rollout has a pull request. */
 export const ways = ({ plan }: Rollout, command: CommandName): Inline => {
   const job = say`a job with ${code(`command: ${command}`)}`;
   return plan.run.pullRequest === null ? job : say`${job}, or the comment ${code(`/canary ${command}`)}`;
 };
 
-/** Whether a command without a sender would be carried out now; a rollout that ended is asked as a command opens it again. */
+/**
+ * True if the rollout would accept this command from an anonymous sender. A finished rollout is checked as if the
+ * command had reopened it.
+ */
 export const accepts = (rollout: Rollout, name: CommandName): boolean =>
   refusal(reopen(rollout, null, rollout.savedAt), { name, rolloutId: null, by: null, id: null, raw: name }) === null;
 
-/** Under a report of a rollout that runs: how it is stopped, held or hurried. null: nothing of that can be done any more. */
+/**
+ * Renders the footer that explains how to abort, pause or promote a running rollout. Returns null if those commands are
+ * not possible any more.
+ */
 export const commandsLine = (rollout: Rollout): string | null => {
   const isOpen = rollout.phase === 'preparing' || rollout.phase === 'progressing' || rollout.phase === 'promoting';
   if (!isOpen || rollout.committedAt !== null) return null;
   const { target } = rollout.plan;
   const isWaiting = rollout.waits.some(({ kind }) => kind === 'paused' || kind === 'approval');
-  const others = isWaiting ? (['resume', 'promote'] as const) : (['pause', 'promote'] as const);
+  const otherCommands = isWaiting ? (['resume', 'promote'] as const) : (['pause', 'promote'] as const);
   const kubectl = annotateLine(target, 'abort');
   const parts: readonly Inline[] = [
     say`To abort: ${ways(rollout, 'abort')}`,
-    ...others.map((command) => say`${WORDS[command]}: ${code(command)}`),
+    ...otherCommands.map((command) => say`${COMMAND_PURPOSES[command]}: ${code(command)}`),
     ...(kubectl === null ? [] : [say`to abort with kubectl: ${code(kubectl)}`]),
   ];
   return `<sub>${toMarkdown(joined(parts, ' · '))}</sub>`;
 };
 
-const WORDS = { pause: 'to pause', resume: 'to continue', promote: 'to skip the remaining steps' } as const;
+const COMMAND_PURPOSES = { pause: 'to pause', resume: 'to continue', promote: 'to skip the remaining steps' } as const;
 
-/** For a rollout that was left: what a person can do next, and the line that needs no GitHub. */
+/**
+ * Lists the next steps for a paused rollout that no job is running, including the kubectl commands that work without
+ * GitHub.
+ */
 export const leftBlocks = (rollout: Rollout): readonly string[] => {
   if (rollout.phase !== 'left') return [];
   const { target } = rollout.plan;
   const inputs = say`${code(`deployment: ${target.deployment}`)}, ${code(`namespace: ${target.namespace}`)}, and the cluster${rollout.plan.metrics.length === 0 ? say`` : say` and ${code(rollout.plan.metrics.some(({ store }) => store !== undefined) ? 'store' : 'prometheus')}`} settings of the release`;
-  const choices = rollout.committedAt === null ? PAUSED : AT_DEPLOY;
-  const lines = choices.map(([command, what]) => `- ${toMarkdown(say`${what}: ${ways(rollout, command)}`)}`);
-  // A line written by hand has no sender: where only some may approve, it is refused.
+  const choices = rollout.committedAt === null ? PAUSED_COMMANDS : AWAITING_DEPLOY_COMMANDS;
+  const lines = choices.map(([command, purpose]) => `- ${toMarkdown(say`${purpose}: ${ways(rollout, command)}`)}`);
+  // A kubectl command has no sender, so it is not offered if only named approvers may send it.
   const commands = choices
     .map(([command]) => (accepts(rollout, command) ? annotateLine(target, command) : null))
     .filter((line) => line !== null);
@@ -84,13 +98,13 @@ export const leftBlocks = (rollout: Rollout): readonly string[] => {
   ];
 };
 
-const PAUSED = [
+const PAUSED_COMMANDS = [
   ['resume', 'Continue'],
   ['promote', 'Skip the remaining steps and promote'],
   ['abort', 'Abort and roll back'],
 ] as const;
 
-const AT_DEPLOY = [
+const AWAITING_DEPLOY_COMMANDS = [
   ['resume', 'Continue after your deploy step'],
   ['promote', 'Let the rollout update stable itself'],
   ['abort', 'Abort (stable must be ready with the old version)'],

@@ -35,61 +35,69 @@ export interface Extras {
   readonly now: Ms;
   readonly journal: readonly Entry[];
   readonly pods: readonly PodNote[];
-  /** Whether the pods' own lines may be shown in this place. */
+  /** True if pod log lines may be shown in this report. */
   readonly podLines: boolean;
-  /** What this run calls the cluster; absent: nothing. A rollout knows its own. */
+  /** The cluster name that this run was given, if any. An existing rollout uses its own saved name instead. */
   readonly cluster?: string | null;
-  /** The URL of the action's own files, for links to the manual; absent: unknown. */
+  /** The base URL of the action's files, for links to the manual. Unset if it is unknown. */
   readonly actionUrl?: string | null;
-  /** Reports on the same Deployment of another cluster. */
+  /** The reports about the same Deployment in other clusters. */
   readonly others?: readonly OtherCluster[];
 }
 
-/** The pull request comment, details folded, at most 64 000 characters. Without the hidden marker. */
-export const renderComment = (situation: Situation, extras: Extras): string =>
-  render(reportDocument(situation, extras), 'folded', COMMENT_LIMIT);
+/**
+ * Renders the pull request comment with collapsed details, in at most 64,000 characters. The hidden marker is not
+ * included.
+ */
+export const renderComment = (subject: Situation, options: Extras): string =>
+  render(reportDocument(subject, options), 'folded', COMMENT_LIMIT);
 
-/** The job summary and the report file: the same text, details unfolded, at most 900 000 bytes. */
-export const renderSummary = (situation: Situation, extras: Extras): string =>
-  render(reportDocument(situation, extras), 'unfolded', SUMMARY_LIMIT);
+/**
+ * Renders the job summary and the report file. They have the comment's text with expanded details, in at most 900,000
+ * bytes.
+ */
+export const renderSummary = (subject: Situation, options: Extras): string =>
+  render(reportDocument(subject, options), 'unfolded', SUMMARY_LIMIT);
 
-export const reportDocument = (situation: Situation, extras: Extras): Document => ({
-  actionUrl: extras.actionUrl ?? null,
-  headline: headlineMarkdown(situation, extras.now, extras.cluster),
-  sections: [otherClusterSection(extras.others ?? []), ...sections(situation, extras)].filter((part) => part !== null),
+export const reportDocument = (subject: Situation, options: Extras): Document => ({
+  actionUrl: options.actionUrl ?? null,
+  headline: headlineMarkdown(subject, options.now, options.cluster),
+  sections: [otherClusterSection(options.others ?? []), ...buildReportSections(subject, options)].filter(
+    (part) => part !== null,
+  ),
 });
 
-const sections = (situation: Situation, extras: Extras): readonly (Section | null)[] => {
-  const rollout = rolloutOf(situation);
-  const signs = 'signs' in situation ? situation.signs : undefined;
+const buildReportSections = (subject: Situation, options: Extras): readonly (Section | null)[] => {
+  const rollout = rolloutOf(subject);
+  const diagnostics = 'signs' in subject ? subject.signs : undefined;
   if (rollout?.plan.engine !== undefined)
     return [
-      ...followedSections(rollout, rollout.plan.engine, extras.now),
+      ...followedSections(rollout, rollout.plan.engine, options.now),
       section(null, [rollout.phase === 'rolled-back' ? SEE_ROLLED_BACK : null]),
-      ...diagnosticsSections(rollout, signs, extras.podLines),
+      ...diagnosticsSections(rollout, diagnostics, options.podLines),
       warningSection(rollout.warnings),
       auditSection(rollout),
-      podSection(extras.pods, extras.podLines),
+      podSection(options.pods, options.podLines),
       savedNotesSection(rollout),
       followedDecision(rollout),
-      journalSection(extras.journal),
+      journalSection(options.journal),
     ];
-  if (rollout !== null) return rolloutSections(rollout, extras, signs);
-  const happened = journalSection(extras.journal);
-  if (situation.kind === 'rejected') return [...rejectedSections(situation), happened];
-  if (situation.kind === 'planned') return [...planSections(situation.details), happened];
-  if (situation.kind === 'first-release') return [...firstSections(situation, extras), happened];
-  if (situation.kind === 'accepted') return [...overviewSections(situation, extras.now), happened];
-  return [happened];
+  if (rollout !== null) return buildRolloutSections(rollout, options, diagnostics);
+  const eventLog = journalSection(options.journal);
+  if (subject.kind === 'rejected') return [...rejectedSections(subject), eventLog];
+  if (subject.kind === 'planned') return [...planSections(subject.details), eventLog];
+  if (subject.kind === 'first-release') return [...buildFirstReleaseSections(subject, options), eventLog];
+  if (subject.kind === 'accepted') return [...overviewSections(subject, options.now), eventLog];
+  return [eventLog];
 };
 
-const nextBlock = (reason: ReasonCode): string | null => {
-  const next = nextStep(reason);
-  return next === null ? null : toMarkdown(say`${strong(say`What to do next`)}: ${prose(next)}.`);
+const renderNextStepAdvice = (reason: ReasonCode): string | null => {
+  const advice = nextStep(reason);
+  return advice === null ? null : toMarkdown(say`${strong(say`What to do next`)}: ${prose(advice)}.`);
 };
 
-/** Only pods that never became ready are reported. */
-const firstSections = (
+/** Builds the report for a release without a canary. Only pods that never became ready are listed. */
+const buildFirstReleaseSections = (
   { findings, role, subject, status, reason, application }: Situation & { readonly kind: 'first-release' },
   { pods, podLines }: Extras,
 ): readonly (Section | null)[] => [
@@ -97,7 +105,7 @@ const firstSections = (
     toMarkdown(say`${code(`${subject.namespace}/${subject.deployment}`)} · ${joined(subject.images.map(code), ', ')}`),
   ]),
   section(null, [
-    status === 'planned' || status === 'promoted' ? null : nextBlock(reason.code),
+    status === 'planned' || status === 'promoted' ? null : renderNextStepAdvice(reason.code),
     status === 'rolled-back' ? SEE_ROLLED_BACK : null,
   ]),
   applicationSection(application),
@@ -106,15 +114,15 @@ const firstSections = (
   role === null ? null : section(say`RBAC permissions`, [markdownFence(role, 'yaml')]),
 ];
 
-const rolloutSections = (
+const buildRolloutSections = (
   rollout: Rollout,
-  extras: Extras,
-  signs: PodDiagnostics | undefined,
+  options: Extras,
+  diagnostics: PodDiagnostics | undefined,
 ): readonly (Section | null)[] => [
-  section(null, [subjectLine(rollout, extras.now)]),
-  section(null, storyLines(rollout, extras.now)),
+  section(null, [subjectLine(rollout, options.now)]),
+  section(null, storyLines(rollout, options.now)),
   responseSection(rollout),
-  ...diagnosticsSections(rollout, signs, extras.podLines),
+  ...diagnosticsSections(rollout, diagnostics, options.podLines),
   section(null, [previewLine(rollout)]),
   section(null, testingLines(rollout)),
   section(null, [
@@ -124,7 +132,7 @@ const rolloutSections = (
     ...haltedLines(rollout),
   ]),
   section(null, dryRunLines(rollout)),
-  // What ended before its first step has none to show.
+  // A rollout that ended before its first step has no step table.
   section(null, [
     rollout.steps.length === 0 && rollout.finishedAt !== null ? null : stepTable(rollout),
     commandsLine(rollout),
@@ -132,9 +140,9 @@ const rolloutSections = (
   applicationSection(rollout.plan.target.application),
   warningSection(rollout.warnings),
   auditSection(rollout),
-  podSection(extras.pods, extras.podLines),
+  podSection(options.pods, options.podLines),
   workflowSection(rollout),
   savedNotesSection(rollout),
   decisionSection(rollout),
-  journalSection(extras.journal),
+  journalSection(options.journal),
 ];

@@ -2,21 +2,24 @@ import type { Entry } from '../rollout/model/journal.ts';
 import { cut, visible } from './escape.ts';
 import { clockTime } from './numbers.ts';
 
-const LINE_LIMIT = 2_000;
-const LINES = 50;
-const LEVELS: Readonly<Record<Entry['level'], string>> = {
+const MAX_LINE_LENGTH = 2_000;
+const MAX_LINES_PER_ENTRY = 50;
+const LEVEL_PREFIXES: Readonly<Record<Entry['level'], string>> = {
   debug: '',
   info: '',
   warning: 'Warning: ',
   error: 'Error: ',
 };
 
-/** Lines of text for one entry, readable without colour: time, level, sentence; further lines are indented below it. */
+/**
+ * Formats a journal entry as time, level and message, so that it is readable without colour. Any further lines are
+ * indented below the first.
+ */
 export const consoleLines = (entry: Entry): readonly string[] => {
-  const [first = '', ...rest] = visible(entry.text).trimEnd().split('\n').slice(0, LINES);
+  const [first = '', ...rest] = visible(entry.text).trimEnd().split('\n').slice(0, MAX_LINES_PER_ENTRY);
   const time = clockTime(entry.at);
   return [
-    `${time}  ${LEVELS[entry.level]}${cut(first, LINE_LIMIT)}`,
-    ...rest.map((line) => `${' '.repeat(time.length)}  | ${cut(line, LINE_LIMIT)}`),
+    `${time}  ${LEVEL_PREFIXES[entry.level]}${cut(first, MAX_LINE_LENGTH)}`,
+    ...rest.map((line) => `${' '.repeat(time.length)}  | ${cut(line, MAX_LINE_LENGTH)}`),
   ];
 };

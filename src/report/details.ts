@@ -1,4 +1,4 @@
-// The folded sections of a report, and its warnings.
+// Builds a report's collapsible sections and its warnings.
 
 import { markdownTable } from 'markdown-table';
 import { calibrationOf, type EvidenceSpec } from '../analysis/verdict.ts';
@@ -22,51 +22,55 @@ import { isPromql, queryBlocks } from './queries.ts';
 import { adviceBlock } from './rejected.ts';
 import { routeNames, VERIFICATION_LEVELS } from './subject.ts';
 
-const POD_LIMIT = 10;
-const POD_LINES = 20;
-const WARNING_LIMIT = 20;
+const MAX_PODS_SHOWN = 10;
+const MAX_LOG_LINES_PER_POD = 20;
+const MAX_WARNINGS_SHOWN = 20;
 
-/** `withLines`: the user allowed the pods' output here; else only their state is reported. */
-export const podSection = (pods: readonly PodNote[], withLines: boolean, whose = 'Canary pod'): Section | null => {
-  const shown = pods.slice(0, POD_LIMIT).flatMap((pod) => {
-    const lines = pod.lines.slice(-POD_LINES).map((line) => cut(line, 1_000));
+/**
+ * Lists pods with their state. Their last log lines are included only if the user allowed that for this report
+ * (`canShowLogs`).
+ */
+export const podSection = (pods: readonly PodNote[], canShowLogs: boolean, podLabel = 'Canary pod'): Section | null => {
+  const blocks = pods.slice(0, MAX_PODS_SHOWN).flatMap((pod) => {
+    const lines = pod.lines.slice(-MAX_LOG_LINES_PER_POD).map((line) => cut(line, 1_000));
     const title = toMarkdown(
-      say`${code(pod.pod)} (${pod.state})${withLines && lines.length > 0 ? ', last lines:' : ''}`,
+      say`${code(pod.pod)} (${pod.state})${canShowLogs && lines.length > 0 ? ', last lines:' : ''}`,
     );
-    return withLines && lines.length > 0 ? [title, markdownFence(lines.join('\n'))] : [title];
+    return canShowLogs && lines.length > 0 ? [title, markdownFence(lines.join('\n'))] : [title];
   });
-  const more = pods.length > POD_LIMIT ? `and ${pods.length - POD_LIMIT} more pods` : null;
-  return section(say`${whose} ${withLines ? 'logs' : 'status'}`, [...shown, more]);
+  const overflowNote = pods.length > MAX_PODS_SHOWN ? `and ${pods.length - MAX_PODS_SHOWN} more pods` : null;
+  return section(say`${podLabel} ${canShowLogs ? 'logs' : 'status'}`, [...blocks, overflowNote]);
 };
 
-/** A warning is one line. Any further lines are a snippet to paste, as `warningText` writes it. */
+/** A warning's first line is its text. Any further lines are a snippet to paste. */
 export const warningSection = (warnings: readonly string[]): Section | null => {
-  const shown = warnings.slice(0, WARNING_LIMIT).flatMap((warning) => {
+  const blocks = warnings.slice(0, MAX_WARNINGS_SHOWN).flatMap((warning) => {
     const [text = '', ...snippet] = warning.trim().split('\n');
     return [`⚠️ ${toMarkdown(prose(text))}`, ...(snippet.length === 0 ? [] : [adviceBlock(snippet.join('\n'))])];
   });
-  const more = warnings.length > WARNING_LIMIT ? `and ${warnings.length - WARNING_LIMIT} more warnings` : null;
-  return section(null, [...shown, more]);
+  const overflowNote =
+    warnings.length > MAX_WARNINGS_SHOWN ? `and ${warnings.length - MAX_WARNINGS_SHOWN} more warnings` : null;
+  return section(null, [...blocks, overflowNote]);
 };
 
-/** Pre-flight findings that are only information. */
+/** Lists the pre-flight findings that are only informational. */
 export const savedNotesSection = ({ findings = [] }: Rollout): Section | null =>
   section(
     say`Notes`,
     findings
-      .filter((one) => 'severity' in one && one.severity === 'note')
+      .filter((finding) => 'severity' in finding && finding.severity === 'note')
       .map(({ message, rule }) => toMarkdown(prose(withRuleId(message, rule)))),
   );
 
-/** Router, times of every step, and of every metric the query, the limits and what each step saw. */
+/** Shows the router, the times of every step, and each metric's query, thresholds and results per step. */
 export const decisionSection = (rollout: Rollout): Section | null => {
-  const ahead = rollout.steps.length === 0 ? null : directScrapeLine(rollout.plan);
+  const directScrapeNote = rollout.steps.length === 0 ? null : directScrapeLine(rollout.plan);
   return section(say`Analysis details`, [
-    toMarkdown(routerLine(rollout)),
-    rollout.steps.length === 0 ? null : timesTable(rollout),
-    ahead === null ? null : toMarkdown(ahead),
+    toMarkdown(describeRouterSetup(rollout)),
+    rollout.steps.length === 0 ? null : renderStepTimesTable(rollout),
+    directScrapeNote === null ? null : toMarkdown(directScrapeNote),
     ...metricBlocks(rollout),
-    toMarkdown(objectsLine(rollout)),
+    toMarkdown(describeAffectedResources(rollout)),
   ]);
 };
 
@@ -74,20 +78,20 @@ export const metricBlocks = (rollout: Rollout): readonly (string | null)[] => {
   const { metrics, judgement, target } = rollout.plan;
   if (rollout.steps.length === 0) return [];
   return [
-    metrics.some(isPromql) ? graphLine(rollout) : null,
+    metrics.some(isPromql) ? formatGraphTimeRangeHint(rollout) : null,
     ...metrics.flatMap((spec) => [
-      toMarkdown(metricTitle(spec, judgement)),
+      toMarkdown(describeMetricSettings(spec, judgement)),
       ...queryBlocks(spec, target),
-      evidenceList(rollout, spec),
+      renderMetricResultsByStep(rollout, spec),
     ]),
   ];
 };
 
-/** An instant query finds nothing once the canary is gone. */
-const graphLine = ({ startedAt, finishedAt }: Rollout): string =>
+/** The report gives a time range to graph, because an instant query finds nothing once the canary is deleted. */
+const formatGraphTimeRangeHint = ({ startedAt, finishedAt }: Rollout): string =>
   `To see the metrics, graph these queries in Prometheus from ${instant(startedAt, 0)}${finishedAt === null ? '' : ` to ${instant(finishedAt + 60_000, startedAt)}`}.`;
 
-const routerLine = (rollout: Rollout): Inline => {
+const describeRouterSetup = (rollout: Rollout): Inline => {
   const { target, abilities } = rollout.plan;
   const isSwitch = target.selectors !== undefined;
   const routes = joined((isSwitch ? target.routes.map(refText) : routeNames(target)).map(code), ', ');
@@ -96,7 +100,7 @@ const routerLine = (rollout: Rollout): Inline => {
   return say`Router ${code(target.router)} (${unit}) on ${routes}. Without traffic, a weight counts as applied once it is ${VERIFICATION_LEVELS[abilities.rung]}.`;
 };
 
-const timesTable = (rollout: Rollout): string => {
+const renderStepTimesTable = (rollout: Rollout): string => {
   const rows = rollout.steps.map((step) => [
     formatWeight(step.weight),
     clockTime(step.startedAt),
@@ -111,74 +115,77 @@ const timesTable = (rollout: Rollout): string => {
   });
 };
 
-const metricTitle = (spec: MetricSpec, judgement: PlannedAnalysis): Inline => {
-  const dry = spec.dryRun || judgement.mode === 'dry-run' ? say` Dry run: it cannot trigger a rollback.` : say``;
+const describeMetricSettings = (spec: MetricSpec, judgement: PlannedAnalysis): Inline => {
+  const dryRunNote = spec.dryRun || judgement.mode === 'dry-run' ? say` Dry run: it cannot trigger a rollback.` : say``;
   const noData = say`. Missing data: ${code(`on-no-data: ${spec.onNoData}`)}.`;
-  if (spec.kind !== 'measured') return say`${evidenceTitle(spec, judgement)}${noData}${dry}`;
+  if (spec.kind !== 'measured') return say`${describeSequentialTestSettings(spec, judgement)}${noData}${dryRunNote}`;
   const limits = [
     ...(spec.min === null ? [] : [`at least ${formatNumber(spec.min, spec.unit ?? '')}`]),
     ...(spec.max === null ? [] : [`at most ${formatNumber(spec.max, spec.unit ?? '')}`]),
     ...(spec.maxIncrease === null ? [] : [`at most ${formatNumber(spec.maxIncrease * 100, '%')} above stable`]),
     ...(spec.maxDecrease === undefined ? [] : [`at most ${formatNumber(spec.maxDecrease * 100, '%')} below stable`]),
   ].join(', ');
-  const tolerated =
+  const toleranceText =
     spec.failedChecks === null
       ? `${spec.failureLimit} failed measurements tolerated`
       : `rolled back at failed check ${spec.failedChecks}`;
-  return say`${code(spec.name)}: ${limits}, measured every ${formatDuration(spec.everyMs)}, ${tolerated}${noData}${dry}`;
+  return say`${code(spec.name)}: ${limits}, measured every ${formatDuration(spec.everyMs)}, ${toleranceText}${noData}${dryRunNote}`;
 };
 
-/** What was fixed before the first request, and where it comes from. */
-const evidenceTitle = (spec: EvidenceSpec, judgement: PlannedAnalysis): Inline => {
+/**
+ * Describes a metric's test settings, which were fixed before the first request, and the history that they come from.
+ */
+const describeSequentialTestSettings = (spec: EvidenceSpec, judgement: PlannedAnalysis): Inline => {
   const { phi, tolerance, bounds, history, learns } = calibrationOf(judgement, spec.name);
-  const what =
+  const comparisonText =
     spec.kind === 'counted'
       ? "the canary's error rate is compared with stable's"
       : `the canary's share of requests slower than ${bounds.map((bound) => formatNumber(bound, spec.unit ?? '')).join(', ')} is compared with stable's`;
-  const rolledBack = `Rollback threshold ${judgement.rollbackOdds}, tolerance ${tolerance}x`;
+  const thresholdText = `Rollback threshold ${judgement.rollbackOdds}, tolerance ${tolerance}x`;
   const limits = [
     ...(spec.ceiling === null ? [] : [`ceiling ${formatRatio(spec.ceiling)}`]),
     ...(spec.floor === null ? [] : [`floor ${formatRatio(spec.floor)}`]),
   ].join(', ');
-  const stable =
+  const historyText =
     history === null
       ? 'Stable had no history'
       : `In the ${formatDuration(history.ms)} before the rollout, stable served ${formatNumber(history.requestsPerSecond, 'requests/s')}, ${formatRatio(history.failureRatio)} of them ${spec.kind === 'counted' ? 'failed' : 'slower'}`;
   const overdispersion =
     phi < 1.05 ? '' : `. Its failures come in bursts, so each counts as 1/${Number(phi.toPrecision(2))}`;
-  return say`${code(spec.name)}: ${what}. ${rolledBack}${limits === '' ? '' : `, ${limits}`}. ${stable}${overdispersion}${learns === true ? '. The burst size is estimated during the rollout' : ''}`;
+  return say`${code(spec.name)}: ${comparisonText}. ${thresholdText}${limits === '' ? '' : `, ${limits}`}. ${historyText}${overdispersion}${learns === true ? '. The burst size is estimated during the rollout' : ''}`;
 };
 
-const evidenceList = (rollout: Rollout, spec: MetricSpec): string | null => {
+const renderMetricResultsByStep = (rollout: Rollout, spec: MetricSpec): string | null => {
   const lines = rollout.steps.flatMap((step) => {
-    const found = step.metrics.find(({ name }) => name === spec.name);
-    if (found === undefined) return [];
-    return [`- ${formatWeight(step.weight)}: ${toMarkdown(prose(found.explanation))}`];
+    const stepMetric = step.metrics.find(({ name }) => name === spec.name);
+    if (stepMetric === undefined) return [];
+    return [`- ${formatWeight(step.weight)}: ${toMarkdown(prose(stepMetric.explanation))}`];
   });
   return lines.length === 0 ? null : lines.join('\n');
 };
 
-const objectsLine = (rollout: Rollout): Inline => {
+const describeAffectedResources = (rollout: Rollout): Inline => {
   const { target } = rollout.plan;
   const { canary, updatesStable } = kindOf(target);
-  const [made, stable] = [canary === 'created', updatesStable ? [target.deployment] : []];
-  const own = [
-    ...(made ? [`Deployment ${target.namespace}/${target.canaryDeployment}`] : []),
+  const [isCanaryCreated, stable] = [canary === 'created', updatesStable ? [target.deployment] : []];
+  const createdResources = [
+    ...(isCanaryCreated ? [`Deployment ${target.namespace}/${target.canaryDeployment}`] : []),
     ...(target.canaryService === null ? [] : [`Service ${target.namespace}/${target.canaryService}`]),
     ...[...(target.made ?? []), ...previewObjects(target)].map(refText),
   ];
-  const pair = canary !== 'borrowed' ? [] : [`Deployment ${target.namespace}/${target.canaryDeployment}`];
-  const written = [
+  const existingCanary = canary !== 'borrowed' ? [] : [`Deployment ${target.namespace}/${target.canaryDeployment}`];
+  const modifiedResources = [
     ...stable.map((name) => `Deployment ${target.namespace}/${name}`),
-    ...pair,
+    ...existingCanary,
     ...target.routes.map(refText),
   ];
-  const list = (names: readonly string[]): Inline => joined(names.map(code), ', ');
-  const ofItself = own.length === 0 ? say`` : say`Resources created by the rollout: ${list(own)}. `;
-  return say`${ofItself}Existing resources that it may modify: ${list(written)}.`;
+  const formatList = (names: readonly string[]): Inline => joined(names.map(code), ', ');
+  const createdText =
+    createdResources.length === 0 ? say`` : say`Resources created by the rollout: ${formatList(createdResources)}. `;
+  return say`${createdText}Existing resources that it may modify: ${formatList(modifiedResources)}.`;
 };
 
-/** The saved log entries of the run, with their times. */
+/** Shows the run's saved log entries with their times. */
 export const journalSection = (journal: readonly Entry[]): Section | null => {
   if (journal.length === 0) return null;
   return section(say`Event log (UTC)`, [markdownFence(journal.flatMap(consoleLines).join('\n'))]);

@@ -1,9 +1,11 @@
-// Messages name a page of the manual as `docs/PAGE.md`. Markdown reports link it, in the version of the action that runs.
+// Messages refer to a page of the manual as `docs/PAGE.md`. Markdown reports turn that into a link to the running
+// version of the action.
 import type { Environment } from '../ports/host.ts';
 import { safeUrl } from './escape.ts';
 
 /**
- * The URL of the action's own files, without a trailing slash. null: unknown, as with `uses: ./` or on a laptop.
+ * Returns the base URL of the action's files, without a trailing slash. Returns null if it is unknown, as with `uses:
+ * ./` or on a laptop.
  * https://docs.github.com/en/actions/reference/workflows-and-actions/variables#default-environment-variables
  */
 export const actionUrlOf = (environment: Environment): string | null => {
@@ -12,17 +14,20 @@ export const actionUrlOf = (environment: Environment): string | null => {
   return safeUrl(`${server}/${repository}/blob/${ref.split('/').map(encodeURIComponent).join('/')}`);
 };
 
-const PAGE = String.raw`docs/(?:[a-z0-9-]+/)*[A-Za-z0-9-]+\.md(?:#[a-z][a-z0-9-]*)?`;
+const DOCS_PATH_PATTERN = String.raw`docs/(?:[a-z0-9-]+/)*[A-Za-z0-9-]+\.md(?:#[a-z][a-z0-9-]*)?`;
 
-/** Fences, code and links match too, so that a path inside them is skipped. Untrusted text has no raw backtick or bracket. */
-const TOKEN = new RegExp(
+/**
+ * Also matches code blocks, inline code and links, so that a docs path inside them is skipped. Untrusted text never
+ * contains a raw backtick or bracket.
+ */
+const MARKDOWN_TOKEN_PATTERN = new RegExp(
   [
     '^(?<fence>`{3,})\\w*\\n[\\s\\S]*?\\n\\k<fence>$',
-    `\`(?<quoted>${PAGE})\``,
+    `\`(?<quoted>${DOCS_PATH_PATTERN})\``,
     '`[^`\\n]*`',
     '<code>.*?</code>',
     String.raw`\[[^\]\n]*\]\([^)\s]*\)`,
-    String.raw`(?<![\w./-])(?<bare>${PAGE})(?![\w/-])`,
+    String.raw`(?<![\w./-])(?<bare>${DOCS_PATH_PATTERN})(?![\w/-])`,
   ].join('|'),
   'gm',
 );
@@ -30,7 +35,7 @@ const TOKEN = new RegExp(
 export const withDocsLinks = (markdown: string, actionUrl: string | null): string =>
   actionUrl === null
     ? markdown
-    : markdown.replace(TOKEN, (token, _fence, quoted?: string, bare?: string) => {
-        const page = quoted ?? bare;
+    : markdown.replace(MARKDOWN_TOKEN_PATTERN, (token, _fence, quotedPath?: string, barePath?: string) => {
+        const page = quotedPath ?? barePath;
         return page === undefined ? token : `[${page}](${actionUrl}/${page})`;
       });

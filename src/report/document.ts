@@ -1,16 +1,19 @@
 import { withDocsLinks } from './docs-links.ts';
 import { type Inline, toMarkdown } from './inline.ts';
 
-/** A report: what is always seen, then details that a comment folds and a summary shows. Bodies are Markdown, blocks apart by an empty line. */
+/**
+ * A report as a headline and Markdown sections. Sections with a title are collapsed in a comment and expanded in a job
+ * summary.
+ */
 export interface Document {
   readonly headline: string;
   readonly sections: readonly Section[];
-  /** Where pages of the manual are linked to; null: they are not linked. */
+  /** The base URL for links to the manual. Null if its pages are not linked. */
   readonly actionUrl: string | null;
 }
 
 export interface Section {
-  /** null: always seen. */
+  /** The title of a collapsible section. Null if the section is always visible. */
   readonly title: Inline | null;
   readonly body: string;
 }
@@ -20,9 +23,12 @@ export interface Limit {
   readonly size: (text: string) => number;
 }
 
-/** GitHub takes 65 536 characters of a comment and answers 422 above; room is left for the marker. */
+/**
+ * GitHub rejects a comment of more than 65,536 characters with status 422. This limit leaves room for the hidden
+ * marker.
+ */
 export const COMMENT_LIMIT: Limit = { maximum: 64_000, size: (text) => text.length };
-/** A step's summary over 1 MiB is not shown at all. */
+/** GitHub does not show a step summary that is larger than 1 MiB. */
 export const SUMMARY_LIMIT: Limit = { maximum: 900_000, size: (text) => Buffer.byteLength(text, 'utf8') };
 
 export const section = (title: Inline | null, blocks: readonly (string | null)[]): Section | null => {
@@ -30,31 +36,42 @@ export const section = (title: Inline | null, blocks: readonly (string | null)[]
   return body === '' ? null : { title, body };
 };
 
-const folded = ({ title, body }: Section): string =>
+const renderCollapsedSection = ({ title, body }: Section): string =>
   title === null ? body : `<details><summary>${toMarkdown(title)}</summary>\n\n${body}\n\n</details>`;
 
-const unfolded = ({ title, body }: Section): string => (title === null ? body : `#### ${toMarkdown(title)}\n\n${body}`);
+const renderExpandedSection = ({ title, body }: Section): string =>
+  title === null ? body : `#### ${toMarkdown(title)}\n\n${body}`;
 
-/** Whole sections only: one that does not fit is left out and named, so that no fence or tag is ever cut open. */
+/**
+ * Renders a report within a size limit. A section that does not fit is omitted as a whole and named in a notice, so
+ * that no code block or tag is ever cut open.
+ */
 export const render = (document: Document, details: 'folded' | 'unfolded', limit: Limit): string => {
   const headline = withDocsLinks(document.headline, document.actionUrl);
   const blocks = [headline];
-  const missing: string[] = [];
-  const room = limit.maximum - NOTICE_ROOM;
-  let used = limit.size(headline);
-  for (const part of document.sections) {
-    const block = withDocsLinks(details === 'folded' ? folded(part) : unfolded(part), document.actionUrl);
+  const omittedTitles: string[] = [];
+  const maxSize = limit.maximum - OMISSION_NOTICE_SIZE;
+  let usedSize = limit.size(headline);
+  for (const reportSection of document.sections) {
+    const block = withDocsLinks(
+      details === 'folded' ? renderCollapsedSection(reportSection) : renderExpandedSection(reportSection),
+      document.actionUrl,
+    );
     const size = limit.size(block) + 2;
-    if (used + size > room) {
-      missing.push(part.title === null ? 'the table' : toMarkdown(part.title));
+    if (usedSize + size > maxSize) {
+      omittedTitles.push(reportSection.title === null ? 'the table' : toMarkdown(reportSection.title));
       continue;
     }
     blocks.push(block);
-    used += size;
+    usedSize += size;
   }
-  if (missing.length > 0) blocks.push(`<sub>Omitted to fit GitHub's size limit: ${missing.join('; ')}.</sub>`);
+  if (omittedTitles.length > 0)
+    blocks.push(`<sub>Omitted to fit GitHub's size limit: ${omittedTitles.join('; ')}.</sub>`);
   return `${blocks.join('\n\n')}\n`;
 };
 
-/** Titles are ours and few: the notice always fits. */
-const NOTICE_ROOM = 2_000;
+/**
+ * The space reserved for the notice about omitted sections. It always fits, because the titles are few and come from
+ * this code.
+ */
+const OMISSION_NOTICE_SIZE = 2_000;

@@ -16,64 +16,76 @@ import { code, type Inline, joined, prose, say, toMarkdown } from './inline.ts';
 import { adviseKeepingStable, explainOutage } from './outage.ts';
 import { isOldStable, knownWeight, versionOf, versions } from './subject.ts';
 
-type Field = Autoscaler['fields'][number];
+type PinnedField = Autoscaler['fields'][number];
 
-const nameOf = ({ path }: Field): string =>
+const getAutoscalerFieldName = ({ path }: PinnedField): string =>
   (path.split('/').at(-1) ?? path).replaceAll('~1', '/').replaceAll('~0', '~');
 
-const textOf = (value: Json): Inline => (value === null ? say`unset` : code(JSON.stringify(value)));
+const formatAutoscalerValue = (value: Json): Inline => (value === null ? say`unset` : code(JSON.stringify(value)));
 
-/** That the autoscaler stays held while a rollout stands, with what it had; null without one. */
-const heldLine = ({ plan: { target } }: Rollout): Inline | null => {
+/**
+ * States that the autoscaler stays pinned until the rollout ends, with its original values. Returns null if there is no
+ * autoscaler.
+ */
+const describePinnedAutoscaler = ({ plan: { target } }: Rollout): Inline | null => {
   const { autoscaler } = target;
   if (autoscaler === null) return null;
   const { kind, name } = autoscaler.ref;
   const fields = autoscaler.fields.map(
-    (field) => say`${code(nameOf(field))} at ${textOf(field.held)} (before: ${textOf(field.was)})`,
+    (field) =>
+      say`${code(getAutoscalerFieldName(field))} at ${formatAutoscalerValue(field.held)} (before: ${formatAutoscalerValue(field.was)})`,
   );
   return say`${kind} ${code(name)} stays pinned until the rollout ends: ${joined(fields, ', ')}.`;
 };
 
-/** The same for one that was left on purpose: its autoscaler waits with it. */
+/** Notes that the autoscaler stays pinned while a rollout is paused without a running job. */
 export const leftHeldLine = (rollout: Rollout): string | null => {
-  const line = rollout.phase === 'left' ? heldLine(rollout) : null;
+  const line = rollout.phase === 'left' ? describePinnedAutoscaler(rollout) : null;
   return line === null ? null : toMarkdown(line);
 };
 
-const isAnnotation = ({ path }: Field): boolean => path.startsWith('/metadata/annotations/');
+const isAnnotationField = ({ path }: PinnedField): boolean => path.startsWith('/metadata/annotations/');
 
-const annotationBack = (field: Field): string =>
-  typeof field.was === 'string' ? `${nameOf(field)}=${field.was}` : `${nameOf(field)}-`;
+const formatAnnotationRestoreArgument = (field: PinnedField): string =>
+  typeof field.was === 'string' ? `${getAutoscalerFieldName(field)}=${field.was}` : `${getAutoscalerFieldName(field)}-`;
 
-/** Gives the autoscaler back what it had; [] without one, null for what could not be pasted safely. */
-const releaseCommands = (target: Target): readonly (string | null)[] => {
+/**
+ * Builds the commands that restore the autoscaler's original values, or none if there is no autoscaler. A command that
+ * is not safe to paste is null.
+ */
+const buildAutoscalerRestoreCommands = (target: Target): readonly (string | null)[] => {
   const { autoscaler } = target;
   if (autoscaler === null) return [];
   const { ref, fields } = autoscaler;
-  const annotations = fields.filter(isAnnotation);
-  const spec = fields.filter((field) => !isAnnotation(field));
+  const annotations = fields.filter(isAnnotationField);
+  const spec = fields.filter((field) => !isAnnotationField(field));
   const isSafe = isPlainName(ref.name) && spec.every(({ was }) => was === null || typeof was === 'number');
   const object = `${ref.plural}.${groupOf(ref)}/${ref.name}`;
-  const patch = JSON.stringify({ spec: Object.fromEntries(spec.map((field) => [nameOf(field), field.was])) });
+  const patch = JSON.stringify({
+    spec: Object.fromEntries(spec.map((field) => [getAutoscalerFieldName(field), field.was])),
+  });
   const line = isSafe ? kubectlLine(target, 'patch', object) : null;
   return [
     ...(spec.length === 0 ? [] : [line === null ? null : `${line} --type merge -p '${patch}'`]),
     ...annotations.map((field) => {
-      const back = kubectlLine(target, 'annotate', object, annotationBack(field));
-      return back === null ? null : `${back} --overwrite`;
+      const command = kubectlLine(target, 'annotate', object, formatAnnotationRestoreArgument(field));
+      return command === null ? null : `${command} --overwrite`;
     }),
   ];
 };
 
-/** What the router made, as words of `kubectl delete`. */
-const madeWords = ({ made = [] }: Target): readonly string[] =>
+/** Lists the objects that the router created, as arguments for `kubectl delete`. */
+const listRouterCreatedResources = ({ made = [] }: Target): readonly string[] =>
   made.map((ref) => `${ref.plural}.${groupOf(ref)}/${ref.name}`);
 
-/** The canary's copies as words of `kubectl delete`. */
-const copyWords = ({ companions }: Target): readonly string[] =>
+/** Lists the resources that were copied for the canary, as arguments for `kubectl delete`. */
+const listCanaryCopyResources = ({ companions }: Target): readonly string[] =>
   companions.map(({ ref }) => `${ref.plural}${groupOf(ref) === '' ? '' : `.${groupOf(ref)}`}/${ref.name}`);
 
-/** For `halted`: what is where, what a person can do, and the commands. The first ones only read. */
+/**
+ * Renders the advice for a halted rollout: its state, the user's options and the commands. The read-only commands come
+ * first.
+ */
 export const haltedLines = (rollout: Rollout): readonly string[] => {
   if (rollout.phase !== 'halted') return [];
   if (isIncomplete(rollout)) return [INCOMPLETE_ADVICE];
@@ -82,21 +94,28 @@ export const haltedLines = (rollout: Rollout): readonly string[] => {
       `**What to do.** ${toMarkdown(say`Nothing. This run has stopped, and the run that holds the lock continues the rollout. ${code('command: status')} shows its progress.`)}`,
     ];
   }
-  if (rollout.plan.target.succeeds !== undefined) return haltedVersions(rollout, rollout.plan.target.succeeds);
-  const advice = rollout.committedAt === null ? beforeCommit(rollout) : afterCommit(rollout);
-  const lines = [heldLine(rollout), ...advice]
+  if (rollout.plan.target.succeeds !== undefined)
+    return renderHaltedRevisionAdvice(rollout, rollout.plan.target.succeeds);
+  const advice =
+    rollout.committedAt === null ? listAdviceBeforeStableUpdate(rollout) : listAdviceAfterStableUpdate(rollout);
+  const lines = [describePinnedAutoscaler(rollout), ...advice]
     .flatMap((line) => (line === null ? [] : [`- ${toMarkdown(line)}`]))
     .join('\n');
-  return [`**What to do.** ${toMarkdown(deploymentsState(rollout))}\n${lines}`, ...commandBlocks(rollout)];
+  return [
+    `**What to do.** ${toMarkdown(describeWhichDeploymentServes(rollout))}\n${lines}`,
+    ...renderRecoveryCommandBlocks(rollout),
+  ];
 };
 
-/** Which version serves, and what must not be deleted. */
+/** Describes which version serves traffic after a halt, and which resources must not be deleted. */
 export const haltedState = (rollout: Rollout): Inline | null => {
   const { succeeds } = rollout.plan.target;
-  return succeeds === undefined ? deploymentsState(rollout) : (stateOf(rollout, succeeds)[0] ?? null);
+  return succeeds === undefined
+    ? describeWhichDeploymentServes(rollout)
+    : (describeHaltedRevisionState(rollout, succeeds)[0] ?? null);
 };
 
-const deploymentsState = (rollout: Rollout): Inline => {
+const describeWhichDeploymentServes = (rollout: Rollout): Inline => {
   const outage = explainOutage(rollout);
   if (outage !== null) return say`${outage} Do not delete the canary's Deployment, Service or route backend.`;
   if (rollout.committedAt === null)
@@ -104,26 +123,26 @@ const deploymentsState = (rollout: Rollout): Inline => {
       ? say`Stable has no pods, so the canary keeps its traffic. Restore stable first.`
       : say`Stable still runs the old version and is safe to use.`;
   if (knownWeight(rollout) === 0) return say`Stable has all traffic.`;
-  if (isShared(rollout))
+  if (isStableServingDuringUpdate(rollout))
     return say`The canary has ${formatWeight(knownWeight(rollout) ?? 0)} of the traffic. Stable serves the rest${isOldStable(rollout) ? '' : ' with the pods of its unfinished rolling update'}. Do not delete the canary's Deployment, Service or route backend.`;
   return say`The canary is serving users. Do not delete its Deployment, Service or route backend until stable is ready and has the traffic.${adviseKeepingStable(rollout)}`;
 };
 
-/** Stable was to be updated in place, and still has users. */
-const isShared = (rollout: Rollout): boolean => {
+/** True if stable is updated in place and still has some of the traffic. */
+const isStableServingDuringUpdate = (rollout: Rollout): boolean => {
   const weight = knownWeight(rollout);
   return updatesUnderTraffic(rollout.plan) && weight !== null && weight < ALL_TRAFFIC;
 };
 
-const beforeCommit = (rollout: Rollout): readonly Inline[] => [
+const listAdviceBeforeStableUpdate = (rollout: Rollout): readonly Inline[] => [
   say`Check that the route sends 100% to stable. If users are affected, you can safely set the weight by hand.`,
   accepts(rollout, 'abort')
     ? say`After fixing the cause, run a job with ${code('command: abort')} and ${code(`deployment: ${rollout.plan.target.deployment}`)}, or rerun the workflow. Both return the remaining traffic to stable and ${canaryEnds(rollout.plan.target, 'several')}.`
     : say`After fixing the cause, run a job with ${code('command: sweep')}, or rerun the workflow. Both return the remaining traffic to stable and ${canaryEnds(rollout.plan.target, 'several')}.`,
 ];
 
-/** Per cause: what was tried, and the two ways out. */
-const afterCommit = (rollout: Rollout): readonly Inline[] => {
+/** Lists how to finish or undo a rollout that halted after the point of no return, depending on the cause. */
+const listAdviceAfterStableUpdate = (rollout: Rollout): readonly Inline[] => {
   const { from, to } = versions(rollout.plan);
   const promote = say`a job with ${code('command: promote')} and ${code(`deployment: ${rollout.plan.target.deployment}`)} (with the cluster and metrics inputs of the release)`;
   const finish = say`checks that stable runs the analysed version, shifts traffic back to it in analysed steps and ${canaryEnds(rollout.plan.target, 'one')}`;
@@ -136,72 +155,80 @@ const afterCommit = (rollout: Rollout): readonly Inline[] => {
       return [
         say`Finish with your own deploy step: update stable to the analysed image (${to}), then run ${code('command: resume')}.`,
         say`Or finish without it: run ${promote}. It updates stable itself, then ${finish}.`,
-        undo(rollout, from),
+        describeHowToUndo(rollout, from),
       ];
     case 'image-moved':
       return [
-        say`Stable pulled a different image under the same tag as the analysed one, so it ${isShared(rollout) ? 'should get' : 'gets'} no traffic.${analysedIds(rollout)}`,
-        say`Finish: point the tag at the analysed image again, restart stable's pods${isShared(rollout) ? '' : ' (they have no traffic)'}, then run ${promote}.`,
+        say`Stable pulled a different image under the same tag as the analysed one, so it ${isStableServingDuringUpdate(rollout) ? 'should get' : 'gets'} no traffic.${describeAnalysedImageIds(rollout)}`,
+        say`Finish: point the tag at the analysed image again, restart stable's pods${isStableServingDuringUpdate(rollout) ? '' : ' (they have no traffic)'}, then run ${promote}.`,
         say`If the tag was not pushed again, this may be one image with two digests, which only the nodes' image lists show. Allow the job to list ${code('nodes')} (docs/guides/capacity.md), then run ${code('command: promote')}.`,
-        undo(rollout, from),
+        describeHowToUndo(rollout, from),
         say`To prevent this, release by digest or with immutable tags.`,
       ];
     default:
       return [
         say`Finish: fix the cause named in the headline, then run ${promote}. It updates stable to ${to} if necessary, ${finish}.`,
-        undo(rollout, from),
+        describeHowToUndo(rollout, from),
       ];
   }
 };
 
-const analysedIds = ({ observation }: Rollout): Inline => {
+const describeAnalysedImageIds = ({ observation }: Rollout): Inline => {
   const ids = observation?.canary?.imageIds ?? [];
   return ids.length === 0 ? say`` : say` The analysed image is ${joined(ids.map(code), ', ')}.`;
 };
 
-const undo = (rollout: Rollout, from: Inline): Inline => {
+const describeHowToUndo = (rollout: Rollout, from: Inline): Inline => {
   const abort = say`a job with ${code('command: abort')}`;
   if (!accepts(rollout, 'abort')) return say`Undo: finish first, then run a job with ${code('command: rollback')}.`;
-  const fix = say`Releasing a fixed version also does this first.`;
+  const fixNote = say`Releasing a fixed version also does this first.`;
   if (isOldStable(rollout))
-    return say`Undo: stable was not changed, so ${abort} returns all traffic to it (${from}), once it is ready. ${fix}`;
+    return say`Undo: stable was not changed, so ${abort} returns all traffic to it (${from}), once it is ready. ${fixNote}`;
   return isDeployedByUser(rollout)
     ? say`Undo: deploy ${from} or a fix to stable, then run ${abort}. It returns all traffic to stable, once that is ready.`
-    : say`Undo: ${abort} reverts stable to ${from} and returns all traffic to it. A hotfix deployed to stable in the meantime is kept. ${fix}`;
+    : say`Undo: ${abort} reverts stable to ${from} and returns all traffic to it. A hotfix deployed to stable in the meantime is kept. ${fixNote}`;
 };
 
-// --- commands -------------------------------------------------------------------
+// --- Recovery commands ------------------------------------------------------------
 
-const block = (title: string, groups: readonly (string | null)[]): readonly string[] => {
-  const present = groups.filter((group) => group !== null);
-  return present.length === 0 ? [] : [`${title}\n\n${markdownFence(present.join('\n\n'), 'sh')}`];
+const renderShellCommandBlock = (title: string, groups: readonly (string | null)[]): readonly string[] => {
+  const presentGroups = groups.filter((group) => group !== null);
+  return presentGroups.length === 0 ? [] : [`${title}\n\n${markdownFence(presentGroups.join('\n\n'), 'sh')}`];
 };
 
-/** Finish and Undo exclude each other, so each has a block that can be pasted whole. */
-const commandBlocks = (rollout: Rollout): readonly string[] => {
+/** Finishing and undoing exclude each other, so each gets its own code block that can be pasted as a whole. */
+const renderRecoveryCommandBlocks = (rollout: Rollout): readonly string[] => {
   const { target } = rollout.plan;
-  const annotate = (command: 'promote' | 'abort'): string | null =>
+  const buildAnnotateGroup = (command: 'promote' | 'abort'): string | null =>
     accepts(rollout, command)
-      ? commandGroup('Takes effect at the next sweep or run', [annotateLine(target, command)])
+      ? formatShellCommandGroup('Takes effect at the next sweep or run', [annotateLine(target, command)])
       : null;
   const isCommitted = rollout.committedAt !== null;
-  const stableBack = isCommitted && isDeployedByUser(rollout) ? stableBackGroup(rollout) : null;
-  const byHand = isCommitted
-    ? block('Run each group only after the one before it has taken effect.', byHandGroups(rollout))
+  const revertStableGroup = isCommitted && isDeployedByUser(rollout) ? buildRevertStableGroup(rollout) : null;
+  const manualUndo = isCommitted
+    ? renderShellCommandBlock(
+        'Run each group only after the one before it has taken effect.',
+        buildManualUndoGroups(rollout),
+      )
     : [];
   return [
-    ...block('**Inspect**', [commandGroup('Read-only', inspectCommands(target))]),
-    ...block('**Finish**', [isCommitted ? annotate('promote') : null]),
-    ...block('**Undo**', annotate('abort') === null ? [] : [stableBack, annotate('abort')]),
-    ...byHand.map((text) => `<details><summary>Undo by hand, if no job can run</summary>\n\n${text}\n\n</details>`),
+    ...renderShellCommandBlock('**Inspect**', [formatShellCommandGroup('Read-only', buildInspectCommands(target))]),
+    ...renderShellCommandBlock('**Finish**', [isCommitted ? buildAnnotateGroup('promote') : null]),
+    ...renderShellCommandBlock(
+      '**Undo**',
+      buildAnnotateGroup('abort') === null ? [] : [revertStableGroup, buildAnnotateGroup('abort')],
+    ),
+    ...manualUndo.map((text) => `<details><summary>Undo by hand, if no job can run</summary>\n\n${text}\n\n</details>`),
   ];
 };
 
-/** null: a name in it could not be pasted safely, and half of a recipe is worse than none. */
-const commandGroup = (title: string, commands: readonly (string | null)[]): string | null =>
+/**
+ * Returns null if any command of the group is not safe to paste, because an incomplete procedure is worse than none.
+ */
+const formatShellCommandGroup = (title: string, commands: readonly (string | null)[]): string | null =>
   commands.length === 0 || commands.includes(null) ? null : [`# ${title}`, ...commands].join('\n');
 
-const inspectCommands = (target: Target): readonly (string | null)[] => {
+const buildInspectCommands = (target: Target): readonly (string | null)[] => {
   const { deployment, canaryDeployment, made = [] } = target;
   const routes = [...target.routes, ...made];
   const isSafe =
@@ -212,15 +239,18 @@ const inspectCommands = (target: Target): readonly (string | null)[] => {
     kubectlLine(target, 'get', 'deployments', deployment, canaryDeployment),
     kubectlLine(target, 'describe', 'deployment', deployment),
     ...routes.map((route) =>
-      yamlOf(kubectlLine({ ...target, namespace: route.namespace }, 'get', kindOf(route), route.name)),
+      appendYamlOutputFlag(
+        kubectlLine({ ...target, namespace: route.namespace }, 'get', formatKubectlResourceType(route), route.name),
+      ),
     ),
   ];
 };
 
-const yamlOf = (command: string | null): string | null => (command === null ? null : `${command} -o yaml`);
+const appendYamlOutputFlag = (command: string | null): string | null =>
+  command === null ? null : `${command} -o yaml`;
 
-/** The user's own canary Deployment is never deleted. */
-const giveBackCommands = (target: Target, { images, replicas }: Pair): readonly (string | null)[] => {
+/** The user's own canary Deployment is never deleted. Its images and replicas are restored instead. */
+const buildCanaryRestoreCommands = (target: Target, { images, replicas }: Pair): readonly (string | null)[] => {
   const changes = images.map(({ container, image }) => `${container}=${image}`);
   const deployment = `deployment/${target.canaryDeployment}`;
   const scale = kubectlLine(target, 'scale', deployment);
@@ -230,66 +260,68 @@ const giveBackCommands = (target: Target, { images, replicas }: Pair): readonly 
   ];
 };
 
-const stableBackGroup = (rollout: Rollout): string | null =>
-  isOldStable(rollout) ? null : commandGroup('Revert stable to the old version', stableBackCommands(rollout));
+const buildRevertStableGroup = (rollout: Rollout): string | null =>
+  isOldStable(rollout)
+    ? null
+    : formatShellCommandGroup('Revert stable to the old version', buildRevertStableCommands(rollout));
 
-const byHandGroups = (rollout: Rollout): readonly (string | null)[] => {
-  const stableBack = stableBackGroup(rollout);
-  // Without its first step the rest would take the only copy away that serves.
-  if (stableBack === null && !isOldStable(rollout)) return [];
+const buildManualUndoGroups = (rollout: Rollout): readonly (string | null)[] => {
+  const revertStableGroup = buildRevertStableGroup(rollout);
+  // If stable cannot be reverted first, the remaining commands would delete the only version that serves traffic.
+  if (revertStableGroup === null && !isOldStable(rollout)) return [];
   const { canaryDeployment, canaryService, deployment, routes } = rollout.plan.target;
   const { target } = rollout.plan;
   const { pair } = target;
   const objects = [
     ...(pair === null ? [`deployment/${canaryDeployment}`] : []),
     ...(canaryService === null ? [] : [`service/${canaryService}`]),
-    ...copyWords(target),
+    ...listCanaryCopyResources(target),
   ];
-  const back = pair === null ? [] : giveBackCommands(target, pair);
+  const restoreCommands = pair === null ? [] : buildCanaryRestoreCommands(target, pair);
   const state = stateName(deployment);
   return [
-    stableBack,
-    commandGroup(toStableTitle(target), [
+    revertStableGroup,
+    formatShellCommandGroup(getReturnTrafficTitle(target), [
       ...routes.map((route) =>
-        kubectlLine({ ...target, namespace: route.namespace }, 'edit', kindOf(route), route.name),
+        kubectlLine({ ...target, namespace: route.namespace }, 'edit', formatKubectlResourceType(route), route.name),
       ),
-      ...madeWords(target).map((word) => kubectlLine(target, 'delete', word)),
+      ...listRouterCreatedResources(target).map((word) => kubectlLine(target, 'delete', word)),
     ]),
-    commandGroup('Clean up once the canary gets no more requests', [
-      ...back,
+    formatShellCommandGroup('Clean up once the canary gets no more requests', [
+      ...restoreCommands,
       ...(objects.length === 0 ? [] : [kubectlLine(target, 'delete', ...objects)]),
-      ...releaseCommands(target),
+      ...buildAutoscalerRestoreCommands(target),
       kubectlLine(target, 'delete', `configmap/${state}`, `lease/${state}`),
     ]),
   ];
 };
 
-const kindOf = ({ plural, apiVersion }: ObjectRef): string =>
+const formatKubectlResourceType = ({ plural, apiVersion }: ObjectRef): string =>
   apiVersion === 'v1' ? plural : `${plural}.${apiVersion.split('/')[0] ?? ''}`;
 
-const toStableTitle = ({ selectors }: Target): string =>
+const getReturnTrafficTitle = ({ selectors }: Target): string =>
   selectors === undefined
     ? 'Send 100% to stable and remove the canary backend from the route'
     : "Point the Service's selector back at stable's pods";
 
-const stableBackCommands = ({ plan }: Rollout): readonly (string | null)[] => {
+const buildRevertStableCommands = ({ plan }: Rollout): readonly (string | null)[] => {
   const { target, fromImages } = plan;
   const images = target.images.map(({ container }) => fromImages.find((old) => old.container === container) ?? null);
-  const known = images.filter((image): image is ContainerImage => image !== null);
-  if (known.length < images.length || !isPlainName(target.deployment)) return [null];
+  const oldImages = images.filter((image): image is ContainerImage => image !== null);
+  if (oldImages.length < images.length || !isPlainName(target.deployment)) return [null];
   const workload = `deployment/${target.deployment}`;
-  // A whole template was put in, so that images alone do not bring back what stable ran.
+  // The whole pod template was replaced, so resetting the images alone would not restore stable's old version.
   if (target.template !== null)
     return [kubectlLine(target, 'rollout', 'undo', workload), kubectlLine(target, 'rollout', 'status', workload)];
   return [
-    kubectlLine(target, 'set', 'image', workload, ...known.map(({ container, image }) => `${container}=${image}`)),
+    kubectlLine(target, 'set', 'image', workload, ...oldImages.map(({ container, image }) => `${container}=${image}`)),
     kubectlLine(target, 'rollout', 'status', workload),
   ];
 };
 
-// --- what is where ----------------------------------------------------------------
+// --- Observed state ---------------------------------------------------------------
 
-const arm = (name: string, status: ArmStatus | null): Inline => {
+const describeVersionStatus = (name: string, status: ArmStatus | null): Inline => {
   if (status === null) return say`${name}: not found`;
   const images = joined(
     status.images.map(({ image }) => code(versionOf(image))),
@@ -299,7 +331,7 @@ const arm = (name: string, status: ArmStatus | null): Inline => {
   return say`${name}: ${images}, ${status.ready} of ${status.replicas} pods ready${problem}`;
 };
 
-/** What the last look at the cluster showed of both arms and of the route, for a rollout that halted. */
+/** Renders the state of both versions and the route at the last poll, for a halted rollout. */
 export const armLines = (rollout: Rollout): string | null => {
   const { observation } = rollout;
   if (observation === null) return null;
@@ -307,40 +339,47 @@ export const armLines = (rollout: Rollout): string | null => {
     observation.traffic === null
       ? say`Route: ${prose(observation.trafficProblem ?? 'could not be read')}`
       : say`Route: ${formatWeight(observation.traffic.canary)} to the canary`;
-  const lines = [arm('Canary', observation.canary), arm('Stable', observation.stable), traffic];
+  const lines = [
+    describeVersionStatus('Canary', observation.canary),
+    describeVersionStatus('Stable', observation.stable),
+    traffic,
+  ];
   return `State at ${formatTime(observation.at)}:\n${lines.map((line) => `- ${toMarkdown(line)}`).join('\n')}`;
 };
 
-/** Where the canary is the next stable: who serves, and what is left to be done. */
-const stateOf = (rollout: Rollout, { stable, title }: RevisionStrategy): readonly Inline[] => {
+/**
+ * Describes the serving revision and the remaining recovery steps, for a workload whose canary becomes the next stable,
+ * such as a Knative Service.
+ */
+const describeHaltedRevisionState = (rollout: Rollout, { stable, title }: RevisionStrategy): readonly Inline[] => {
   const { target } = rollout.plan;
-  const job = (command: CommandName): Inline =>
+  const describeJob = (command: CommandName): Inline =>
     accepts(rollout, command)
       ? say`a job with ${code(`command: ${command}`)} and ${code(`deployment: ${target.deployment}`)}`
       : say`a job with ${code('command: sweep')}`;
   return rollout.committedAt === null
     ? [
         say`${code(stable)} is safe to use, and traffic is pinned to it by name. The ${title} may still have the new version, so do not route traffic to the latest revision.`,
-        say`After fixing the cause, run ${job('abort')}, or rerun the workflow. Both deploy the old version again, and restore the original traffic block once it is ready.`,
+        say`After fixing the cause, run ${describeJob('abort')}, or rerun the workflow. Both deploy the old version again, and restore the original traffic block once it is ready.`,
       ]
     : [
         say`${code(target.canaryDeployment)} serves all traffic, pinned by name. Only the original traffic block still has to be restored.`,
-        say`After fixing the cause, run ${job('promote')}, or rerun the workflow.`,
+        say`After fixing the cause, run ${describeJob('promote')}, or rerun the workflow.`,
       ];
 };
 
-/** For `halted`, where there is no second Deployment to care for. */
-const haltedVersions = (rollout: Rollout, succession: RevisionStrategy): readonly string[] => {
+/** Renders the advice for a halted rollout of revisions, which has no second Deployment to clean up. */
+const renderHaltedRevisionAdvice = (rollout: Rollout, strategy: RevisionStrategy): readonly string[] => {
   const { target } = rollout.plan;
-  const [first, ...rest] = stateOf(rollout, succession).map(toMarkdown);
-  const inspect = target.routes.map(({ plural, apiVersion, name }) =>
+  const [first, ...rest] = describeHaltedRevisionState(rollout, strategy).map(toMarkdown);
+  const inspectLines = target.routes.map(({ plural, apiVersion, name }) =>
     isPlainName(name) ? kubectlLine(target, 'get', `${plural}.${apiVersion.split('/')[0]}`, name) : null,
   );
-  const annotate = (['promote', 'abort'] as const)
+  const annotateCommands = (['promote', 'abort'] as const)
     .filter((command) => (command === 'abort' || rollout.committedAt !== null) && accepts(rollout, command))
     .map((command) => annotateLine(target, command));
   // At most one of the two commands is accepted here.
-  const commands = [...inspect.map((line) => (line === null ? null : `${line} -o yaml`)), ...annotate];
+  const commands = [...inspectLines.map((line) => (line === null ? null : `${line} -o yaml`)), ...annotateCommands];
   const isSafe = commands.every((line): line is string => line !== null);
   return [
     `**What to do.** ${first}\n${rest.map((line) => `- ${line}`).join('\n')}`,

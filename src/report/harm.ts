@@ -1,4 +1,4 @@
-// How many users a canary failed.
+// Counts the user requests that failed on the canary.
 
 import { lateCounter } from '../analysis/providers/planned-buckets.ts';
 import { answeredAndDue } from '../analysis/unanswered.ts';
@@ -11,53 +11,65 @@ import { type Inline, say, strong } from './inline.ts';
 export interface Harm {
   readonly requests: number;
   readonly failures: number;
-  /** Some of the canary's requests are in no counter. */
+  /** True if some of the canary's requests were not counted, so the real numbers may be higher. */
   readonly isLowerBound: boolean;
-  /** An estimate of those that it never answered, beside `requests`; null: nothing suggests any. */
+  /**
+   * The estimated requests that the canary never responded to, in addition to `requests`. Null if there is no sign of
+   * any.
+   */
   readonly unanswered: number | null;
 }
 
-const clientErrorsIn = (counts: Counts): number => totalIn(counts, isClientError);
+const countClientErrors = (counts: Counts): number => totalIn(counts, isClientError);
 
-/** 3xx and 4xx are failures where they caused the rollback, as far as they exceed stable's rate. */
-const failuresOf = ({ reason }: Rollout, { name, total, counts }: MetricState): number => {
+/** 3xx and 4xx responses count as failures if they caused the rollback, but only those above stable's rate. */
+const countFailedUserRequests = ({ reason }: Rollout, { name, total, counts }: MetricState): number => {
   if (counts === undefined || reason?.cause !== 'client-errors' || reason.metric !== name) return total.canary.failures;
-  const usual = clientErrorsIn(counts.stable) / Math.max(1, totalOf(counts.stable, REQUESTS));
-  const excess = clientErrorsIn(counts.canary) - usual * totalOf(counts.canary, REQUESTS);
+  const stableRate = countClientErrors(counts.stable) / Math.max(1, totalOf(counts.stable, REQUESTS));
+  const excess = countClientErrors(counts.canary) - stableRate * totalOf(counts.canary, REQUESTS);
   return total.canary.failures + Math.max(0, Math.round(excess));
 };
 
-/** The counts end a scrape before the traffic does: the rest is missing at the same rate. */
-const unansweredOf = ({ reason, plan, steps }: Rollout, { traffic }: MetricState): number | null => {
+/**
+ * Estimates the requests that got no response. The counts end one scrape before the traffic does, so the remainder is
+ * extrapolated at the same rate.
+ */
+const estimateUnansweredRequests = ({ reason, plan, steps }: Rollout, { traffic }: MetricState): number | null => {
   if (traffic === undefined || (reason?.cause !== 'unanswered' && reason?.cause !== 'no-users')) return null;
-  const missing = traffic.steps.map((counted) => {
-    const { answered, due } = answeredAndDue({ ...traffic, steps: [counted] }, plan);
-    const { verifiedAt = null, endedAt = null } = steps[counted.step] ?? {};
-    const ms = verifiedAt === null || endedAt === null ? counted.ms : endedAt - verifiedAt;
-    return (due - answered) * Math.max(1, ms / counted.ms);
+  const missingByStep = traffic.steps.map((stepTraffic) => {
+    const { answered, due } = answeredAndDue({ ...traffic, steps: [stepTraffic] }, plan);
+    const { verifiedAt = null, endedAt = null } = steps[stepTraffic.step] ?? {};
+    const ms = verifiedAt === null || endedAt === null ? stepTraffic.ms : endedAt - verifiedAt;
+    return (due - answered) * Math.max(1, ms / stepTraffic.ms);
   });
-  return Math.max(0, Math.round(missing.reduce((sum, one) => sum + one, 0)));
+  return Math.max(0, Math.round(missingByStep.reduce((sum, count) => sum + count, 0)));
 };
 
-const isIncomplete = ({ plan, traffic, pods }: Rollout, { isPartial, scrapedUntil, counts }: MetricState): boolean =>
+const areCanaryCountsIncomplete = (
+  { plan, traffic, pods }: Rollout,
+  { isPartial, scrapedUntil, counts }: MetricState,
+): boolean =>
   lateCounter(plan) !== null ||
   isPartial === true ||
   (pods?.canary.restarts ?? 0) > 0 ||
   (scrapedUntil !== undefined && scrapedUntil < (traffic.wayBackDoneAt ?? 0)) ||
-  // A router counts a request that hangs only when its client gives up.
+  // A router only counts a hanging request when its client gives up.
   totalIn(counts?.canary ?? {}, isUnanswered) > 0;
 
-/** By the counted metric that saw most failures; null: no metric counts requests. */
+/**
+ * Returns the canary's failed requests, from the counter metric with the most failures. Returns null if no metric
+ * counts requests.
+ */
 export const harmOf = (rollout: Rollout): Harm | null => {
   if (rollout.traffic.firstAt === null) return { requests: 0, failures: 0, isLowerBound: false, unanswered: null };
   const harms = rollout.metrics
     .filter(({ name }) => rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'))
     .map((metric): Harm => {
-      const unanswered = unansweredOf(rollout, metric);
-      const isLowerBound = unanswered !== null || isIncomplete(rollout, metric);
+      const unanswered = estimateUnansweredRequests(rollout, metric);
+      const isLowerBound = unanswered !== null || areCanaryCountsIncomplete(rollout, metric);
       return {
         requests: metric.total.canary.requests,
-        failures: failuresOf(rollout, metric),
+        failures: countFailedUserRequests(rollout, metric),
         isLowerBound,
         unanswered,
       };
@@ -76,6 +88,6 @@ export const harmLine = (rollout: Rollout): Inline | null => {
       ? say`${strong(say`The number of failed user requests is unknown`)}: none if no user reached the canary, about ${formatCount(harm.unanswered)} if it hangs.`
       : say`${strong(say`About ${count} got no response`)} from the canary. It served ${requests} others, of which ${failures} failed.`;
   }
-  const failed = `${harm.isLowerBound ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
-  return say`${strong(say`${failed} failed`)} out of ${requests} sent to the canary.`;
+  const failedText = `${harm.isLowerBound ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
+  return say`${strong(say`${failedText} failed`)} out of ${requests} sent to the canary.`;
 };

@@ -2,104 +2,114 @@ import type { Ms } from '../util/units.ts';
 import { markdownCode, markdownText, plain, safeUrl } from './escape.ts';
 import { instant } from './numbers.ts';
 
-/** A line of a report, not yet in a notation: the same sentence serves Markdown, commit status and console. */
+/**
+ * A line of report text that is independent of the output format, so that the same sentence can be rendered as
+ * Markdown, a commit status or console text.
+ */
 export interface Inline {
   readonly kind: 'inline';
-  readonly parts: readonly Part[];
+  readonly parts: readonly InlinePart[];
 }
 
-/** `ours` is written in this repository and free of markup; every other text is hostile. */
-type Part =
+/**
+ * One part of a line of text. The kind `ours` is a literal from this repository and contains no markup. All other text
+ * is untrusted and gets escaped.
+ */
+type InlinePart =
   | { readonly kind: 'ours'; readonly text: string }
   | { readonly kind: 'text'; readonly text: string; readonly limit?: number }
   | { readonly kind: 'code'; readonly text: string }
   | { readonly kind: 'strong'; readonly inner: Inline }
   | { readonly kind: 'link'; readonly text: string; readonly url: string };
 
-const inline = (parts: readonly Part[]): Inline => ({ kind: 'inline', parts });
+const createInlineText = (parts: readonly InlinePart[]): Inline => ({ kind: 'inline', parts });
 
-/** A sentence. The template is trusted; interpolated strings are escaped. */
+/** A template tag for report text. The template itself is trusted, and interpolated strings are escaped. */
 export const say = (strings: TemplateStringsArray, ...values: readonly (string | number | Inline)[]): Inline =>
-  inline(
-    strings.flatMap((text, index): readonly Part[] => {
+  createInlineText(
+    strings.flatMap((text, index): readonly InlinePart[] => {
       const value = values[index];
-      const ours: Part = { kind: 'ours', text };
-      if (value === undefined) return [ours];
-      return [ours, ...(typeof value === 'object' ? value.parts : [{ kind: 'text', text: String(value) } as const])];
+      const trustedPart: InlinePart = { kind: 'ours', text };
+      if (value === undefined) return [trustedPart];
+      return [
+        trustedPart,
+        ...(typeof value === 'object' ? value.parts : [{ kind: 'text', text: String(value) } as const]),
+      ];
     }),
   );
 
-export const NOTHING: Inline = inline([]);
-export const code = (text: string): Inline => inline([{ kind: 'code', text }]);
-export const strong = (inner: Inline): Inline => inline([{ kind: 'strong', inner }]);
-export const link = (text: string, url: string): Inline => inline([{ kind: 'link', text, url }]);
+export const NOTHING: Inline = createInlineText([]);
+export const code = (text: string): Inline => createInlineText([{ kind: 'code', text }]);
+export const strong = (inner: Inline): Inline => createInlineText([{ kind: 'strong', inner }]);
+export const link = (text: string, url: string): Inline => createInlineText([{ kind: 'link', text, url }]);
 
 export const joined = (parts: readonly Inline[], separator: string): Inline =>
-  inline(
+  createInlineText(
     parts.flatMap((part, index) => (index === 0 ? part.parts : [{ kind: 'ours', text: separator }, ...part.parts])),
   );
 
-/** A message of ours or of another system, where backticks mark code. `limit`: of each stretch of text. */
+/** Converts a message in which backticks mark code. `limit` caps the length of each stretch of plain text. */
 export const prose = (message: string, limit?: number): Inline =>
-  withCode(message, (text) => [{ kind: 'text', text, ...(limit !== undefined && { limit }) }]);
+  parseBacktickCode(message, (text) => [{ kind: 'text', text, ...(limit !== undefined && { limit }) }]);
 
-const withCode = (message: string, partsOf: (text: string) => readonly Part[]): Inline => {
+const parseBacktickCode = (message: string, parseText: (text: string) => readonly InlinePart[]): Inline => {
   const pieces = message.split('`');
-  if (pieces.length % 2 === 0) return inline(partsOf(message));
-  return inline(
-    pieces.flatMap((text, index): readonly Part[] => {
+  if (pieces.length % 2 === 0) return createInlineText(parseText(message));
+  return createInlineText(
+    pieces.flatMap((text, index): readonly InlinePart[] => {
       if (text === '') return [];
-      return index % 2 === 1 ? [{ kind: 'code', text }] : partsOf(text);
+      return index % 2 === 1 ? [{ kind: 'code', text }] : parseText(text);
     }),
   );
 };
 
-/** Addresses of workflow runs, and instants as the API server writes them. */
-const RUN_OR_INSTANT =
+/** Matches the URL of a GitHub workflow run, or a timestamp in the Kubernetes API server's format. */
+const RUN_URL_OR_TIMESTAMP =
   /(https:\/\/[A-Za-z0-9.:-]+\/[\w.-]+\/[\w.-]+\/actions\/runs\/(\d{1,20})(?:\/attempts\/\d{1,6})?(?![^\s,.;)]))|\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g;
 
 /**
- * Like `prose`, and the URL of a workflow run becomes a link. No other URL does, because the text comes
- * from the cluster. Instants are shortened to the minute.
+ * Converts a message to report text in which workflow run URLs become links. Other URLs do not, because the text comes
+ * from the cluster. Timestamps are shortened to the minute.
  */
-export const linkedRuns = (message: string, now: Ms): Inline => withCode(message, (text) => runParts(text, now));
+export const linkedRuns = (message: string, now: Ms): Inline =>
+  parseBacktickCode(message, (text) => parseRunUrlsAndTimestamps(text, now));
 
-const runParts = (message: string, now: Ms): readonly Part[] => {
-  const parts: Part[] = [];
+const parseRunUrlsAndTimestamps = (message: string, now: Ms): readonly InlinePart[] => {
+  const parts: InlinePart[] = [];
   let end = 0;
-  for (const match of message.matchAll(RUN_OR_INSTANT)) {
-    const [found, url, run] = match;
+  for (const match of message.matchAll(RUN_URL_OR_TIMESTAMP)) {
+    const [matchedText, url, run] = match;
     if (match.index > end) parts.push({ kind: 'text', text: message.slice(end, match.index) });
     parts.push(
       url === undefined
-        ? { kind: 'text', text: instant(Date.parse(found), now) }
+        ? { kind: 'text', text: instant(Date.parse(matchedText), now) }
         : { kind: 'link', text: `run ${run}`, url },
     );
-    end = match.index + found.length;
+    end = match.index + matchedText.length;
   }
   if (end < message.length) parts.push({ kind: 'text', text: message.slice(end) });
   return parts;
 };
 
-/** A run by the number in its address; null where the address is not one of a run. */
+/** Builds a link labelled with the workflow run's number. Returns null if the URL is not that of a run. */
 export const runLink = (url: string): Inline | null => {
   const run = /\/actions\/runs\/(\d{1,20})(?:\/attempts\/\d{1,6})?$/.exec(url)?.[1];
   return run === undefined || safeUrl(url) === null ? null : link(`run ${run}`, url);
 };
 
-const edges = (text: string, render: (text: string) => string): string => {
+const renderKeepingOuterSpaces = (text: string, render: (text: string) => string): string => {
   const [, before = '', core = '', after = ''] = /^(\s*)([\s\S]*?)(\s*)$/.exec(text) ?? [];
   return `${before === '' ? '' : ' '}${render(core)}${after === '' || core === '' ? '' : ' '}`;
 };
 
-export const toMarkdown = (line: Inline): string => line.parts.map(partToMarkdown).join('');
+export const toMarkdown = (line: Inline): string => line.parts.map(inlinePartToMarkdown).join('');
 
-const partToMarkdown = (part: Part): string => {
+const inlinePartToMarkdown = (part: InlinePart): string => {
   switch (part.kind) {
     case 'ours':
       return part.text;
     case 'text':
-      return edges(part.text, (text) => markdownText(text, part.limit));
+      return renderKeepingOuterSpaces(part.text, (text) => markdownText(text, part.limit));
     case 'code':
       return markdownCode(part.text);
     case 'strong':
@@ -111,18 +121,18 @@ const partToMarkdown = (part: Part): string => {
   }
 };
 
-export const toPlain = (line: Inline): string => line.parts.map(partToPlain).join('');
+export const toPlain = (line: Inline): string => line.parts.map(inlinePartToPlain).join('');
 
-const partToPlain = (part: Part): string => {
+const inlinePartToPlain = (part: InlinePart): string => {
   switch (part.kind) {
     case 'ours':
       return part.text;
     case 'strong':
       return toPlain(part.inner);
     case 'text':
-      return edges(part.text, (text) => plain(text, part.limit));
+      return renderKeepingOuterSpaces(part.text, (text) => plain(text, part.limit));
     case 'code':
     case 'link':
-      return edges(part.text, plain);
+      return renderKeepingOuterSpaces(part.text, plain);
   }
 };

@@ -2,47 +2,53 @@ import { formatDuration, formatNumber } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import { cut } from './escape.ts';
 
-/** `0.6s` where whole seconds would hide the number, else as durations are written everywhere. */
+/** Formats a duration below ten seconds with one decimal, such as `0.6s`. Longer durations use the usual format. */
 export const exactDuration = (ms: Ms): string =>
   ms >= 0 && ms < 9_950 ? `${Number((ms / 1000).toFixed(1))}s` : formatDuration(ms);
 
-/** `24s of 60s` when both read well in seconds, else `45s of 5m`. */
-export const progress = (done: Ms, whole: Ms): string =>
-  whole <= 120_000 && whole % 1000 === 0
-    ? `${Math.floor(Math.max(0, done) / 1000)}s of ${whole / 1000}s`
-    : `${formatDuration(done)} of ${formatDuration(whole)}`;
+/**
+ * Formats elapsed time against a total. Totals of up to two minutes use seconds, as in `24s of 60s`, and longer ones
+ * read like `45s of 5m`.
+ */
+export const progress = (elapsedMs: Ms, totalMs: Ms): string =>
+  totalMs <= 120_000 && totalMs % 1000 === 0
+    ? `${Math.floor(Math.max(0, elapsedMs) / 1000)}s of ${totalMs / 1000}s`
+    : `${formatDuration(elapsedMs)} of ${formatDuration(totalMs)}`;
 
-/** How long a weight was held: seconds up to two minutes, as intervals are written. */
+/** Formats how long a weight was held. Up to two minutes it is shown in seconds, as intervals are usually written. */
 export const heldTime = (ms: Ms): string => (ms < 120_500 ? `${Math.round(ms / 1000)}s` : formatDuration(ms));
 
-const iso = (at: Ms): string => {
+const toIsoStringOrEmpty = (at: Ms): string => {
   const date = new Date(at);
   return Number.isNaN(date.getTime()) ? '' : date.toISOString();
 };
 
-/** `10:04:25`, UTC. */
-export const clockTime = (at: Ms): string => iso(at).slice(11, 19);
+/** Formats a UTC time of day with seconds, such as `10:04:25`. */
+export const clockTime = (at: Ms): string => toIsoStringOrEmpty(at).slice(11, 19);
 
-/** `10:04`, UTC. */
-export const clockMinute = (at: Ms): string => iso(at).slice(11, 16);
+/** Formats a UTC time of day without seconds, such as `10:04`. */
+export const clockMinute = (at: Ms): string => toIsoStringOrEmpty(at).slice(11, 16);
 
-/** `11:04 UTC`, with the day where it is another one than that of `now`: a rollout may wait over night. */
-export const instant = (when: Ms, now: Ms): string => dated(when, now, 16);
+/**
+ * Formats a time such as `11:04 UTC`. The date is added if it differs from that of `now`, because a rollout may wait
+ * overnight.
+ */
+export const instant = (when: Ms, now: Ms): string => formatUtcTimeWithDate(when, now, 16);
 
-/** `11:04:25 UTC`, with the day where it is another one than that of `now`. */
-export const instantOfDay = (when: Ms, now: Ms): string => dated(when, now, 19);
+/** Formats a time such as `11:04:25 UTC`. The date is added if it differs from that of `now`. */
+export const instantOfDay = (when: Ms, now: Ms): string => formatUtcTimeWithDate(when, now, 19);
 
-const dated = (when: Ms, now: Ms, end: number): string => {
-  const text = iso(when);
-  const day = text.slice(0, 10) === iso(now).slice(0, 10) ? '' : `${text.slice(0, 10)} `;
+const formatUtcTimeWithDate = (when: Ms, now: Ms, end: number): string => {
+  const text = toIsoStringOrEmpty(when);
+  const day = text.slice(0, 10) === toIsoStringOrEmpty(now).slice(0, 10) ? '' : `${text.slice(0, 10)} `;
   return text === '' ? '' : `${day}${text.slice(11, end)} UTC`;
 };
 
-/** ISO 8601 in UTC, for machines. */
-export const isoTime = (at: Ms | null): string | null => (at === null ? null : iso(at));
+/** Formats a timestamp as ISO 8601 in UTC, for machine-readable output. */
+export const isoTime = (at: Ms | null): string | null => (at === null ? null : toIsoStringOrEmpty(at));
 
-const UNIT_LIMIT = 20;
+const MAX_UNIT_LENGTH = 20;
 
-/** A measured value; '' when it is not a number. */
+/** Formats a measured value with its unit. Returns an empty string if the value is not finite. */
 export const measured = (value: number, unit: string | null): string =>
-  Number.isFinite(value) ? formatNumber(value, cut(unit ?? '', UNIT_LIMIT)) : '';
+  Number.isFinite(value) ? formatNumber(value, cut(unit ?? '', MAX_UNIT_LENGTH)) : '';

@@ -1,41 +1,49 @@
 import { type Section, section } from './document.ts';
 import { code, type Inline, joined, link, say, toMarkdown } from './inline.ts';
 
-/** Where the same Deployment is reported on from another cluster, as neither has a name. One that was made anew is another. */
+/**
+ * A report about the same Deployment from another cluster, when neither cluster has a name. A recreated namespace also
+ * counts as another cluster.
+ */
 export type OtherCluster = {
-  /** `shop/checkout` */
+  /** The namespace and name of the Deployment, such as `shop/checkout`. */
   readonly deployment: string;
 } & (
   | { readonly kind: 'comment'; readonly url: string | null }
-  /** `taken`: the name of the commit status that the other one has; `own`: that of this one. */
+  /** `taken` is the name of the other cluster's commit status, and `own` is the name of this cluster's. */
   | { readonly kind: 'status'; readonly taken: string; readonly own: string }
 );
 
-const FACT = 'is also released in another cluster, or its namespace was recreated';
+const OTHER_CLUSTER_TEXT = 'is also released in another cluster, or its namespace was recreated';
 
-const where = (other: OtherCluster): Inline => {
-  if (other.kind === 'status')
-    return say`The other release has the commit status ${code(other.taken)}, this one ${code(other.own)}.`;
+const describeOtherReportLocation = (report: OtherCluster): Inline => {
+  if (report.kind === 'status')
+    return say`The other release has the commit status ${code(report.taken)}, this one ${code(report.own)}.`;
   const comment = 'its own comment';
-  return say`The other release has ${other.url === null ? comment : link(comment, other.url)}.`;
+  return say`The other release has ${report.url === null ? comment : link(comment, report.url)}.`;
 };
 
-const REMEDY = say`To tell them apart, name each cluster in its workflow: ${code('cluster-name: NAME')}`;
+const NAME_CLUSTERS_ADVICE = say`To tell them apart, name each cluster in its workflow: ${code('cluster-name: NAME')}`;
 
-/** For whoever reads one report and must not take it for the only one. */
-export const otherClusterSection = (others: readonly OtherCluster[]): Section | null => {
-  const lines = [...Map.groupBy(others, ({ deployment }) => deployment)].map(([deployment, places]) => {
-    const what = say`⚠️ ${code(deployment)} ${FACT}.`;
-    return toMarkdown(joined([what, ...places.map(where), REMEDY], ' '));
+/**
+ * Warns that another cluster also reports on this Deployment, so that readers do not mistake this report for the only
+ * one.
+ */
+export const otherClusterSection = (reports: readonly OtherCluster[]): Section | null => {
+  const lines = [...Map.groupBy(reports, ({ deployment }) => deployment)].map(([deployment, deploymentReports]) => {
+    const warning = say`⚠️ ${code(deployment)} ${OTHER_CLUSTER_TEXT}.`;
+    return toMarkdown(
+      joined([warning, ...deploymentReports.map(describeOtherReportLocation), NAME_CLUSTERS_ADVICE], ' '),
+    );
   });
   return section(null, lines);
 };
 
-/** The same for the log, where a link is no link. */
-export const otherClusterWarning = (other: OtherCluster): string => {
+/** Formats the warning about another cluster's report for the job log, which cannot show Markdown links. */
+export const otherClusterWarning = (report: OtherCluster): string => {
   const place =
-    other.kind === 'status'
-      ? `has the commit status \`${other.taken}\`; this one's is \`${other.own}\``
-      : `has its own comment${other.url === null ? '' : `: ${other.url}`}`;
-  return `${other.deployment} ${FACT}. The other release ${place}. To tell them apart, name each cluster in its workflow: \`cluster-name: NAME\``;
+    report.kind === 'status'
+      ? `has the commit status \`${report.taken}\`; this one's is \`${report.own}\``
+      : `has its own comment${report.url === null ? '' : `: ${report.url}`}`;
+  return `${report.deployment} ${OTHER_CLUSTER_TEXT}. The other release ${place}. To tell them apart, name each cluster in its workflow: \`cluster-name: NAME\``;
 };

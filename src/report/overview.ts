@@ -1,4 +1,4 @@
-// The report of `status` and `sweep`.
+// Builds the report of the `status` and `sweep` commands.
 
 import { markdownTable } from 'markdown-table';
 import { withRuleId } from '../findings/finding.ts';
@@ -24,27 +24,29 @@ import {
   wasAborted,
 } from './subject.ts';
 
-type Accepted = Outcome & { readonly kind: 'accepted' };
+type AcceptedOutcome = Outcome & { readonly kind: 'accepted' };
 
 /** One open rollout in the `result` of `status` and `sweep`. */
 export interface ResultRollout {
   readonly namespace: string;
   readonly deployment: string;
-  /** What reports call the cluster; absent: nothing. */
+  /** The cluster name used in reports. Unset if the cluster has no name. */
   readonly cluster?: string;
-  /** null, as everything about it, where its state cannot be read. */
+  /** The rollout id. It is null, like the other rollout details, if the saved state cannot be read. */
   readonly id: string | null;
-  /** `paused`: it was left on purpose. */
+  /** The rollout's phase. `paused` means that its job ended on purpose and left it in place. */
   readonly phase: Exclude<Rollout['phase'], 'left'> | 'paused' | null;
-  /** Share of users on the new version in percent, as last confirmed; null: not known. */
+  /** The last confirmed share of users on the new version, in percent. Null if it is unknown. */
   readonly weight: number | null;
-  /** From 1; 0 before the first. */
+  /** The current step, starting at 1. It is 0 before the first step. */
   readonly step: number | null;
   readonly steps: number | null;
   readonly fromImages: readonly string[];
   readonly toImages: readonly string[];
   readonly waits: readonly Wait['kind'][];
-  /** When a pause or a wait for approval ends by going back; ISO 8601. */
+  /**
+   * The ISO 8601 time at which a pause or a wait for approval expires. Null if the rollout is not waiting for a person.
+   */
   readonly until: string | null;
   readonly lock: RolloutEntry['lock'];
   readonly runUrl: string | null;
@@ -54,8 +56,8 @@ export interface ResultRollout {
 
 export const resultRollouts = (entries: readonly RolloutEntry[]): readonly ResultRollout[] =>
   entries.map(({ namespace, deployment, rollout, lock, runUrl, note, failed }) => {
-    const users = rollout === null ? null : shareOfNew(rollout);
-    const end = rollout === null ? null : waitEnd(rollout);
+    const newVersionShare = rollout === null ? null : shareOfNew(rollout);
+    const deadline = rollout === null ? null : findWaitDeadline(rollout);
     const cluster = rollout?.plan.run.cluster;
     return {
       namespace,
@@ -63,13 +65,13 @@ export const resultRollouts = (entries: readonly RolloutEntry[]): readonly Resul
       ...(cluster === undefined ? {} : { cluster }),
       id: rollout?.plan.target.rolloutId ?? null,
       phase: rollout === null ? null : rollout.phase === 'left' ? 'paused' : rollout.phase,
-      weight: users === null ? null : users / 100,
+      weight: newVersionShare === null ? null : newVersionShare / 100,
       step: rollout === null ? null : rollout.step + 1,
       steps: rollout === null ? null : rollout.plan.steps.length,
       fromImages: (rollout?.plan.fromImages ?? []).map(({ image }) => image),
       toImages: (rollout?.plan.target.images ?? []).map(({ image }) => image),
       waits: (rollout?.waits ?? []).map(({ kind }) => kind),
-      until: isoTime(end),
+      until: isoTime(deadline),
       lock,
       runUrl,
       note,
@@ -77,8 +79,8 @@ export const resultRollouts = (entries: readonly RolloutEntry[]): readonly Resul
     };
   });
 
-/** When the wait of a person's answer ends; null: nobody is waited for. */
-const waitEnd = (rollout: Rollout): Ms | null => {
+/** Returns when a pause or a wait for approval expires, or null if the rollout is not waiting for a person. */
+const findWaitDeadline = (rollout: Rollout): Ms | null => {
   if (rollout.plan.engine !== undefined) return null;
   const wait = mostPressing(rollout.waits);
   if (rollout.phase === 'left' && rollout.paused !== null) return holdEnd(rollout, rollout.paused.since);
@@ -87,51 +89,54 @@ const waitEnd = (rollout: Rollout): Ms | null => {
   return wait?.kind === 'approval' ? approvalEnd(rollout, wait.since) : null;
 };
 
-// --- the first line ---------------------------------------------------------------
+// --- Headline ---------------------------------------------------------------------
 
-/** `cluster`: the name that this run gives it. */
+/**
+ * Builds the headline for `status`, `sweep` and other accepted commands. `cluster` is the cluster name that this run
+ * was given.
+ */
 export const acceptedLine = (
-  { reason, rollouts, failed }: Accepted,
+  { reason, rollouts, failed }: AcceptedOutcome,
   now: Ms,
   cluster: string | null = null,
 ): Inline => {
   const inCluster = cluster === null ? '' : ` in ${cluster}`;
   const [first] = rollouts;
-  const many = rollouts.length === 1 ? '1 open rollout' : `${rollouts.length} open rollouts`;
+  const countText = rollouts.length === 1 ? '1 open rollout' : `${rollouts.length} open rollouts`;
   if (reason.code === 'listed') {
     if (first === undefined) return say`⚪ no rollout is open${inCluster}`;
-    const others = rollouts.filter(isAbandoned).length;
-    const abandoned = others === 0 ? '' : `, ${others} of them orphaned`;
+    const orphanedCount = rollouts.filter(isAbandoned).length;
+    const orphanedText = orphanedCount === 0 ? '' : `, ${orphanedCount} of them orphaned`;
     return rollouts.length === 1
-      ? say`${sign(first)} ${nameOf(first, cluster)}: ${phaseText(first, now)}`
-      : say`${others === 0 ? '⚪' : '⚠️'} ${many}${inCluster}${abandoned}`;
+      ? say`${getRolloutStatusIcon(first)} ${formatRolloutEntryName(first, cluster)}: ${phaseText(first, now)}`
+      : say`${orphanedCount === 0 ? '⚪' : '⚠️'} ${countText}${inCluster}${orphanedText}`;
   }
   if (reason.code === 'swept' || reason.code === 'sweep-failed') {
-    const bad = rollouts.filter((entry) => entry.failed).length;
-    if (failed) return say`⛔ sweep${inCluster}: ${bad} of ${many} could not be recovered`;
+    const failedCount = rollouts.filter((entry) => entry.failed).length;
+    if (failed) return say`⛔ sweep${inCluster}: ${failedCount} of ${countText} could not be recovered`;
     return first === undefined
       ? say`🟢 sweep${inCluster}: no rollout is open`
-      : say`🟢 sweep${inCluster}: ${many}, all safe`;
+      : say`🟢 sweep${inCluster}: ${countText}, all safe`;
   }
-  const name = rollouts.length === 1 && first !== undefined ? say`${nameOf(first, cluster)}: ` : say``;
+  const name = rollouts.length === 1 && first !== undefined ? say`${formatRolloutEntryName(first, cluster)}: ` : say``;
   return say`⚪ ${name}${linkedRuns(reason.text.replace(/\.$/, ''), now)}`;
 };
 
-/** A state that cannot be read does not tell its cluster's name. */
-const nameOf = ({ deployment, rollout }: RolloutEntry, cluster: string | null): Inline =>
+/** If a rollout's saved state cannot be read, the cluster name of the current run is used. */
+const formatRolloutEntryName = ({ deployment, rollout }: RolloutEntry, cluster: string | null): Inline =>
   deploymentIn(deployment, rollout === null ? cluster : rollout.plan.run.cluster);
 
-// --- the table --------------------------------------------------------------------
+// --- Table of rollouts ------------------------------------------------------------
 
-const ROWS = 200;
+const MAX_TABLE_ROWS = 200;
 
-/** Failed ones first, then those that somebody must look after. */
-export const overviewSections = ({ reason, rollouts }: Accepted, now: Ms): readonly (Section | null)[] => {
+/** Builds the table of open rollouts. Those that could not be recovered come first, then orphaned and halted ones. */
+export const overviewSections = ({ reason, rollouts }: AcceptedOutcome, now: Ms): readonly (Section | null)[] => {
   if (rollouts.length === 0) return [];
-  const rank = (entry: RolloutEntry): number =>
+  const rankByUrgency = (entry: RolloutEntry): number =>
     entry.failed ? 0 : isAbandoned(entry) || entry.rollout?.phase === 'halted' ? 1 : 2;
-  const sorted = [...rollouts].sort((a, b) => rank(a) - rank(b));
-  const hasNotes = sorted.some(({ note }) => note !== null);
+  const sortedEntries = [...rollouts].sort((a, b) => rankByUrgency(a) - rankByUrgency(b));
+  const hasNotes = sortedEntries.some(({ note }) => note !== null);
   const header = [
     '',
     'Deployment',
@@ -142,40 +147,48 @@ export const overviewSections = ({ reason, rollouts }: Accepted, now: Ms): reado
     'Run',
     ...(hasNotes ? ['Action taken'] : []),
   ];
-  const rows = sorted
-    .slice(0, ROWS)
+  const rows = sortedEntries
+    .slice(0, MAX_TABLE_ROWS)
     .map((entry) =>
       [
-        say`${sign(entry)}`,
-        rolloutCell(entry),
+        say`${getRolloutStatusIcon(entry)}`,
+        formatDeploymentCell(entry),
         phaseText(entry, now),
-        weightCell(entry.rollout),
+        formatWeightCell(entry.rollout),
         stepCell(entry.rollout),
         versionCell(entry.rollout),
-        driver(entry, now),
+        describeRolloutOwner(entry, now),
         ...(hasNotes ? [entry.note === null ? NOTHING : prose(entry.note)] : []),
       ].map(toMarkdown),
     );
-  const more = sorted.length > ROWS ? `and ${sorted.length - ROWS} more` : null;
+  const overflowNote =
+    sortedEntries.length > MAX_TABLE_ROWS ? `and ${sortedEntries.length - MAX_TABLE_ROWS} more` : null;
   const align = ['c', 'l', 'l', 'r', 'r', 'l', 'l', ...(hasNotes ? ['l'] : [])];
-  const handed = reason.code === 'handed-over' ? 'The report of that run shows the outcome.' : null;
-  const whatNow = rollouts.some(({ rollout }) => rollout?.phase === 'rolled-back') ? SEE_ROLLED_BACK : null;
-  return [section(null, [markdownTable([header, ...rows], { align, alignDelimiters: false }), more, handed, whatNow])];
+  const handOverNote = reason.code === 'handed-over' ? 'The report of that run shows the outcome.' : null;
+  const rollbackHint = rollouts.some(({ rollout }) => rollout?.phase === 'rolled-back') ? SEE_ROLLED_BACK : null;
+  return [
+    section(null, [
+      markdownTable([header, ...rows], { align, alignDelimiters: false }),
+      overflowNote,
+      handOverNote,
+      rollbackHint,
+    ]),
+  ];
 };
 
-const rolloutCell = ({ namespace, deployment, rollout }: RolloutEntry): Inline => {
+const formatDeploymentCell = ({ namespace, deployment, rollout }: RolloutEntry): Inline => {
   const cluster = rollout?.plan.run.cluster;
   const name = code(`${namespace}/${deployment}`);
   return cluster === undefined ? name : say`${name} in ${cluster}`;
 };
 
-const ENDED: ReadonlySet<Rollout['phase']> = new Set(['promoted', 'rolled-back', 'halted', 'left']);
+const PHASES_WITHOUT_JOB: ReadonlySet<Rollout['phase']> = new Set(['promoted', 'rolled-back', 'halted', 'left']);
 
-/** It should be under way, and its run gives no sign of life. */
+/** True if a rollout should be in progress, but no run holds its lock. */
 export const isAbandoned = ({ rollout, lock }: RolloutEntry): boolean =>
-  lock === 'free' && (rollout === null || !ENDED.has(rollout.phase));
+  lock === 'free' && (rollout === null || !PHASES_WITHOUT_JOB.has(rollout.phase));
 
-const sign = (entry: RolloutEntry): string => {
+const getRolloutStatusIcon = (entry: RolloutEntry): string => {
   const { rollout } = entry;
   if (entry.failed) return '⛔';
   if (rollout === null || isAbandoned(entry)) return '⚠️';
@@ -200,40 +213,40 @@ const sign = (entry: RolloutEntry): string => {
 export const phaseText = (entry: RolloutEntry, now: Ms): Inline => {
   const { rollout } = entry;
   if (rollout === null) return say`its state cannot be read`;
-  if (rollout.plan.engine !== undefined) return say`${prose(releaseStatusText(rollout))}${because(rollout)}`;
+  if (rollout.plan.engine !== undefined) return say`${prose(releaseStatusText(rollout))}${formatReasonSuffix(rollout)}`;
   switch (rollout.phase) {
     case 'preparing':
       return say`starting the canary, no traffic yet`;
     case 'progressing':
-      return progressing(rollout, now);
+      return describeProgressingStatus(rollout, now);
     case 'promoting':
-      if (rollout.undoes) return say`rolling back to the old version${because(rollout)}`;
+      if (rollout.undoes) return say`rolling back to the old version${formatReasonSuffix(rollout)}`;
       return say`promoting${rollout.stage.name === 'await-stable' ? ', waiting for stable to run the analysed image' : ''}`;
     case 'rolling-back':
-      return say`rolling back${because(rollout)}`;
+      return say`rolling back${formatReasonSuffix(rollout)}`;
     case 'promoted':
       return say`promoted`;
     case 'rolled-back':
-      return say`${wasAborted(rollout) ? 'aborted' : 'rolled back'}${because(rollout)}`;
+      return say`${wasAborted(rollout) ? 'aborted' : 'rolled back'}${formatReasonSuffix(rollout)}`;
     case 'halted':
-      return say`halted${because(rollout)}`;
+      return say`halted${formatReasonSuffix(rollout)}`;
     case 'left':
       return rollout.committedAt === null
-        ? say`paused${pause(rollout, now)}`
-        : say`${allTrafficOf(rollout)} on the canary, waiting for your deploy step to update stable${untilText(rollout, now)}`;
+        ? say`paused${formatPauseSuffix(rollout, now)}`
+        : say`${allTrafficOf(rollout)} on the canary, waiting for your deploy step to update stable${formatDeadlineSuffix(rollout, now)}`;
   }
 };
 
-const progressing = (rollout: Rollout, now: Ms): Inline => {
+const describeProgressingStatus = (rollout: Rollout, now: Ms): Inline => {
   const wait = mostPressing(rollout.waits);
   switch (wait?.kind) {
     case 'paused':
-      return say`paused ${pausedBy(wait.by)}${untilText(rollout, now)}`;
+      return say`paused ${pausedBy(wait.by)}${formatDeadlineSuffix(rollout, now)}`;
     case 'approval': {
       const { approvers } = rollout.plan.conduct.approval;
-      const who =
+      const approversText =
         approvers.length === 0 ? '' : ` by ${approvers.slice(0, 5).join(', ')}${approvers.length > 5 ? ', …' : ''}`;
-      return say`waiting for approval${who}${untilText(rollout, now)}`;
+      return say`waiting for approval${approversText}${formatDeadlineSuffix(rollout, now)}`;
     }
     case 'no-data':
       return say`held: no data for ${code(wait.metric)}`;
@@ -244,18 +257,20 @@ const progressing = (rollout: Rollout, now: Ms): Inline => {
   }
 };
 
-const pause = (rollout: Rollout, now: Ms): Inline =>
-  rollout.paused === null ? because(rollout) : say` ${pausedBy(rollout.paused.by)}${untilText(rollout, now)}`;
+const formatPauseSuffix = (rollout: Rollout, now: Ms): Inline =>
+  rollout.paused === null
+    ? formatReasonSuffix(rollout)
+    : say` ${pausedBy(rollout.paused.by)}${formatDeadlineSuffix(rollout, now)}`;
 
-const untilText = (rollout: Rollout, now: Ms): string => {
-  const end = waitEnd(rollout);
-  return end === null ? '' : `, until ${instant(end, now)}`;
+const formatDeadlineSuffix = (rollout: Rollout, now: Ms): string => {
+  const deadline = findWaitDeadline(rollout);
+  return deadline === null ? '' : `, until ${instant(deadline, now)}`;
 };
 
-const because = ({ reason }: Rollout): Inline =>
+const formatReasonSuffix = ({ reason }: Rollout): Inline =>
   reason === null ? say`` : say`: ${prose(reason.text.replace(/\.$/, ''))}`;
 
-const weightCell = (rollout: Rollout | null): Inline => {
+const formatWeightCell = (rollout: Rollout | null): Inline => {
   if (rollout === null) return NOTHING;
   const weight = rollout.phase === 'promoted' ? null : knownWeight(rollout);
   return weight === null ? NOTHING : say`${share(weight)}`;
@@ -270,34 +285,34 @@ export const versionCell = (rollout: Rollout | null): Inline => {
   return joined([from, to], ' → ');
 };
 
-const driver = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms): Inline => {
+const describeRolloutOwner = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms): Inline => {
   const run = runUrl === null ? null : (runLink(runUrl) ?? say`${runUrl}`);
   if (rollout?.plan.engine !== undefined) return say`${rollout.plan.engine.title}`;
   if (lock === 'held') return run ?? say`a run without a URL`;
-  const last = run === null ? say`` : say` (last: ${run})`;
+  const lastRunNote = run === null ? say`` : say` (last: ${run})`;
   switch (rollout?.phase) {
     case 'promoted':
     case 'rolled-back':
       return NOTHING;
     case 'left':
-      return say`none (paused)${last}`;
+      return say`none (paused)${lastRunNote}`;
     case 'halted':
-      return say`none (needs manual action)${last}`;
+      return say`none (needs manual action)${lastRunNote}`;
     case undefined:
-      return say`none${last}`;
+      return say`none${lastRunNote}`;
     default:
-      return say`orphaned since ${instant(rollout?.savedAt ?? now, now)}${last}`;
+      return say`orphaned since ${instant(rollout?.savedAt ?? now, now)}${lastRunNote}`;
   }
 };
 
-/** The line of a release that had nothing to do, for this reason. */
+/** Builds the headline of a release that had nothing to do. */
 export const unchangedLine = (
   { subject, findings }: Extract<Outcome, { kind: 'unchanged' }>,
-  why: Inline,
+  reasonText: Inline,
   cluster: string | null,
 ): Inline => {
   const name = deploymentIn(subject.deployment, cluster);
   return findings.length === 0
-    ? say`🟢 ${name}: nothing to do: ${why}`
-    : say`⚠️ ${name}: nothing to do: ${why}; ${findings.map(({ message, rule, advice }) => `${withRuleId(message, rule)}: ${(advice ?? '').replace(/\.$/, '')}`).join('; ')}`;
+    ? say`🟢 ${name}: nothing to do: ${reasonText}`
+    : say`⚠️ ${name}: nothing to do: ${reasonText}; ${findings.map(({ message, rule, advice }) => `${withRuleId(message, rule)}: ${(advice ?? '').replace(/\.$/, '')}`).join('; ')}`;
 };

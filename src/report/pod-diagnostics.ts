@@ -8,52 +8,63 @@ import { type Section, section } from './document.ts';
 import { cut, markdownFence } from './escape.ts';
 import { code, type Inline, joined, prose, say, strong, toMarkdown } from './inline.ts';
 
-const MOST_SHOWN = 5;
+const MAX_ERROR_GROUPS_SHOWN = 5;
 
-/** Logs and pod health, shown next to the verdict. `withLines`: the user allowed the pods' output here. */
+/**
+ * Builds the sections on pod logs and pod health that follow the verdict. `canShowLogs` is true if the user allowed log
+ * lines in this report.
+ */
 export const diagnosticsSections = (
   rollout: Rollout,
-  signs: PodDiagnostics | undefined,
-  withLines: boolean,
-): readonly (Section | null)[] => [errorSection(rollout, signs, withLines), healthSection(rollout, signs)];
+  diagnostics: PodDiagnostics | undefined,
+  canShowLogs: boolean,
+): readonly (Section | null)[] => [
+  errorSection(rollout, diagnostics, canShowLogs),
+  buildPodHealthSection(rollout, diagnostics),
+];
 
 /** Unless the release was rolled back, only errors that stable does not log are shown. */
 export const errorSection = (
   { phase }: Pick<Rollout, 'phase'>,
-  signs: PodDiagnostics | undefined,
-  withLines: boolean,
+  diagnostics: PodDiagnostics | undefined,
+  canShowLogs: boolean,
 ): Section | null => {
-  const isBack = phase === 'rolled-back';
-  const kinds = (signs?.errors ?? []).filter(({ isNew }) => isBack || isNew === true);
-  if (kinds.length === 0) return null;
-  const hasNew = kinds.some(({ isNew }) => isNew === true);
-  if (!withLines) {
-    const which = hasNew ? 'errors that stable did not' : 'errors';
+  const isRolledBack = phase === 'rolled-back';
+  const errorGroups = (diagnostics?.errors ?? []).filter(({ isNew }) => isRolledBack || isNew === true);
+  if (errorGroups.length === 0) return null;
+  const hasNew = errorGroups.some(({ isNew }) => isNew === true);
+  if (!canShowLogs) {
+    const errorsText = hasNew ? 'errors that stable did not' : 'errors';
     return section(null, [
-      toMarkdown(say`The canary logged ${which}. The input ${code('pod-logs')} controls where they are shown.`),
+      toMarkdown(say`The canary logged ${errorsText}. The input ${code('pod-logs')} controls where they are shown.`),
     ]);
   }
-  const title = isBack
+  const title = isRolledBack
     ? say`${strong(say`Errors in the canary's log`)}, one line of each kind:`
     : say`${strong(say`New errors in the canary's log`)} (informational):`;
-  const more = kinds.length > MOST_SHOWN ? ['and more kinds'] : [];
+  const overflowNote = errorGroups.length > MAX_ERROR_GROUPS_SHOWN ? ['and more kinds'] : [];
   return section(null, [
     toMarkdown(title),
-    markdownFence([...kinds.slice(0, MOST_SHOWN).map(kindLine), ...more].join('\n')),
+    markdownFence(
+      [...errorGroups.slice(0, MAX_ERROR_GROUPS_SHOWN).map(formatLogErrorGroup), ...overflowNote].join('\n'),
+    ),
   ]);
 };
 
-const kindLine = ({ line, count, isNew }: ErrorKind): string =>
+const formatLogErrorGroup = ({ line, count, isNew }: ErrorKind): string =>
   `(${formatCount(count)}×${isNew === null ? '' : isNew ? ', new' : ', also on stable'}) ${cut(line, 1_000)}`;
 
-/** What Kubernetes says of the pods, where it is not the reason of the report. */
-const healthSection = (rollout: Rollout, signs: PodDiagnostics | undefined): Section | null =>
+/**
+ * Reports the pods' restarts, readiness and resource usage. Pod failures that caused the rollback are reported
+ * elsewhere.
+ */
+const buildPodHealthSection = (rollout: Rollout, diagnostics: PodDiagnostics | undefined): Section | null =>
   section(
     null,
-    [troubleLine(rollout), usageLine(signs)].map((line) => line && toMarkdown(line)),
+    [describePodHealthProblems(rollout), describePodResourceUsage(diagnostics)].map((line) => line && toMarkdown(line)),
   );
 
-const troubleLine = ({ pods, plan: { judgement }, reason }: Rollout): Inline | null => {
+const describePodHealthProblems = ({ pods, plan: { judgement }, reason }: Rollout): Inline | null => {
   const text = pods === undefined ? null : podsText(pods);
   if (pods === undefined || text === null || reason?.metric === PODS) return null;
   const name = strong(say`${PODS}`);
@@ -63,17 +74,17 @@ const troubleLine = ({ pods, plan: { judgement }, reason }: Rollout): Inline | n
     : say`Dry run: ${name} would have triggered a rollback: ${prose(verdict)}.`;
 };
 
-const usageText = ({ cpu, memory }: Usage): string =>
+const formatCpuAndMemory = ({ cpu, memory }: Usage): string =>
   `${formatAmount('cpu', cpu)} and ${formatAmount('memory', memory)}`;
 
-const usageLine = (signs: PodDiagnostics | undefined): Inline | null => {
-  if (signs?.usage.canary == null) return null;
-  const { canary, stable } = signs.usage;
-  const ofStable = stable === null ? '' : `, stable ${usageText(stable)}`;
-  return say`Mean usage per pod at ${formatWeight(signs.weight)} (informational): canary ${usageText(canary)}${ofStable}.`;
+const describePodResourceUsage = (diagnostics: PodDiagnostics | undefined): Inline | null => {
+  if (diagnostics?.usage.canary == null) return null;
+  const { canary, stable } = diagnostics.usage;
+  const stableText = stable === null ? '' : `, stable ${formatCpuAndMemory(stable)}`;
+  return say`Mean usage per pod at ${formatWeight(diagnostics.weight)} (informational): canary ${formatCpuAndMemory(canary)}${stableText}.`;
 };
 
-/** Whether pods are scraped directly, ahead of the metrics provider. */
+/** Describes whether the pods are scraped directly in addition to the metrics provider, and how. */
 export const directScrapeLine = ({ ahead }: Plan): Inline | null => {
   if (ahead === undefined) return null;
   if (ahead.metrics.length === 0) return say`Pods are not scraped directly: ${prose(ahead.how)}.`;

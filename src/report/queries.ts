@@ -1,4 +1,4 @@
-// A metric's queries in a form that can be pasted into Prometheus.
+// Renders a metric's queries so that they can be pasted into Prometheus.
 import { rangeOf } from '../promql/selectors.ts';
 import { namesOf } from '../rollout/model/placeholder-names.ts';
 import { bindPlaceholders } from '../rollout/model/placeholders.ts';
@@ -7,76 +7,87 @@ import type { MetricSpec } from '../rollout/model/spec.ts';
 import type { Arm } from '../util/units.ts';
 import { markdownFence } from './escape.ts';
 
-const ARMS: readonly Arm[] = ['canary', 'stable'];
+const VERSION_ROLES: readonly Arm[] = ['canary', 'stable'];
 
-/** Holds two samples at Prometheus's default scrape interval of one minute. */
-const WINDOW = '2m';
+/** This window contains two samples at Prometheus's default scrape interval of one minute. */
+const RATE_WINDOW = '2m';
 
-/** The API server cuts a generated name to this length before it appends five characters. */
-const NAME_BASE_LIMIT = 58;
-const LONGEST_HASH = 10;
+/** The API server truncates a generated name to this length before it appends five characters. */
+const MAX_GENERATED_NAME_PREFIX = 58;
+const MAX_TEMPLATE_HASH_LENGTH = 10;
 
-/** The canary's pods are gone when the report is read, so they are matched by name. Stable's pattern excludes them. */
-const podsPattern = (target: Target, arm: Arm): string => {
-  const name = arm === 'canary' ? target.canaryDeployment : (target.succeeds?.stable ?? target.deployment);
-  // A Knative revision's Deployment is `NAME-deployment`.
+/**
+ * The canary's pods are gone when the report is read, so they are matched by a name pattern. Stable's pattern excludes
+ * them.
+ */
+const buildPodNameRegex = (target: Target, version: Arm): string => {
+  const name = version === 'canary' ? target.canaryDeployment : (target.succeeds?.stable ?? target.deployment);
+  // A Knative revision's Deployment is named `NAME-deployment`.
   const base = `${name}${target.succeeds === undefined ? '' : '-deployment'}-`;
-  const prefix = base.slice(0, NAME_BASE_LIMIT).replaceAll('.', '[.]');
-  // A cut name may have lost the dash after its hash. Hashes and suffixes have no vowels, unlike `canary`.
-  return base.length + LONGEST_HASH < NAME_BASE_LIMIT ? `${prefix}[a-z0-9]+-[a-z0-9]{5}` : `${prefix}[^aeiou]+`;
+  const prefix = base.slice(0, MAX_GENERATED_NAME_PREFIX).replaceAll('.', '[.]');
+  // A truncated pod name may have lost the dash after its hash. Hashes and random suffixes have no vowels, which
+  // distinguishes them from `canary`.
+  return base.length + MAX_TEMPLATE_HASH_LENGTH < MAX_GENERATED_NAME_PREFIX
+    ? `${prefix}[a-z0-9]+-[a-z0-9]{5}`
+    : `${prefix}[^aeiou]+`;
 };
 
 export const isPromql = ({ store, endpoint }: MetricSpec): boolean => store === undefined && endpoint === undefined;
 
-/** The queries as they are configured, by their key. */
-export const queriesOf = (metric: MetricSpec, arm: Arm): Readonly<Record<string, string>> => {
+/** Returns a metric's queries as they are configured, keyed by their config key. */
+export const queriesOf = (metric: MetricSpec, version: Arm): Readonly<Record<string, string>> => {
   if (metric.kind === 'measured') return { query: metric.query };
-  if (metric.kind === 'latency') return { histogram: (arm === 'canary' && metric.canaryHistogram) || metric.histogram };
-  const { requests, failures } = (arm === 'canary' && metric.canary) || metric;
+  if (metric.kind === 'latency')
+    return { histogram: (version === 'canary' && metric.canaryHistogram) || metric.histogram };
+  const { requests, failures } = (version === 'canary' && metric.canary) || metric;
   return { requests, failures };
 };
 
-const rate = (selector: string): string => `rate(${rangeOf(selector, WINDOW)})`;
+const wrapInPromqlRate = (selector: string): string => `rate(${rangeOf(selector, RATE_WINDOW)})`;
 
-const expression = (metric: MetricSpec, arm: Arm, bind: (query: string) => string): string => {
-  const { query = '', histogram = '', requests = '', failures = '' } = queriesOf(metric, arm);
+const buildGraphableExpression = (metric: MetricSpec, version: Arm, bind: (query: string) => string): string => {
+  const { query = '', histogram = '', requests = '', failures = '' } = queriesOf(metric, version);
   switch (metric.kind) {
     case 'measured':
       return bind(query);
     case 'latency':
-      return `histogram_quantile(0.99, sum by (le) (${rate(bind(histogram))}))`;
+      return `histogram_quantile(0.99, sum by (le) (${wrapInPromqlRate(bind(histogram))}))`;
     case 'counted':
       // A counter of failures usually has no series before the first failure.
-      return `(sum(${rate(bind(failures))}) or vector(0))\n/ sum(${rate(bind(requests))})`;
+      return `(sum(${wrapInPromqlRate(bind(failures))}) or vector(0))\n/ sum(${wrapInPromqlRate(bind(requests))})`;
   }
 };
 
-const TITLES: Readonly<Record<MetricSpec['kind'], string>> = {
+const QUERY_TITLES: Readonly<Record<MetricSpec['kind'], string>> = {
   counted: 'error rate',
   latency: 'p99 latency',
   measured: 'value',
 };
 
-/** One query for each version; one in all where both are the same. */
+/** Builds one query for each version, or a single query if both are the same. */
 export const pastableQueries = (metric: MetricSpec, target: Target): readonly string[] => {
-  const [canary, stable] = ARMS.map((arm) => {
-    const values = { ...namesOf(target, arm), pods: podsPattern(target, arm), window: WINDOW };
-    return expression(metric, arm, (query) => bindPlaceholders(query, values));
+  const [canary, stable] = VERSION_ROLES.map((version) => {
+    const values = { ...namesOf(target, version), pods: buildPodNameRegex(target, version), window: RATE_WINDOW };
+    return buildGraphableExpression(metric, version, (query) => bindPlaceholders(query, values));
   });
-  const title = TITLES[metric.kind];
+  const title = QUERY_TITLES[metric.kind];
   return canary === stable ? [`${canary}`] : [`# canary ${title}\n${canary}`, `# stable ${title}\n${stable}`];
 };
 
-const configured = (metric: MetricSpec): string =>
-  [...new Set(ARMS.flatMap((arm) => Object.values(queriesOf(metric, arm))))].join('\n');
+const joinConfiguredQueries = (metric: MetricSpec): string =>
+  [...new Set(VERSION_ROLES.flatMap((version) => Object.values(queriesOf(metric, version))))].join('\n');
 
-/** Each query has its own block, and so its own copy button. Queries of other providers keep their placeholders. */
+/**
+ * Each query gets its own code block, and so its own copy button. Queries of providers other than Prometheus keep their
+ * placeholders.
+ */
 export const queryBlocks = (metric: MetricSpec, target: Target): readonly string[] => {
-  if (!isPromql(metric)) return [markdownFence(configured(metric), 'text')];
+  if (!isPromql(metric)) return [markdownFence(joinConfiguredQueries(metric), 'text')];
   try {
     return pastableQueries(metric, target).map((query) => markdownFence(query, 'promql'));
   } catch {
-    // A name that is unsafe at its place in the query. The report is still written.
-    return [markdownFence(configured(metric), 'promql')];
+    // Binding throws if a name is unsafe at its position in the query. The report then shows the query with its
+    // placeholders.
+    return [markdownFence(joinConfiguredQueries(metric), 'promql')];
   }
 };

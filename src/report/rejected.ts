@@ -8,62 +8,69 @@ import { type Section, section } from './document.ts';
 import { markdownFence } from './escape.ts';
 import { code, prose, say, toMarkdown } from './inline.ts';
 
-const ISSUES = 100;
-const FINDINGS = 50;
-const ADVICE_LIMIT = 20_000;
+const MAX_CONFIG_ERRORS_SHOWN = 100;
+const MAX_FINDINGS_SHOWN = 50;
+const MAX_SNIPPET_LENGTH = 20_000;
 
-/** Why nothing was touched: every mistake with its place, every check that failed with what to do. */
+/**
+ * Explains why a release was rejected: each config error with its location, and each failed pre-flight check with its
+ * advice.
+ */
 export const rejectedSections = (outcome: Outcome & { readonly kind: 'rejected' }): readonly (Section | null)[] => [
-  section(null, configBlocks(outcome.findings.filter(hasPosition))),
-  ...findingSections(outcome.findings.filter((one) => !hasPosition(one))),
-  section(null, [outcome.reason.code === 'lock-held' ? LOCK_HELD : null]),
+  section(null, renderConfigErrorsTable(outcome.findings.filter(hasPosition))),
+  ...findingSections(outcome.findings.filter((finding) => !hasPosition(finding))),
+  section(null, [outcome.reason.code === 'lock-held' ? LOCK_HELD_ADVICE : null]),
   section(null, [`<sub>${toMarkdown(say`Reason code ${code(outcome.reason.code)}`)}</sub>`]),
 ];
 
-const LOCK_HELD =
+const LOCK_HELD_ADVICE =
   'To wait for the other run, set `lock-wait`. To inspect or control it, run a job with `command: status`, `pause`, `promote` or `abort` outside the concurrency group of the releases.';
 
-const configBlocks = (issues: readonly ConfigFinding[]): readonly (string | null)[] => {
+const renderConfigErrorsTable = (issues: readonly ConfigFinding[]): readonly (string | null)[] => {
   if (issues.length === 0) return [];
-  const rows = issues.slice(0, ISSUES).map((issue) => {
+  const rows = issues.slice(0, MAX_CONFIG_ERRORS_SHOWN).map((issue) => {
     const path = issue.at.path === '' || issue.at.path === issue.at.file ? say`` : say` in ${code(issue.at.path)}`;
     return [toMarkdown(say`${code(issue.where)}${path}`), toMarkdown(prose(withRuleId(issue.message, issue.rule)))];
   });
-  const more = issues.length > ISSUES ? `and ${issues.length - ISSUES} more` : null;
-  return [markdownTable([['Location', 'Error'], ...rows], { align: ['l', 'l'], alignDelimiters: false }), more];
+  const overflowNote =
+    issues.length > MAX_CONFIG_ERRORS_SHOWN ? `and ${issues.length - MAX_CONFIG_ERRORS_SHOWN} more` : null;
+  return [markdownTable([['Location', 'Error'], ...rows], { align: ['l', 'l'], alignDelimiters: false }), overflowNote];
 };
 
-/** Errors first, then warnings. Notes are folded. */
+/** Lists errors first, then warnings. Notes go into a collapsed section. */
 export const findingSections = (findings: readonly Finding[]): readonly (Section | null)[] => {
-  const sorted = [
+  const errorsAndWarnings = [
     ...findings.filter(({ severity }) => severity === 'error'),
     ...findings.filter(({ severity }) => severity === 'warning'),
   ];
-  const more = sorted.length > FINDINGS ? section(null, [`and ${sorted.length - FINDINGS} more findings`]) : null;
-  const notes = findings.filter(({ severity }) => severity === 'note').slice(0, FINDINGS);
+  const overflowNote =
+    errorsAndWarnings.length > MAX_FINDINGS_SHOWN
+      ? section(null, [`and ${errorsAndWarnings.length - MAX_FINDINGS_SHOWN} more findings`])
+      : null;
+  const notes = findings.filter(({ severity }) => severity === 'note').slice(0, MAX_FINDINGS_SHOWN);
   return [
-    ...sorted.slice(0, FINDINGS).map((finding) => section(null, findingBlocks(finding))),
-    more,
-    section(say`Notes`, notes.flatMap(findingBlocks)),
+    ...errorsAndWarnings.slice(0, MAX_FINDINGS_SHOWN).map((finding) => section(null, renderFindingWithAdvice(finding))),
+    overflowNote,
+    section(say`Notes`, notes.flatMap(renderFindingWithAdvice)),
   ];
 };
 
-const SIGNS: Readonly<Record<Finding['severity'], string>> = { error: '❌', warning: '⚠️', note: 'ℹ️' };
+const SEVERITY_ICONS: Readonly<Record<Finding['severity'], string>> = { error: '❌', warning: '⚠️', note: 'ℹ️' };
 
-const findingBlocks = (finding: Finding): readonly (string | null)[] => {
-  const sign = SIGNS[finding.severity];
-  const isNamed = finding.where === '' || finding.message.startsWith(finding.where);
-  const where = isNamed ? say`` : say`${code(finding.where)}: `;
+const renderFindingWithAdvice = (finding: Finding): readonly (string | null)[] => {
+  const icon = SEVERITY_ICONS[finding.severity];
+  const isLocationRedundant = finding.where === '' || finding.message.startsWith(finding.where);
+  const where = isLocationRedundant ? say`` : say`${code(finding.where)}: `;
   const { text, toPaste } = adviceOf(finding);
   const message = withRuleId(text === '' ? finding.message : finding.message.replace(/\.$/, ''), finding.rule);
-  const head = toMarkdown(say`${sign} ${where}${prose(message)}`);
-  const next = text === '' ? head : `${head} ${toMarkdown(say`→ ${prose(text)}`)}`;
-  return toPaste === '' ? [next] : [next, adviceBlock(toPaste)];
+  const heading = toMarkdown(say`${icon} ${where}${prose(message)}`);
+  const line = text === '' ? heading : `${heading} ${toMarkdown(say`→ ${prose(text)}`)}`;
+  return toPaste === '' ? [line] : [line, adviceBlock(toPaste)];
 };
 
-/** Something to paste. */
+/** Renders advice that is meant to be pasted as a code block, highlighted as YAML if it is a manifest. */
 export const adviceBlock = (advice: string): string => {
   const isYaml = /^(apiVersion|kind):/m.test(advice);
-  const short = advice.length > ADVICE_LIMIT ? `${advice.slice(0, ADVICE_LIMIT)}\n…` : advice;
-  return markdownFence(short, isYaml ? 'yaml' : '');
+  const snippet = advice.length > MAX_SNIPPET_LENGTH ? `${advice.slice(0, MAX_SNIPPET_LENGTH)}\n…` : advice;
+  return markdownFence(snippet, isYaml ? 'yaml' : '');
 };

@@ -1,4 +1,4 @@
-// Status codes, routes and latency of both versions, whether or not they affected the verdict.
+// Reports the status codes, routes and latency of both versions, whether or not they affected the verdict.
 import { MATTERS, meanSlowdown, msPerUnit } from '../analysis/slowdown.ts';
 import { answeredAndDue } from '../analysis/unanswered.ts';
 import { isClientError, isHttpStatus, isUnanswered } from '../promql/statuses.ts';
@@ -24,19 +24,23 @@ import { type Section, section } from './document.ts';
 import { code, type Inline, joined, say, strong, toMarkdown } from './inline.ts';
 import { routeNames } from './subject.ts';
 
-type Arms = Readonly<Record<Arm, Counts>>;
+type CountsByVersion = Readonly<Record<Arm, Counts>>;
 
-const MOST_STATUSES = 5;
-const MOST_ROUTES = 3;
-/** With fewer requests a difference could be chance. */
-const ENOUGH = 20;
+const MAX_STATUSES_SHOWN = 5;
+const MAX_ROUTES_SHOWN = 3;
+/**
+ * A difference between the versions is only reported from this many requests on, because a smaller one could be chance.
+ */
+const MIN_SIGNIFICANT_REQUESTS = 20;
 
-const statusMix = (counts: Counts): string => {
+const formatStatusDistribution = (counts: Counts): string => {
   const statuses = [...new Set(Object.keys(counts).map((key) => partsOfKey(key)[0]))].filter(isHttpStatus);
-  const all = statuses.map((status) => ({ status, count: totalOf(counts, status) })).filter(({ count }) => count > 0);
-  return all
+  const statusCounts = statuses
+    .map((status) => ({ status, count: totalOf(counts, status) }))
+    .filter(({ count }) => count > 0);
+  return statusCounts
     .sort((a, b) => b.count - a.count)
-    .slice(0, MOST_STATUSES)
+    .slice(0, MAX_STATUSES_SHOWN)
     .map(({ status, count }) => {
       const name = isUnanswered(status) ? `${status} no response` : status;
       return `${name} (${formatRatio(count / totalOf(counts, REQUESTS))})`;
@@ -44,121 +48,160 @@ const statusMix = (counts: Counts): string => {
     .join(', ');
 };
 
-const statusLine = ({ canary, stable }: Arms): Inline | null =>
-  statusMix(canary) === ''
+const describeStatusCodes = ({ canary, stable }: CountsByVersion): Inline | null =>
+  formatStatusDistribution(canary) === ''
     ? null
-    : say`${strong(say`Status codes`)}: canary ${statusMix(canary)} · stable ${statusMix(stable) || 'none'}`;
+    : say`${strong(say`Status codes`)}: canary ${formatStatusDistribution(canary)} · stable ${formatStatusDistribution(stable) || 'none'}`;
 
-type Count = (counts: Counts, route: string) => number;
+type RouteCounter = (counts: Counts, route: string) => number;
 
-const failuresOn: Count = (counts, route) => countIn(counts, FAILED, route);
-const errorsOn: Count = (counts, route) =>
-  totalIn(counts, (what, own) => own === route && (what === FAILED || isClientError(what)));
+const countRouteFailures: RouteCounter = (counts, route) => countIn(counts, FAILED, route);
+const countRouteNonSuccesses: RouteCounter = (counts, route) =>
+  totalIn(
+    counts,
+    (countName, countRoute) => countRoute === route && (countName === FAILED || isClientError(countName)),
+  );
 
-/** Routes with at least `least` more canary errors than twice stable's rate explains, worst first. */
-const worstRoutes = ({ canary, stable }: Arms, count: Count, least: number): readonly Inline[] => {
-  const requests: Count = (counts, route) => countIn(counts, REQUESTS, route);
-  const text = (counts: Counts, route: string): string =>
-    requests(counts, route) === 0 ? 'no requests' : formatRate(count(counts, route), requests(counts, route));
-  const expected = (route: string): number =>
-    (count(stable, route) / Math.max(1, requests(stable, route))) * requests(canary, route);
+/**
+ * Describes the routes where the canary has at least `minExcess` more errors than twice stable's rate explains, worst
+ * first.
+ */
+const describeWorstRoutes = (
+  { canary, stable }: CountsByVersion,
+  count: RouteCounter,
+  minExcess: number,
+): readonly Inline[] => {
+  const countRequests: RouteCounter = (counts, route) => countIn(counts, REQUESTS, route);
+  const formatRouteRate = (counts: Counts, route: string): string =>
+    countRequests(counts, route) === 0 ? 'no requests' : formatRate(count(counts, route), countRequests(counts, route));
+  const estimateErrorsAtStableRate = (route: string): number =>
+    (count(stable, route) / Math.max(1, countRequests(stable, route))) * countRequests(canary, route);
   return routesIn(canary)
-    .map((route) => ({ route, excess: count(canary, route) - 2 * expected(route) }))
-    .filter(({ route, excess }) => route !== '' && excess >= least)
+    .map((route) => ({ route, excess: count(canary, route) - 2 * estimateErrorsAtStableRate(route) }))
+    .filter(({ route, excess }) => route !== '' && excess >= minExcess)
     .sort((a, b) => b.excess - a.excess)
-    .map(({ route }) => say`${code(route)} canary ${text(canary, route)}, stable ${text(stable, route)}`);
+    .map(
+      ({ route }) =>
+        say`${code(route)} canary ${formatRouteRate(canary, route)}, stable ${formatRouteRate(stable, route)}`,
+    );
 };
 
-/** Routes whose mean latency on the canary is clearly higher, by the time that users lost. */
-const slowestRoutes = ({ canary, stable }: Arms, ms: number): readonly Inline[] => {
-  const mean: Count = (counts, route) => (ms * countIn(counts, SUM, route)) / countIn(counts, REQUESTS, route);
-  const text = (value: number): string => formatNumber(Number(value.toPrecision(2)), 'ms');
+/**
+ * Describes the routes whose mean latency is clearly higher on the canary, ordered by the total time that users lost.
+ */
+const describeSlowestRoutes = ({ canary, stable }: CountsByVersion, unitMs: number): readonly Inline[] => {
+  const computeMeanMs: RouteCounter = (counts, route) =>
+    (unitMs * countIn(counts, SUM, route)) / countIn(counts, REQUESTS, route);
+  const formatMs = (value: number): string => formatNumber(Number(value.toPrecision(2)), 'ms');
   return routesIn(canary)
     .map((route) => ({
       route,
-      own: mean(canary, route),
-      usual: mean(stable, route),
+      own: computeMeanMs(canary, route),
+      usual: computeMeanMs(stable, route),
       requests: countIn(canary, REQUESTS, route),
     }))
     .filter(({ route, own, usual }) => route !== '' && own >= MATTERS.factor * usual && own - usual >= MATTERS.ms)
     .sort((a, b) => (b.own - b.usual) * b.requests - (a.own - a.usual) * a.requests)
-    .map(({ route, own, usual }) => say`${code(route)} mean latency canary ${text(own)}, stable ${text(usual)}`);
+    .map(
+      ({ route, own, usual }) => say`${code(route)} mean latency canary ${formatMs(own)}, stable ${formatMs(usual)}`,
+    );
 };
 
-const listed = (routes: readonly Inline[]): Inline => {
-  const more = routes.length > MOST_ROUTES ? [say`and ${routes.length - MOST_ROUTES} more`] : [];
-  return joined([...routes.slice(0, MOST_ROUTES), ...more], ' · ');
+const formatTruncatedRouteList = (routes: readonly Inline[]): Inline => {
+  const overflowNote = routes.length > MAX_ROUTES_SHOWN ? [say`and ${routes.length - MAX_ROUTES_SHOWN} more`] : [];
+  return joined([...routes.slice(0, MAX_ROUTES_SHOWN), ...overflowNote], ' · ');
 };
 
-/** The routes on which the metric that caused a rollback is worse; null: it compares no requests, or none failed. */
+/**
+ * Describes the routes on which the metric that caused a rollback is worse. Returns null if no metric failed, or if it
+ * is a threshold metric.
+ */
 export const affectedRoutes = ({ reason, plan, metrics }: Rollout): Inline | null => {
   const spec = plan.metrics.find(({ name }) => name === reason?.metric);
   if (reason?.code !== 'metric-failed' || spec === undefined || spec.kind === 'measured') return null;
   const { target } = plan;
-  const whole =
+  const allRoutesText =
     target.routes.length === 0
       ? code(`service/${target.service ?? target.deployment}`)
       : joined(routeNames(target).map(code), ', ');
   if (reason.cause === 'unanswered' || reason.cause === 'no-users')
-    return say`${whole}. Requests without a response cannot be broken down by path.`;
+    return say`${allRoutesText}. Requests without a response cannot be broken down by path.`;
   const counts = metrics.find(({ name }) => name === spec.name)?.counts;
   if (counts === undefined || routesIn(counts.canary).every((route) => route === ''))
-    return say`${whole}. This metric is not broken down by path.`;
+    return say`${allRoutesText}. This metric is not broken down by path.`;
   const routes =
     spec.kind === 'latency'
-      ? slowestRoutes(counts, msPerUnit(spec) ?? 0)
-      : worstRoutes(counts, reason.cause === 'client-errors' ? errorsOn : failuresOn, 0.5);
-  return routes.length === 0 ? say`${whole}. No path stands out.` : listed(routes);
+      ? describeSlowestRoutes(counts, msPerUnit(spec) ?? 0)
+      : describeWorstRoutes(
+          counts,
+          reason.cause === 'client-errors' ? countRouteNonSuccesses : countRouteFailures,
+          0.5,
+        );
+  return routes.length === 0 ? say`${allRoutesText}. No path stands out.` : formatTruncatedRouteList(routes);
 };
 
-const routesLine = (arms: Arms): Inline | null => {
-  const worst = worstRoutes(arms, errorsOn, 3);
-  return worst.length === 0 ? null : say`${strong(say`Worst routes`)}, by 3xx, 4xx and 5xx: ${listed(worst)}`;
+const buildWorstRoutesLine = (counts: CountsByVersion): Inline | null => {
+  const worst = describeWorstRoutes(counts, countRouteNonSuccesses, 3);
+  return worst.length === 0
+    ? null
+    : say`${strong(say`Worst routes`)}, by 3xx, 4xx and 5xx: ${formatTruncatedRouteList(worst)}`;
 };
 
-/** As `histogram_quantile` interpolates, but for the first and the last bucket, of which only one end is known. */
-const quantile = (counts: Counts, rank: number, ms: number): string => {
-  const slower = (1 - rank) * totalOf(counts, REQUESTS);
-  const bounds = boundsIn(counts).map((bound) => ({ bound: bound * ms, above: totalOf(counts, slowerThan(bound)) }));
-  const index = bounds.findIndex(({ above }) => above <= slower);
+/**
+ * Interpolates a quantile as `histogram_quantile` does. In the first and last bucket only one end is known, so the
+ * result is "under" or "over" that bound.
+ */
+const formatHistogramQuantile = (counts: Counts, rank: number, unitMs: number): string => {
+  const slowerRequests = (1 - rank) * totalOf(counts, REQUESTS);
+  const bounds = boundsIn(counts).map((bound) => ({
+    bound: bound * unitMs,
+    above: totalOf(counts, slowerThan(bound)),
+  }));
+  const index = bounds.findIndex(({ above }) => above <= slowerRequests);
   const [lower, upper] = index < 0 ? [bounds.at(-1), undefined] : [bounds[index - 1], bounds[index]];
   if (upper === undefined) return `over ${formatNumber(lower?.bound ?? 0, 'ms')}`;
   if (lower === undefined) return `under ${formatNumber(upper.bound, 'ms')}`;
-  const part = (lower.above - slower) / (lower.above - upper.above);
-  return formatNumber(Number((lower.bound + part * (upper.bound - lower.bound)).toPrecision(2)), 'ms');
+  const fraction = (lower.above - slowerRequests) / (lower.above - upper.above);
+  return formatNumber(Number((lower.bound + fraction * (upper.bound - lower.bound)).toPrecision(2)), 'ms');
 };
 
-/** One arm's latency quantile over the rollout; null: it had no requests, or the histogram's unit is unknown. */
+/**
+ * Formats one version's latency quantile over the rollout. Returns null if it had no requests, or if the histogram's
+ * unit is unknown.
+ */
 export const latencyQuantile = (spec: LatencySpec, counts: Counts, rank: number): string | null => {
-  const ms = msPerUnit(spec);
-  return ms === null || totalOf(counts, REQUESTS) === 0 ? null : quantile(counts, rank, ms);
+  const unitMs = msPerUnit(spec);
+  return unitMs === null || totalOf(counts, REQUESTS) === 0 ? null : formatHistogramQuantile(counts, rank, unitMs);
 };
 
-const meanOf = (counts: Counts): number => totalOf(counts, SUM) / totalOf(counts, REQUESTS);
+const computeMeanLatency = (counts: Counts): number => totalOf(counts, SUM) / totalOf(counts, REQUESTS);
 
-const latencyText = (counts: Counts, ms: number): string => {
+const formatLatencySummary = (counts: Counts, unitMs: number): string => {
   if (totalOf(counts, REQUESTS) === 0) return 'no requests';
-  const mean = meanOf(counts) > 0 ? `, mean ${formatNumber(Number((meanOf(counts) * ms).toPrecision(2)), 'ms')}` : '';
-  return `p50 ${quantile(counts, 0.5, ms)}, p99 ${quantile(counts, 0.99, ms)}${mean}`;
+  const mean =
+    computeMeanLatency(counts) > 0
+      ? `, mean ${formatNumber(Number((computeMeanLatency(counts) * unitMs).toPrecision(2)), 'ms')}`
+      : '';
+  return `p50 ${formatHistogramQuantile(counts, 0.5, unitMs)}, p99 ${formatHistogramQuantile(counts, 0.99, unitMs)}${mean}`;
 };
 
-const latencyLines = (
+const describeLatencyComparison = (
   { phase }: Rollout,
   spec: LatencySpec,
   { latency, counts }: MetricState,
 ): readonly (Inline | null)[] => {
-  const ms = msPerUnit(spec);
-  if (ms === null || counts === undefined || totalOf(counts.canary, REQUESTS) === 0) return [];
+  const unitMs = msPerUnit(spec);
+  if (unitMs === null || counts === undefined || totalOf(counts.canary, REQUESTS) === 0) return [];
   const { canary, stable } = counts;
   const isFaster =
-    totalOf(canary, REQUESTS) >= ENOUGH &&
-    meanOf(canary) > 0 &&
-    meanOf(stable) >= MATTERS.gross * meanOf(canary) &&
-    (meanOf(stable) - meanOf(canary)) * ms >= 10;
+    totalOf(canary, REQUESTS) >= MIN_SIGNIFICANT_REQUESTS &&
+    computeMeanLatency(canary) > 0 &&
+    computeMeanLatency(stable) >= MATTERS.gross * computeMeanLatency(canary) &&
+    (computeMeanLatency(stable) - computeMeanLatency(canary)) * unitMs >= 10;
   const isSlower =
     phase === 'promoted' && spec.bound === null && latency !== undefined && meanSlowdown(spec, latency) !== null;
   return [
-    say`${strong(say`Latency`)}: canary ${latencyText(canary, ms)} · stable ${latencyText(stable, ms)}`,
+    say`${strong(say`Latency`)}: canary ${formatLatencySummary(canary, unitMs)} · stable ${formatLatencySummary(stable, unitMs)}`,
     isFaster && phase === 'promoted'
       ? say`⚠️ The canary is much faster than stable. The cause may be a cache, or empty responses. Check what it returns.`
       : null,
@@ -168,59 +211,73 @@ const latencyLines = (
   ];
 };
 
-const differ = (answered: number, due: number): boolean =>
-  Math.abs(answered - due) >= Math.max(ENOUGH, 4 * Math.sqrt(due));
+const isRequestCountUnexpected = (served: number, expectedCount: number): boolean =>
+  Math.abs(served - expectedCount) >= Math.max(MIN_SIGNIFICANT_REQUESTS, 4 * Math.sqrt(expectedCount));
 
-const answeredText = (answered: number, due: number): string =>
-  `${formatCount(answered)} requests instead of about ${formatCount(due)}`;
+const formatServedVersusExpected = (served: number, expectedCount: number): string =>
+  `${formatCount(served)} requests instead of about ${formatCount(expectedCount)}`;
 
-const tooFewLine = ({ plan, reason }: Rollout, { traffic, isPartial }: MetricState): Inline | null => {
+const warnIfCanaryServedTooFew = ({ plan, reason }: Rollout, { traffic, isPartial }: MetricState): Inline | null => {
   if (traffic === undefined || isPartial === true || reason?.cause === 'unanswered' || reason?.cause === 'no-users')
     return null;
   const { answered, due } = answeredAndDue(traffic, plan);
-  return differ(answered, due) && answered < 0.75 * due
-    ? say`⚠️ The canary served ${answeredText(answered, due)}. The others bypass the route, stay on stable through sticky sessions or keep-alive connections, or get no response.`
+  return isRequestCountUnexpected(answered, due) && answered < 0.75 * due
+    ? say`⚠️ The canary served ${formatServedVersusExpected(answered, due)}. The others bypass the route, stay on stable through sticky sessions or keep-alive connections, or get no response.`
     : null;
 };
 
-/** Of the requests that the verdict is about. One client usually calls one route, where it stands out more. */
-const tooManyLine = ({ phase }: Rollout, { responses = [], isPartial }: MetricState): Inline | null => {
+/**
+ * Warns if the canary served far more requests than its weight explains. Each route is checked too, because a single
+ * client usually calls one route and stands out there.
+ */
+const warnIfCanaryServedTooMany = ({ phase }: Rollout, { responses = [], isPartial }: MetricState): Inline | null => {
   if (phase === 'promoted' || isPartial === true) return null;
   const [canary, stable] = [
-    addCounts(responses.map((one) => one.canary)),
-    addCounts(responses.map((one) => one.stable)),
+    addCounts(responses.map((step) => step.canary)),
+    addCounts(responses.map((step) => step.stable)),
   ];
   const due = responses.reduce((sum, step) => sum + step.due, 0);
-  const onRoutes = routesIn(stable)
+  const routeCounts = routesIn(stable)
     .filter((route) => route !== '')
     .map((route) => ({
       where: say` on ${code(route)}`,
       answered: countIn(canary, REQUESTS, route),
       due: (due * countIn(stable, REQUESTS, route)) / totalOf(stable, REQUESTS),
     }));
-  const found = [{ where: say``, answered: totalOf(canary, REQUESTS), due }, ...onRoutes].find(
-    (one) => differ(one.answered, one.due) && one.answered > 1.25 * one.due,
+  const excess = [{ where: say``, answered: totalOf(canary, REQUESTS), due }, ...routeCounts].find(
+    (candidate) =>
+      isRequestCountUnexpected(candidate.answered, candidate.due) && candidate.answered > 1.25 * candidate.due,
   );
-  return found === undefined
+  return excess === undefined
     ? null
-    : say`⚠️ The canary served ${answeredText(found.answered, found.due)}${found.where}. A single client with a keep-alive connection may have caused the failures.`;
+    : say`⚠️ The canary served ${formatServedVersusExpected(excess.answered, excess.due)}${excess.where}. A single client with a keep-alive connection may have caused the failures.`;
 };
 
-/** Of the first counted metric that has statuses or routes, and of the first latency. */
+/** Reports the responses from the first preset error metric, and the latency from the first latency metric. */
 export const responseSection = (rollout: Rollout): Section | null => {
   if (rollout.finishedAt === null) return null;
-  const all = rollout.plan.metrics.flatMap((spec) => {
+  const metricsWithCounts = rollout.plan.metrics.flatMap((spec) => {
     const metric = rollout.metrics.find(({ name }) => name === spec.name);
     return metric?.counts === undefined ? [] : [{ spec, metric, counts: metric.counts }];
   });
-  const counted = all.find(({ spec }) => spec.kind === 'counted' && spec.signals !== undefined);
-  const timed = all.find(({ spec }) => spec.kind === 'latency');
-  const hasRoutes = rollout.phase === 'rolled-back' && rollout.reason?.metric === counted?.spec.name;
+  const errorMetric = metricsWithCounts.find(({ spec }) => spec.kind === 'counted' && spec.signals !== undefined);
+  const latencyMetric = metricsWithCounts.find(({ spec }) => spec.kind === 'latency');
+  const areRoutesAlreadyShown = rollout.phase === 'rolled-back' && rollout.reason?.metric === errorMetric?.spec.name;
   const lines = [
-    ...(counted === undefined ? [] : [statusLine(counted.counts), hasRoutes ? null : routesLine(counted.counts)]),
-    ...(timed?.spec.kind === 'latency' ? latencyLines(rollout, timed.spec, timed.metric) : []),
-    counted === undefined ? null : (tooFewLine(rollout, counted.metric) ?? tooManyLine(rollout, counted.metric)),
+    ...(errorMetric === undefined
+      ? []
+      : [
+          describeStatusCodes(errorMetric.counts),
+          areRoutesAlreadyShown ? null : buildWorstRoutesLine(errorMetric.counts),
+        ]),
+    ...(latencyMetric?.spec.kind === 'latency'
+      ? describeLatencyComparison(rollout, latencyMetric.spec, latencyMetric.metric)
+      : []),
+    errorMetric === undefined
+      ? null
+      : (warnIfCanaryServedTooFew(rollout, errorMetric.metric) ??
+        warnIfCanaryServedTooMany(rollout, errorMetric.metric)),
   ].filter((line) => line !== null);
-  // Another bullet than that of the list above it, or Markdown would join the two.
+  // This list uses a different bullet from the list above it, because Markdown would otherwise merge the two.
   return section(null, [lines.map((line) => `* ${toMarkdown(line)}`).join('\n')]);
 };

@@ -12,20 +12,22 @@ import { type ResultRollout, resultRollouts } from './overview.ts';
 import { routeNames, shareOfNew, wasAborted } from './subject.ts';
 import { type ResultWorkflow, resultWorkflows } from './workflows.ts';
 
-/** The `result` output. Users parse it: fields are added, never changed or removed, within one version. */
+/**
+ * The `result` output. Users parse it, so within one schema version, fields may be added but never changed or removed.
+ */
 export interface ResultJson {
   readonly schemaVersion: 1;
   readonly status: Status;
   readonly reasonCode: string;
   readonly reason: string;
-  /** null when nothing was started. */
+  /** The details of the rollout. Null if no rollout was started or planned. */
   readonly rollout: {
     readonly id: string;
     readonly namespace: string;
     readonly deployment: string;
-    /** The input `cluster-name` of the run that began it; absent: it had none. */
+    /** The `cluster-name` input of the run that started the rollout. Unset if that run had none. */
     readonly cluster?: string;
-    /** The controller that carried it out; absent: this action did. */
+    /** The external controller that ran the release. Unset if this action ran it. */
     readonly engine?: string;
     readonly routes: readonly string[];
     readonly fromImages: readonly string[];
@@ -34,26 +36,26 @@ export interface ResultJson {
     readonly finishedAt: string | null;
   } | null;
   readonly steps: readonly ResultStep[];
-  /** null when no metric counts requests. */
+  /** The canary's user requests and failures. The counts are null if no metric counts requests. */
   readonly harm: {
     readonly canaryRequests: number | null;
     readonly canaryFailures: number | null;
-    /** Some of the canary's requests are in no counter; absent: nothing suggests that. */
+    /** True if some of the canary's requests were not counted. Unset if there is no sign of that. */
     readonly isLowerBound?: true;
-    /** An estimate of those that it never answered; absent: that was not why it was rolled back. */
+    /** The estimated requests that the canary never responded to. Unset unless they caused the rollback. */
     readonly canaryUnanswered?: number;
   };
-  /** Without rule ids. */
+  /** The warning messages, without their rule ids. */
   readonly warnings: readonly string[];
-  /** Every pre-flight error and warning. */
+  /** Every pre-flight finding, with its rule id and severity. */
   readonly findings: readonly ResultFinding[];
-  /** The user's own workflows that tested the canary; absent: none did. */
+  /** The user's own workflows that tested the canary. Unset if there were none. */
   readonly workflows?: readonly ResultWorkflow[];
-  /** The responses to `load`; absent: none was sent. */
+  /** The responses to the generated requests of `load`. Unset if none were sent. */
   readonly load?: readonly ResultLoad[];
-  /** Of `status` and `sweep` only: every open rollout that was found. */
+  /** Every open rollout that was found. Only set for `status` and `sweep`. */
   readonly rollouts?: readonly ResultRollout[];
-  /** Of `plan` only: what stable's past tells; null: nothing is judged on evidence. */
+  /** The forecast from stable's history. Only set for `plan`, and null if no metric uses the sequential test. */
   readonly foresight?: ResultForecast | null;
 }
 
@@ -62,15 +64,15 @@ type ResultFinding = Pick<Finding, 'severity' | 'where' | 'message'> & { readonl
 type ResultMetric = StepRecord['metrics'][number];
 
 interface ResultStep {
-  /** Percent. */
+  /** The canary's weight, in percent. */
   readonly weight: number;
   readonly startedAt: string | null;
   readonly endedAt: string | null;
   readonly verification: StepRecord['verification'];
-  /** Percent; null when not observable. */
+  /** The canary's measured share of the traffic, in percent. Null if it could not be observed. */
   readonly observedShare: number | null;
   readonly verdict: StepRecord['verdict'];
-  /** The verdict is `passed`, but no metric had enough data. Absent otherwise. */
+  /** True if the verdict is `passed` although no metric had enough data. Unset otherwise. */
   readonly notAnalysed?: true;
   readonly metrics: readonly ResultMetric[];
 }
@@ -100,7 +102,7 @@ export const reasonOf = (outcome: Outcome): Reason => {
   return { code: 'internal-error', text: `The rollout ended as ${phase} without a reason.`, metric: null };
 };
 
-/** 1 when the step of the workflow must fail. */
+/** Returns 1 if the workflow step must fail, and otherwise 0. */
 export const exitCode = (outcome: Outcome, failOnRollback: boolean): 0 | 1 => {
   const status = statusOf(outcome);
   switch (status) {
@@ -122,19 +124,31 @@ export const exitCode = (outcome: Outcome, failOnRollback: boolean): 0 | 1 => {
   }
 };
 
-/** What was removed again has no users; of what stands and is not ready, nobody can tell. */
-const FIRST_WEIGHTS = { planned: null, promoted: 100, 'rolled-back': 0, aborted: 0, halted: null } as const;
+/**
+ * The final weight for each status of a first release. A Deployment that was removed again has no users, and the share
+ * of a halted, unready one is unknown.
+ */
+const FIRST_RELEASE_FINAL_WEIGHTS = {
+  planned: null,
+  promoted: 100,
+  'rolled-back': 0,
+  aborted: 0,
+  halted: null,
+} as const;
 
-/** Share of users on the new version in percent; null when it is not known. */
+/** Returns the share of users on the new version in percent, or null if it is unknown. */
 export const finalWeight = (outcome: Outcome): number | null => {
   if (outcome.kind === 'unchanged') return 100;
-  if (outcome.kind === 'first-release') return FIRST_WEIGHTS[outcome.status];
+  if (outcome.kind === 'first-release') return FIRST_RELEASE_FINAL_WEIGHTS[outcome.status];
   if (outcome.kind !== 'finished') return null;
   const share = shareOfNew(outcome.rollout);
   return share === null ? null : share / 100;
 };
 
-const firstPart = ({ rolloutId, subject, times }: FirstRelease, cluster?: string): ResultJson['rollout'] => ({
+const buildFirstReleaseResult = (
+  { rolloutId, subject, times }: FirstRelease,
+  cluster?: string,
+): ResultJson['rollout'] => ({
   id: rolloutId,
   namespace: subject.namespace ?? '',
   deployment: subject.deployment,
@@ -146,8 +160,8 @@ const firstPart = ({ rolloutId, subject, times }: FirstRelease, cluster?: string
   finishedAt: isoTime(times?.finishedAt ?? null),
 });
 
-const rolloutPart = (outcome: Outcome, cluster?: string): ResultJson['rollout'] => {
-  if (outcome.kind === 'first-release') return firstPart(outcome, cluster);
+const buildRolloutResult = (outcome: Outcome, cluster?: string): ResultJson['rollout'] => {
+  if (outcome.kind === 'first-release') return buildFirstReleaseResult(outcome, cluster);
   if (outcome.kind !== 'finished' && outcome.kind !== 'planned') return null;
   const plan = outcome.kind === 'finished' ? outcome.rollout.plan : outcome.details.plan;
   const times = outcome.kind === 'finished' ? outcome.rollout : { startedAt: null, finishedAt: null };
@@ -165,7 +179,7 @@ const rolloutPart = (outcome: Outcome, cluster?: string): ResultJson['rollout'] 
   };
 };
 
-const stepPart = (rollout: Rollout, step: StepRecord): ResultStep => ({
+const buildStepResult = (rollout: Rollout, step: StepRecord): ResultStep => ({
   weight: step.weight / 100,
   startedAt: isoTime(step.startedAt),
   endedAt: isoTime(step.endedAt),
@@ -188,7 +202,7 @@ const stepPart = (rollout: Rollout, step: StepRecord): ResultStep => ({
   ),
 });
 
-const harmPart = (rollout: Rollout | null): ResultJson['harm'] => {
+const buildHarmResult = (rollout: Rollout | null): ResultJson['harm'] => {
   if (rollout === null) return { canaryRequests: 0, canaryFailures: 0 };
   const harm = harmOf(rollout);
   return {
@@ -199,24 +213,27 @@ const harmPart = (rollout: Rollout | null): ResultJson['harm'] => {
   };
 };
 
-const findingsOf = (outcome: Outcome): readonly ResultFinding[] => {
+const listOutcomeFindings = (outcome: Outcome): readonly ResultFinding[] => {
   if (outcome.kind === 'finished')
-    return (outcome.rollout.findings ?? []).map((one) => ({ severity: 'warning', ...one }));
+    return (outcome.rollout.findings ?? []).map((finding) => ({ severity: 'warning', ...finding }));
   if (outcome.kind === 'accepted') return [];
   return outcome.kind === 'planned' ? outcome.details.findings : outcome.findings;
 };
 
-const warningsOf = (outcome: Outcome): readonly string[] => {
-  const findings = findingsOf(outcome).filter(({ severity }) => severity === 'warning');
+const listOutcomeWarnings = (outcome: Outcome): readonly string[] => {
+  const findings = listOutcomeFindings(outcome).filter(({ severity }) => severity === 'warning');
   if (outcome.kind !== 'finished') return findings.map(({ message }) => message);
-  // A rollout keeps its warnings as they are printed.
+  // A rollout saves its warnings as they are printed, so the rule ids are stripped here.
   return outcome.rollout.warnings.map((text) =>
-    findings.reduce((bare, { rule }) => bare.replace(withRuleId('', rule), ''), text),
+    findings.reduce((stripped, { rule }) => stripped.replace(withRuleId('', rule), ''), text),
   );
 };
 
-/** `cluster`: what this run calls it; a rollout knows its own. `logged`: warnings from before there was an outcome. */
-export const resultOf = (outcome: Outcome, cluster?: string, logged: readonly Finding[] = []): ResultJson => {
+/**
+ * Builds the `result` output. `cluster` is this run's cluster name, which a rollout's saved name overrides.
+ * `earlyFindings` are warnings that were logged before the outcome existed.
+ */
+export const resultOf = (outcome: Outcome, cluster?: string, earlyFindings: readonly Finding[] = []): ResultJson => {
   const rollout = outcome.kind === 'finished' ? outcome.rollout : null;
   const { code, text } = reasonOf(outcome);
   return {
@@ -224,11 +241,11 @@ export const resultOf = (outcome: Outcome, cluster?: string, logged: readonly Fi
     status: statusOf(outcome),
     reasonCode: code,
     reason: text,
-    rollout: rolloutPart(outcome, cluster),
-    steps: rollout?.steps.map((step) => stepPart(rollout, step)) ?? [],
-    harm: harmPart(rollout),
-    warnings: warningsOf(outcome),
-    findings: [...logged, ...findingsOf(outcome)].map(({ rule, severity, where, message }) => ({
+    rollout: buildRolloutResult(outcome, cluster),
+    steps: rollout?.steps.map((step) => buildStepResult(rollout, step)) ?? [],
+    harm: buildHarmResult(rollout),
+    warnings: listOutcomeWarnings(outcome),
+    findings: [...earlyFindings, ...listOutcomeFindings(outcome)].map(({ rule, severity, where, message }) => ({
       rule,
       severity,
       where,
@@ -236,13 +253,18 @@ export const resultOf = (outcome: Outcome, cluster?: string, logged: readonly Fi
     })),
     ...(rollout?.load === undefined ? {} : { load: resultLoad(rollout) }),
     ...(rollout?.workflows === undefined ? {} : { workflows: resultWorkflows(rollout) }),
-    ...(outcome.kind === 'accepted' && LISTS.has(code) ? { rollouts: resultRollouts(outcome.rollouts) } : {}),
-    ...(outcome.kind === 'planned' ? { foresight: resultForecast(outcome.details.foresight) } : {}),
+    ...(outcome.kind === 'accepted' && REASONS_WITH_ROLLOUT_LIST.has(code)
+      ? { rollouts: resultRollouts(outcome.rollouts) }
+      : {}),
+    ...(outcome.kind === 'planned' ? { foresight: buildForecastResult(outcome.details.foresight) } : {}),
   };
 };
 
-/** A command that was handed over has no list, not an empty one. */
-const LISTS: ReadonlySet<string> = new Set(['listed', 'swept', 'sweep-failed']);
+/**
+ * Only these reason codes come with a list of rollouts. A command that was handed to another run has no list, which
+ * differs from an empty one.
+ */
+const REASONS_WITH_ROLLOUT_LIST: ReadonlySet<string> = new Set(['listed', 'swept', 'sweep-failed']);
 
 export const OUTPUTS = [
   'status',
@@ -258,14 +280,17 @@ export const OUTPUTS = [
 
 export type Outputs = Readonly<Record<(typeof OUTPUTS)[number], string>>;
 
-/** A step at whose end the job ended on purpose is not passed yet: it is judged again when the rollout goes on. */
-const isHeldToItsEnd = ({ verdict, heldMs, intervalMs }: StepRecord, status: Status): boolean =>
+/**
+ * A step also counts as completed if the job paused after its full interval. Such a step has not passed yet, because it
+ * is analysed again when the rollout resumes.
+ */
+const isStepCompleted = ({ verdict, heldMs, intervalMs }: StepRecord, status: Status): boolean =>
   verdict === 'passed' || (status === 'paused' && verdict === 'running' && heldMs >= intervalMs);
 
-/** All outputs as strings; what is not known is empty. */
+/** Builds all action outputs as strings. An unknown value becomes an empty string. */
 export const outputsOf = (
   outcome: Outcome,
-  places: {
+  options: {
     readonly commentUrl: string | null;
     readonly reportPath: string | null;
     readonly cluster?: string;
@@ -279,49 +304,52 @@ export const outputsOf = (
     'reason-code': code,
     reason: text,
     'final-weight': String(finalWeight(outcome) ?? ''),
-    'steps-completed': String(steps.filter((step) => isHeldToItsEnd(step, statusOf(outcome))).length),
+    'steps-completed': String(steps.filter((step) => isStepCompleted(step, statusOf(outcome))).length),
     'failed-metric': metric ?? '',
-    'comment-url': places.commentUrl ?? '',
-    'report-path': places.reportPath ?? '',
-    result: JSON.stringify(resultOf(outcome, places.cluster, places.logged)),
+    'comment-url': options.commentUrl ?? '',
+    'report-path': options.reportPath ?? '',
+    result: JSON.stringify(resultOf(outcome, options.cluster, options.logged)),
   };
 };
 
-/** What a plan foretells, in the `result` of `plan`. Users parse it. */
+/** The forecast in the `result` output of `plan`. Users parse it, so its fields must not change. */
 interface ResultForecast {
-  /** null: it could not be replayed. */
+  /** The result of the A/A backtest. Null if stable's history could not be replayed. */
   readonly placebo: { readonly releases: number; readonly rolledBack: number; readonly held: number } | null;
-  /** Those with a past. */
+  /** The metrics for which stable has a history. */
   readonly metrics: readonly {
     readonly name: string;
     readonly dryRun: boolean;
     readonly phi: number;
     readonly tolerance: number;
     readonly requestsPerSecond: number;
-    /** 0 to 1; of a latency, of its first bound. */
+    /** Stable's failure ratio, from 0 to 1. For a latency, this is the share of requests above its first bound. */
     readonly failureRatio: number;
-    /** The smallest regression that 9 of 10 times is seen before the plan ends; null: none is. */
+    /** The smallest regression that is detected in 9 of 10 releases before the plan ends. Null if there is none. */
     readonly seen: { readonly worse: Worse; readonly seconds: number } | null;
-    /** What a release that fails every request costs; null: it is not seen. */
+    /**
+     * The requests and seconds until a release that fails every request is rolled back. Null if it would not be
+     * detected.
+     */
     readonly totalFailure: { readonly requests: number; readonly seconds: number } | null;
   }[];
 }
 
-const resultForecast = (foresight: Forecast | null): ResultForecast | null => {
-  if (foresight === null) return null;
-  const { placebo, metrics } = foresight;
+const buildForecastResult = (forecast: Forecast | null): ResultForecast | null => {
+  if (forecast === null) return null;
+  const { placebo, metrics } = forecast;
   return {
     placebo:
       placebo?.kind === 'replayed'
         ? { releases: placebo.releases, rolledBack: placebo.rolledBack, held: placebo.held }
         : null,
-    metrics: metrics.filter((one) => one.kind === 'known').map(metricPart),
+    metrics: metrics.filter((metric) => metric.kind === 'known').map(buildMetricForecastResult),
   };
 };
 
-const metricPart = (metric: MetricForecast & Known): ResultForecast['metrics'][number] => {
+const buildMetricForecastResult = (metric: MetricForecast & Known): ResultForecast['metrics'][number] => {
   const { name, dryRun, phi, tolerance, requestsPerSecond, rates, whole, cost } = metric;
-  const seen = whole.find(({ isSure, ms }) => isSure && ms !== null);
+  const detection = whole.find(({ isSure, ms }) => isSure && ms !== null);
   return {
     name,
     dryRun,
@@ -329,7 +357,7 @@ const metricPart = (metric: MetricForecast & Known): ResultForecast['metrics'][n
     tolerance,
     requestsPerSecond,
     failureRatio: rates[0]?.failureRatio ?? 0,
-    seen: seen === undefined ? null : { worse: seen.worse, seconds: (seen.ms ?? 0) / 1000 },
+    seen: detection === undefined ? null : { worse: detection.worse, seconds: (detection.ms ?? 0) / 1000 },
     totalFailure: cost === null ? null : { requests: Math.round(cost.requests), seconds: cost.ms / 1000 },
   };
 };

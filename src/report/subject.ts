@@ -1,4 +1,4 @@
-// Names, versions and traffic share of the release that a report describes.
+// Derives the names, versions and traffic share of the release that a report describes.
 import { isMoving, isSameImage } from '../kube/objects/image-name.ts';
 import { groupOf, type ObjectRef } from '../kube/objects/objects.ts';
 import { isOldVersion } from '../rollout/machine/phases/in-place.ts';
@@ -11,60 +11,69 @@ import { formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
 import { code, type Inline, say } from './inline.ts';
 
-/** What a report is about: a rollout under way, or how a run ended. */
+/** The subject of a report, which is either a rollout in progress or the outcome of a run. */
 export type Situation = { readonly kind: 'running'; readonly rollout: Rollout } | Outcome;
 
-export const rolloutOf = (situation: Situation): Rollout | null =>
-  situation.kind === 'running' || situation.kind === 'finished' ? situation.rollout : null;
+export const rolloutOf = (subject: Situation): Rollout | null =>
+  subject.kind === 'running' || subject.kind === 'finished' ? subject.rollout : null;
 
-/** A rollout keeps the name that its cluster was given at its start; before there is one, `given` holds. null: no name. */
-export const clusterNameOf = (situation: Situation, given: string | null): string | null => {
-  const plan = situation.kind === 'planned' ? situation.details.plan : rolloutOf(situation)?.plan;
-  return plan === undefined ? given : (plan.run.cluster ?? null);
+/**
+ * A rollout or plan keeps the cluster name that it started with. Without one, `configuredName` applies. Returns null if
+ * the cluster has no name.
+ */
+export const clusterNameOf = (subject: Situation, configuredName: string | null): string | null => {
+  const plan = subject.kind === 'planned' ? subject.details.plan : rolloutOf(subject)?.plan;
+  return plan === undefined ? configuredName : (plan.run.cluster ?? null);
 };
 
-/** `checkout`, or `checkout in eu-west` where the cluster has a name. */
+/** Returns `checkout`, or `checkout in eu-west` if the cluster has a name. */
 export const deploymentIn = (deployment: string, cluster: string | null | undefined): Inline =>
   cluster == null ? say`${deployment}` : say`${deployment} in ${cluster}`;
 
-/** Repository without registry and path, tag, short digest. */
-const imageParts = (image: string): { readonly name: string; readonly version: string } => {
+/** Splits an image into its repository name, without registry and path, and its tag or short digest. */
+const splitImageNameAndVersion = (image: string): { readonly name: string; readonly version: string } => {
   const [reference = '', digest = ''] = image.split('@');
-  const last = reference.slice(reference.lastIndexOf('/') + 1);
-  const colon = last.indexOf(':');
-  const name = colon < 0 ? last : last.slice(0, colon);
-  const tag = colon < 0 ? '' : last.slice(colon + 1);
-  // A mutable tag says nothing without its digest.
+  const lastSegment = reference.slice(reference.lastIndexOf('/') + 1);
+  const colon = lastSegment.indexOf(':');
+  const name = colon < 0 ? lastSegment : lastSegment.slice(0, colon);
+  const tag = colon < 0 ? '' : lastSegment.slice(colon + 1);
+  // A mutable tag does not identify an image, so the digest is added.
   if (tag !== '' && digest !== '' && isMoving(reference))
     return { name, version: `${tag}@${digest.replace(/^.*:/, '').slice(0, 12)}` };
   if (tag !== '') return { name, version: /^[0-9a-f]{40}$/.test(tag) ? tag.slice(0, 12) : tag };
   return { name, version: digest === '' ? 'latest' : digest.replace(/^(sha256:.{12}).*$/, '$1') };
 };
 
-/** How an image is called where space is short: its tag, or the start of its digest. */
-export const versionOf = (image: string): string => imageParts(image).version;
+/** Returns a short label for an image, which is its tag or the start of its digest. */
+export const versionOf = (image: string): string => splitImageNameAndVersion(image).version;
 
-const changed = (from: readonly ContainerImage[], to: readonly ContainerImage[]): readonly ContainerImage[] =>
+const listChangedImages = (from: readonly ContainerImage[], to: readonly ContainerImage[]): readonly ContainerImage[] =>
   to.filter((next) => !from.some((old) => old.container === next.container && old.image === next.image));
 
-/** The old and the new version as code: tags where they tell them apart, else whole images; `+1` for further containers. */
+/**
+ * Formats the old and new version as inline code. Tags are used if they differ, and otherwise the full image names. A
+ * suffix such as `+1` counts further changed containers.
+ */
 export const versions = (plan: Plan): { readonly from: Inline; readonly to: Inline } => {
-  const news = changed(plan.fromImages, plan.target.images);
-  const to = (news.length === 0 ? plan.target.images : news)[0];
+  const changedImages = listChangedImages(plan.fromImages, plan.target.images);
+  const to = (changedImages.length === 0 ? plan.target.images : changedImages)[0];
   if (to === undefined) return { from: say`the old version`, to: say`the new version` };
   const from = plan.fromImages.find((image) => image.container === to.container);
-  const more = news.length > 1 ? ` +${news.length - 1}` : '';
-  const label = (image: string): Inline => say`${code(image)}${more}`;
-  if (from === undefined) return { from: say`the old version`, to: label(versionOf(to.image)) };
-  const [before, after] = [imageParts(from.image), imageParts(to.image)];
-  if (before.version === after.version) return { from: label(from.image), to: label(to.image) };
+  const moreSuffix = changedImages.length > 1 ? ` +${changedImages.length - 1}` : '';
+  const formatLabel = (image: string): Inline => say`${code(image)}${moreSuffix}`;
+  if (from === undefined) return { from: say`the old version`, to: formatLabel(versionOf(to.image)) };
+  const [before, after] = [splitImageNameAndVersion(from.image), splitImageNameAndVersion(to.image)];
+  if (before.version === after.version) return { from: formatLabel(from.image), to: formatLabel(to.image) };
   if (before.name !== after.name) {
-    return { from: label(`${before.name}:${before.version}`), to: label(`${after.name}:${after.version}`) };
+    return { from: formatLabel(`${before.name}:${before.version}`), to: formatLabel(`${after.name}:${after.version}`) };
   }
-  return { from: label(before.version), to: label(after.version) };
+  return { from: formatLabel(before.version), to: formatLabel(after.version) };
 };
 
-/** The version that the traffic returns to: the old one, or a hotfix that stable got after a halt. */
+/**
+ * Formats the version that traffic returns to. This is the old version, or a hotfix that was deployed to stable after a
+ * halt.
+ */
 export const returnedTo = (rollout: Rollout): Inline => {
   const isChanged = rollout.reason?.code === 'stable-changed';
   const stable = (rollout.undoes || isChanged) && !isOldStable(rollout) ? rollout.observation?.stable : null;
@@ -72,26 +81,29 @@ export const returnedTo = (rollout: Rollout): Inline => {
   return versions(isHotfix ? { ...rollout.plan, fromImages: stable.images } : rollout.plan).from;
 };
 
-/** Kinds whose name alone is another's, or nobody's. */
-const OWN_WORDS: Readonly<Record<string, string>> = {
+/** Display names for route kinds whose plain name would be ambiguous or would not be recognised. */
+const ROUTE_KIND_ALIASES: Readonly<Record<string, string>> = {
   'HTTPRoute.policy.linkerd.io': 'linkerdhttproute',
   'Route.route.openshift.io': 'openshiftroute',
   'Service.serving.knative.dev': 'ksvc',
   'VirtualService.gateway.solo.io': 'gloovirtualservice',
 };
 
-const routeWord = (router: string, ref: ObjectRef): string => {
-  // An Ingress is named by its controller: several split one, each in its own annotations.
+const getRouteKindLabel = (router: string, ref: ObjectRef): string => {
+  // An Ingress is labelled with its controller, because several controllers can split one, each with its own
+  // annotations.
   if (ref.kind === 'Ingress') return router;
   const name = `${ref.kind}.${groupOf(ref)}`;
-  return Object.hasOwn(OWN_WORDS, name) ? (OWN_WORDS[name] ?? '') : ref.kind.toLowerCase();
+  return Object.hasOwn(ROUTE_KIND_ALIASES, name) ? (ROUTE_KIND_ALIASES[name] ?? '') : ref.kind.toLowerCase();
 };
 
-/** The objects that carry traffic, as the user names them: `httproute/checkout`, `alb/checkout`, or `replicas`. */
+/**
+ * Lists the routes in the notation of the `route` input, such as `httproute/checkout`, `alb/checkout` or `replicas`.
+ */
 export const routeNames = ({ router, routes, selectors }: Target): readonly string[] =>
   routes.length === 0 || selectors !== undefined
     ? [router]
-    : routes.map((ref) => `${routeWord(router, ref)}/${ref.name}`);
+    : routes.map((ref) => `${getRouteKindLabel(router, ref)}/${ref.name}`);
 
 export const VERIFICATION_LEVELS: Readonly<Record<VerificationLevel, string>> = {
   V0: 'written to the route',
@@ -106,16 +118,22 @@ export const currentStep = (rollout: Rollout): StepRecord | null => rollout.step
 export const metricOf = (step: StepRecord | null, name: string | null): StepMetric | null =>
   step?.metrics.find((metric) => metric.name === name) ?? null;
 
-/** How long the rollout took, or has taken. */
+/** Returns how long the rollout took, or has taken so far. */
 export const elapsed = (rollout: Rollout, now: Ms): Ms => (rollout.finishedAt ?? now) - rollout.startedAt;
 
-/** The canary's weight, when it was confirmed as wanted, else as the route was last seen to say; null: not known. */
+/**
+ * Returns the canary's desired weight if it was verified, and otherwise the weight last read from the route. Returns
+ * null if it is unknown.
+ */
 export const knownWeight = ({ traffic, observation }: Rollout): BasisPoints | null =>
   traffic.verified !== null && traffic.verified.canary === traffic.wanted.canary
     ? traffic.verified.canary
     : (observation?.traffic?.canary ?? null);
 
-/** Share of users on the new version, whichever arm serves it to them; null: not known. */
+/**
+ * Returns the share of users on the new version, whether the canary or the updated stable serves them. Returns null if
+ * it is unknown.
+ */
 export const shareOfNew = (rollout: Rollout): BasisPoints | null => {
   if (rollout.phase === 'promoted') return ALL_TRAFFIC;
   if (rollout.phase === 'rolled-back') return 0;
@@ -123,8 +141,8 @@ export const shareOfNew = (rollout: Rollout): BasisPoints | null => {
 };
 
 /**
- * Whether the return of all traffic to stable is confirmed, not only accepted as a write. A weight of 0 that was
- * confirmed before the first step does not count.
+ * True if the return of all traffic to stable was verified, and not just accepted as a write. A weight of 0 that was
+ * verified before the first step does not count.
  */
 export const isReturned = ({ phase, stage, traffic, undoes }: Rollout): boolean =>
   (undoes && phase === 'rolled-back') ||
@@ -132,46 +150,56 @@ export const isReturned = ({ phase, stage, traffic, undoes }: Rollout): boolean 
     traffic.verified?.canary === 0 &&
     (phase === 'rolled-back' || stage.name !== 'way-back' || stage.verifiedAt !== null));
 
-const ORDER: readonly Wait['kind'][] = ['paused', 'approval', 'no-data', 'evidence'];
+const WAITS_BY_URGENCY: readonly Wait['kind'][] = ['paused', 'approval', 'no-data', 'evidence'];
 export const mostPressing = (waits: readonly Wait[]): Wait | null =>
-  ORDER.flatMap((kind) => waits.filter((wait) => wait.kind === kind))[0] ?? null;
+  WAITS_BY_URGENCY.flatMap((kind) => waits.filter((wait) => wait.kind === kind))[0] ?? null;
 
-const ABORTS: ReadonlySet<string> = new Set(['cancelled', 'aborted-by-user']);
-export const wasAborted = (rollout: Rollout): boolean => ABORTS.has(rollout.reason?.code ?? '');
+const ABORT_REASON_CODES: ReadonlySet<string> = new Set(['cancelled', 'aborted-by-user']);
+export const wasAborted = (rollout: Rollout): boolean => ABORT_REASON_CODES.has(rollout.reason?.code ?? '');
 
-/** When a pause expires and the rollout is rolled back. */
+/** Returns the time at which a pause expires and the rollout is rolled back. */
 export const holdEnd = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.conduct.holdMs;
 export const approvalEnd = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.conduct.approval.timeoutMs;
 
-/** `by octocat`, or that the plan wanted it so. */
+/** Returns a text such as `by octocat`, or `as planned` for a pause that comes from the `until` input. */
 export const pausedBy = (by: string): Inline => (/^until\b/.test(by) ? say`as planned (${code(by)})` : say`by ${by}`);
 
-/** Weights that `promote` left out. */
+/** Counts the steps that the `promote` command skipped. */
 export const skippedSteps = ({ plan, skipsSteps, steps }: Rollout): number =>
   steps.filter(({ verdict }) => verdict === 'skipped').length +
   (skipsSteps ? Math.max(0, plan.steps.length - steps.length) : 0);
 
-const sameImages = (observed: readonly ContainerImage[], wanted: readonly ContainerImage[]): boolean =>
-  wanted.every(({ container, image }) =>
-    observed.some((other) => other.container === container && isSameImage(other.image, image)),
+const hasExpectedImages = (
+  observedImages: readonly ContainerImage[],
+  expectedImages: readonly ContainerImage[],
+): boolean =>
+  expectedImages.every(({ container, image }) =>
+    observedImages.some(
+      (observedImage) => observedImage.container === container && isSameImage(observedImage.image, image),
+    ),
   );
 
-/** Stable was last seen with every analysed image, and nothing older beside it. A whole template may keep the images. */
+/**
+ * True if stable was last seen fully rolled out with every analysed image. If the whole pod template is released, the
+ * images may be unchanged, so the template must have changed too.
+ */
 export const isNewStable = (rollout: Rollout): boolean => {
   const { observation, plan } = rollout;
   const isChanged = plan.target.template === null || !isOldStable(rollout);
   return (
-    observation?.stable?.rolledOut === true && isChanged && sameImages(observation.stable.images, plan.target.images)
+    observation?.stable?.rolledOut === true &&
+    isChanged &&
+    hasExpectedImages(observation.stable.images, plan.target.images)
   );
 };
 
-/** Stable's template was last seen as it was at the start. */
+/** True if stable's pod template was last seen unchanged since the start of the rollout. */
 export const isOldStable = ({ observation, plan }: Rollout): boolean => isOldVersion(plan, observation?.stable);
 
-/** Whether a metric is about slow requests, which are no failed ones. */
+/** True if a metric counts slow requests instead of failed ones. */
 export const isLatency = (specs: readonly MetricSpec[], name: string | null): boolean =>
   specs.find((spec) => spec.name === name)?.kind === 'latency';
 
-/** What the canary gets beside its share. */
+/** Describes the traffic that a step sends to the canary in addition to its weight: a cohort or mirrored requests. */
 export const extraTrafficText = ({ mirror = 0, match }: Partial<PlannedStep>): string =>
   match === true ? ', the cohort' : mirror === 0 ? '' : `, ${formatWeight(mirror)} mirrored`;

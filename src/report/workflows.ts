@@ -8,20 +8,21 @@ import { type Section, section } from './document.ts';
 import { code, type Inline, NOTHING, prose, runLink, say, toMarkdown } from './inline.ts';
 import { isoTime } from './numbers.ts';
 
-/** Which workflows will be started, when, and how long each is waited for. */
+/** Describes which check workflows and Jobs will be started, when, and how long each may take. */
 export const plannedWorkflows = ({ workflows = [], abilities }: Plan): readonly Inline[] =>
   workflows.map(({ file, at, withinMs, ref }) => {
-    const first = abilities.unit === 'requests' ? 'before the canary gets traffic' : 'at the first weight';
-    const again = at === 'start' ? '' : ', and again at each weight';
-    const where = isJob({ file }) ? NOTHING : say` on ${code(ref)}`;
-    return say`The ${testKind({ file })} ${code(file)} is started${where} ${first}${again}. It must pass within ${formatDuration(withinMs)} (${code('checks')}).`;
+    const timingText = abilities.unit === 'requests' ? 'before the canary gets traffic' : 'at the first weight';
+    const repeatText = at === 'start' ? '' : ', and again at each weight';
+    const refText = isJob({ file }) ? NOTHING : say` on ${code(ref)}`;
+    return say`The ${testKind({ file })} ${code(file)} is started${refText} ${timingText}${repeatText}. It must pass within ${formatDuration(withinMs)} (${code('checks')}).`;
   });
 
-const weightOf = ({ plan }: Rollout, { step }: AskedWorkflow): number => plan.steps[step]?.weight ?? 0;
+const getCheckStepWeight = ({ plan }: Rollout, { step }: AskedWorkflow): number => plan.steps[step]?.weight ?? 0;
 
-const jobName = ({ plan }: Rollout, { file, step }: AskedWorkflow): string => checkJobRef(plan.target, file, step).name;
+const getCheckJobName = ({ plan }: Rollout, { file, step }: AskedWorkflow): string =>
+  checkJobRef(plan.target, file, step).name;
 
-const STATES: Readonly<Record<AskedWorkflow['state'], string>> = {
+const CHECK_STATE_LABELS: Readonly<Record<AskedWorkflow['state'], string>> = {
   asked: 'not started yet',
   started: 'running',
   unheard: 'running (status unavailable)',
@@ -31,29 +32,29 @@ const STATES: Readonly<Record<AskedWorkflow['state'], string>> = {
   dropped: 'cancelled, no longer needed',
 };
 
-/** The run is a link where its address is one of a run: the state is hostile. */
-const linkOf = ({ run }: AskedWorkflow): Inline => (run === null ? NOTHING : (runLink(run.url) ?? NOTHING));
+/** A check's URL only becomes a link if it points to a workflow run, because the saved state is untrusted. */
+const buildCheckRunLink = ({ run }: AskedWorkflow): Inline => (run === null ? NOTHING : (runLink(run.url) ?? NOTHING));
 
-/** Those that test the canary now: somebody may have to approve one. */
+/** Lists the checks that are currently testing the canary, because one of them may be waiting for approval. */
 export const testingLines = ({ workflows = [], phase }: Rollout): readonly string[] =>
   workflows
     .filter(({ endedAt }) => endedAt === null && ['preparing', 'progressing'].includes(phase))
-    .map((one) => {
-      const run = one.run === null ? NOTHING : say` (${linkOf(one)})`;
-      const why = one.why === null ? NOTHING : say`: ${prose(one.why)}`;
-      return toMarkdown(say`The ${testKind(one)} ${code(one.file)} is testing the canary${run}${why}.`);
+    .map((check) => {
+      const run = check.run === null ? NOTHING : say` (${buildCheckRunLink(check)})`;
+      const reasonText = check.why === null ? NOTHING : say`: ${prose(check.why)}`;
+      return toMarkdown(say`The ${testKind(check)} ${code(check.file)} is testing the canary${run}${reasonText}.`);
     });
 
-/** Every workflow that was asked for, with its run. */
+/** Lists every check workflow or Job that was requested, with its result and run. */
 export const workflowSection = (rollout: Rollout): Section | null => {
   const { workflows = [] } = rollout;
   if (workflows.length === 0) return null;
-  const rows = workflows.map((one) => [
-    formatWeight(weightOf(rollout, one)),
-    toMarkdown(say`${code(one.file)}`),
-    STATES[one.state],
-    one.endedAt === null ? '' : formatDuration(one.endedAt - one.askedAt),
-    toMarkdown(isJob(one) ? say`${code(jobName(rollout, one))}` : linkOf(one)),
+  const rows = workflows.map((check) => [
+    formatWeight(getCheckStepWeight(rollout, check)),
+    toMarkdown(say`${code(check.file)}`),
+    CHECK_STATE_LABELS[check.state],
+    check.endedAt === null ? '' : formatDuration(check.endedAt - check.askedAt),
+    toMarkdown(isJob(check) ? say`${code(getCheckJobName(rollout, check))}` : buildCheckRunLink(check)),
   ]);
   const [title, column] = workflows.some(isJob) ? ['Checks', 'Check'] : ['Workflows', 'Workflow'];
   const table = markdownTable([['Weight', column, 'Result', 'Duration', 'Run'], ...rows], {
@@ -63,12 +64,12 @@ export const workflowSection = (rollout: Rollout): Section | null => {
   return section(say`${title} that tested the canary`, [table]);
 };
 
-/** One entry of `workflows` in the output `result`. */
+/** One entry of `workflows` in the `result` output. */
 export interface ResultWorkflow {
   readonly workflow: string;
-  /** Of a Job: its name in the cluster, while `workflow` is its file. */
+  /** The name of the Kubernetes Job, if the check is one. `workflow` then holds the Job's manifest file. */
   readonly job?: string;
-  /** Percent; 0: before the first user. */
+  /** The canary's weight in percent. It is 0 for a check that ran before the canary had users. */
   readonly weight: number;
   readonly state: AskedWorkflow['state'];
   readonly url: string | null;
@@ -77,12 +78,12 @@ export interface ResultWorkflow {
 }
 
 export const resultWorkflows = (rollout: Rollout): readonly ResultWorkflow[] =>
-  (rollout.workflows ?? []).map((one) => ({
-    workflow: one.file,
-    ...(isJob(one) && { job: jobName(rollout, one) }),
-    weight: weightOf(rollout, one) / 100,
-    state: one.state,
-    url: one.run?.url ?? null,
-    startedAt: isoTime(one.askedAt),
-    endedAt: isoTime(one.endedAt),
+  (rollout.workflows ?? []).map((check) => ({
+    workflow: check.file,
+    ...(isJob(check) && { job: getCheckJobName(rollout, check) }),
+    weight: getCheckStepWeight(rollout, check) / 100,
+    state: check.state,
+    url: check.run?.url ?? null,
+    startedAt: isoTime(check.askedAt),
+    endedAt: isoTime(check.endedAt),
   }));

@@ -4,7 +4,8 @@ import type { Plan } from '../../rollout/model/plan.ts';
 import type { Ms } from '../../util/units.ts';
 
 /**
- * Returns the bucketed metrics provider that each step waits for, or null if none of its metrics can fail the rollout.
+ * Returns the metrics provider with delayed time buckets that each step waits for. Returns null if none of its metrics
+ * can fail the rollout.
  */
 export const awaitedProvider = ({ metrics, judgement }: Plan): PlannedProvider | null =>
   judgement.mode === 'dry-run'
@@ -12,7 +13,7 @@ export const awaitedProvider = ({ metrics, judgement }: Plan): PlannedProvider |
     : (metrics.find(({ store, dryRun }) => store !== undefined && !dryRun)?.store ?? null);
 
 /**
- * Returns the minimum time that a weight is held until the bucketed provider has reported on it. `hold` is a step
+ * Returns the minimum time that a weight is held until a delayed metrics provider has reported on it. `hold` is a step
  * index, or the return of traffic to stable.
  */
 export const toldAfter = (plan: Plan, hold: number | 'return'): Ms => {
@@ -43,8 +44,8 @@ export const missingProvider = ({ metrics }: Plan, configuredProvider: ProviderS
     : '`store` and its related inputs, with the same `bucket` and `delay` as the release';
 
 /**
- * Returns the bucketed provider that counts failed requests, whose last counts are still outstanding at a rollback.
- * Returns null unless all counter metrics use one.
+ * Returns the delayed metrics provider that counts failed requests, whose last counts are still outstanding at a
+ * rollback. Returns null unless all counter metrics use one.
  */
 export const lateCounter = ({ metrics }: Plan): PlannedProvider | null => {
   const counterMetrics = metrics.filter(({ kind }) => kind === 'counted');

@@ -3,10 +3,13 @@ import type { Entry } from '../../rollout/model/journal.ts';
 import type { Rollout } from '../../rollout/model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
 
-/** What the controller is doing, as a clause that names it. */
+/**
+ * Describes the current activity of the external controller (Flagger or Argo Rollouts), as a clause that starts with
+ * its name.
+ */
 export const releaseStatusText = ({ plan, followed, paused }: Rollout): string => {
   const { phase, weight, wait, doing } = followed?.standing ?? UNNOTICED;
-  const does = {
+  const activity = {
     unnoticed: 'has not picked it up yet',
     starting: 'is starting the canary',
     stepping: weight === null ? 'is running its analysis' : `is at ${formatWeight(weight)}`,
@@ -17,38 +20,42 @@ export const releaseStatusText = ({ plan, followed, paused }: Rollout): string =
     superseded: 'is releasing another version',
     stuck: 'is not making progress',
   }[phase];
-  const waits = paused !== null ? `, paused by ${paused.by}` : wait === 'approval' ? ', waiting for approval' : '';
-  return `${plan.engine?.title ?? ''} ${does}${waits}${doing === null ? '' : `: ${doing}`}`;
+  const waitText = paused !== null ? `, paused by ${paused.by}` : wait === 'approval' ? ', waiting for approval' : '';
+  return `${plan.engine?.title ?? ''} ${activity}${waitText}${doing === null ? '' : `: ${doing}`}`;
 };
 
-const groupOf = ({ phase, step, plan }: Rollout): string => {
+const getLogGroupTitle = ({ phase, step, plan }: Rollout): string => {
   if (phase === 'promoting' || phase === 'promoted') return 'promote';
   if (phase === 'rolling-back' || phase === 'rolled-back') return 'roll back';
-  const planned = plan.steps[step];
-  return planned === undefined
+  const plannedStep = plan.steps[step];
+  return plannedStep === undefined
     ? 'prepare'
-    : `step ${step + 1} of ${plan.steps.length}: ${formatWeight(planned.weight)}`;
+    : `step ${step + 1} of ${plan.steps.length}: ${formatWeight(plannedStep.weight)}`;
 };
 
-type Line = Pick<Entry, 'level' | 'text'>;
+type LogLine = Pick<Entry, 'level' | 'text'>;
 
-const factsOf = (rollout: Rollout): readonly Line[] => [
+const listReleaseStatusLines = (rollout: Rollout): readonly LogLine[] => [
   ...(rollout.reason === null ? [] : [{ level: 'info', text: rollout.reason.text } as const]),
   { level: 'info', text: releaseStatusText(rollout) },
-  ...rollout.warnings.map((text): Line => ({ level: 'warning', text })),
+  ...rollout.warnings.map((text): LogLine => ({ level: 'warning', text })),
 ];
 
-/** What has become true between two looks, for the journal. */
+/** Builds journal entries for the changes between two polls of an external controller's release. */
 export const newsOf = (before: Rollout | null, after: Rollout): readonly Entry[] => {
-  const known = before === null ? [] : factsOf(before).map(({ text }) => text);
-  const asked = after.asked
-    .filter(({ id }) => before?.asked.some((one) => one.id === id) !== true)
+  const previousTexts = before === null ? [] : listReleaseStatusLines(before).map(({ text }) => text);
+  const commandLines = after.asked
+    .filter(({ id }) => before?.asked.some((command) => command.id === id) !== true)
     .map(
-      ({ name, by, refused }): Line => ({
+      ({ name, by, refused }): LogLine => ({
         level: 'info',
         text: `${by ?? 'someone with cluster access'} requested ${name}${refused === null ? '' : `; refused: ${refused}`}`,
       }),
     );
-  const fresh = factsOf(after).filter(({ text }) => !known.includes(text));
-  return [...asked, ...fresh].map((line) => ({ ...line, at: after.lookedAt, group: groupOf(after) }));
+  const newLines = listReleaseStatusLines(after).filter(({ text }) => !previousTexts.includes(text));
+  return [...commandLines, ...newLines].map((line) => ({
+    ...line,
+    at: after.lookedAt,
+    group: getLogGroupTitle(after),
+  }));
 };

@@ -16,8 +16,8 @@ import { dryRunLines, subjectLine } from '../sections.ts';
 import { versions } from '../subject.ts';
 import { stepTable } from '../table.ts';
 
-const MOST_CHECKS = 30;
-const ICONS: Readonly<Record<ControllerCheck['verdict'], string>> = {
+const MAX_CHECKS_SHOWN = 30;
+const VERDICT_ICONS: Readonly<Record<ControllerCheck['verdict'], string>> = {
   pass: '✅',
   pending: '⚪',
   held: '⏸️',
@@ -25,49 +25,52 @@ const ICONS: Readonly<Record<ControllerCheck['verdict'], string>> = {
   ignored: '⏭️',
 };
 
-const checkTable = (checks: readonly ControllerCheck[], title: string): string | null => {
+const renderControllerChecksTable = (checks: readonly ControllerCheck[], title: string): string | null => {
   const rows = checks
-    .slice(0, MOST_CHECKS)
-    .map(({ verdict, name, explanation }) => [say`${ICONS[verdict]}`, code(name), prose(explanation)]);
+    .slice(0, MAX_CHECKS_SHOWN)
+    .map(({ verdict, name, explanation }) => [say`${VERDICT_ICONS[verdict]}`, code(name), prose(explanation)]);
   if (rows.length === 0) return null;
-  const head = [say``, say`${title} check`, say`Result`];
+  const header = [say``, say`${title} check`, say`Result`];
   return markdownTable(
-    [head, ...rows].map((row) => row.map(toMarkdown)),
+    [header, ...rows].map((row) => row.map(toMarkdown)),
     { align: ['c', 'l', 'l'], alignDelimiters: false },
   );
 };
 
-/** Who does what. */
+/**
+ * Explains that the external controller runs the steps and checks, and which of the workflow's metrics can also abort
+ * the release.
+ */
 export const controllerLine = ({ metrics }: Plan, { title, object }: PlannedController): Inline => {
-  const ours =
+  const workflowMetricsNote =
     metrics.length === 0
       ? say``
       : say` While a job follows it, ${joined(
           metrics.map(({ name }) => code(name)),
           ', ',
         )} from the workflow can also abort it.`;
-  return say`${title} runs the steps and checks of ${code(refText(object))}.${ours}`;
+  return say`${title} runs the steps and checks of ${code(refText(object))}.${workflowMetricsNote}`;
 };
 
-const next = (text: string | null): Inline | null =>
+const formatNextStepAdvice = (text: string | null): Inline | null =>
   text === null ? null : say`${strong(say`What to do next`)}: ${prose(text)}.`;
 
-const rolledBack = (rollout: Rollout, title: string): readonly (Inline | null)[] => {
+const describeControllerRollback = (rollout: Rollout, title: string): readonly (Inline | null)[] => {
   const { reason, plan, metrics } = rollout;
   if (reason === null || reason.code === 'superseded') return [];
   return [
     plan.metrics.some(({ name }) => name === reason.metric) ? say`${prose(reason.text)}.` : null,
     say`${title} reports all traffic on ${versions(plan).from} again. The pod template keeps the new version until the next release.`,
     metrics.some(({ sampledAt }) => sampledAt !== null) ? harmLine(rollout) : null,
-    next(nextStepAfter(reason)),
+    formatNextStepAdvice(nextStepAfter(reason)),
   ];
 };
 
-const story = (rollout: Rollout, { title }: PlannedController): readonly (Inline | null)[] => {
+const describeControllerRelease = (rollout: Rollout, { title }: PlannedController): readonly (Inline | null)[] => {
   const { weight = null, phase, doing = null } = rollout.followed?.standing ?? {};
   switch (rollout.phase) {
     case 'rolled-back':
-      return rolledBack(rollout, title);
+      return describeControllerRollback(rollout, title);
     case 'left':
       return [
         say`A job with ${code('command: sweep')} updates this report. A job with ${code('command: resume')} follows the release again.`,
@@ -76,7 +79,7 @@ const story = (rollout: Rollout, { title }: PlannedController): readonly (Inline
       return [
         weight === null ? null : say`At the last poll the canary had ${formatWeight(weight)} of the traffic.`,
         doing === null ? null : say`Last status: ${prose(doing)}.`,
-        next(
+        formatNextStepAdvice(
           phase === 'promoted'
             ? 'Release the previous image'
             : `Fix the problem that blocks ${title}. The next sweep reports the outcome`,
@@ -91,21 +94,22 @@ const story = (rollout: Rollout, { title }: PlannedController): readonly (Inline
   }
 };
 
-const unwatchedLine = ({ unwatched: [gap], followed, phase }: Rollout, now: Ms): Inline | null => {
+const describeUnmonitoredPeriod = ({ unwatched: [gap], followed, phase }: Rollout, now: Ms): Inline | null => {
   if (followed?.wasWatched === false && (phase === 'promoted' || phase === 'rolled-back'))
     return say`No job was following the release when it ended. The result was read at ${instant(now, now)}${phase === 'promoted' ? '' : ', and the release may have reached a later step than shown here'}.`;
   return gap === undefined ? null : say`No job followed it from ${instant(gap.from, now)} to ${instant(gap.to, now)}.`;
 };
 
-/** Only what the engine would do now. */
-const commandLine = (rollout: Rollout, { object }: PlannedController): string | null => {
-  const [first, ...others] = rollout.phase === 'rolling-back' ? [] : (rollout.followed?.commands ?? []).toReversed();
-  if (first === undefined) return null;
+/** Offers only the commands that the external controller would currently accept. */
+const renderControllerCommandsHint = (rollout: Rollout, { object }: PlannedController): string | null => {
+  const [firstCommand, ...otherCommands] =
+    rollout.phase === 'rolling-back' ? [] : (rollout.followed?.commands ?? []).toReversed();
+  if (firstCommand === undefined) return null;
   const { rolloutId } = rollout.plan.target;
-  const kubectl = `kubectl -n ${object.namespace} annotate ${object.plural}.${groupOf(object)} ${object.name} --overwrite canary-rollout.github.io/command=${first}@${rolloutId}`;
+  const kubectl = `kubectl -n ${object.namespace} annotate ${object.plural}.${groupOf(object)} ${object.name} --overwrite canary-rollout.github.io/command=${firstCommand}@${rolloutId}`;
   const parts = [
-    say`Commands: ${ways(rollout, first)}`,
-    ...(others.length === 0 ? [] : [say`also ${joined(others.map(code), ', ')}`]),
+    say`Commands: ${ways(rollout, firstCommand)}`,
+    ...(otherCommands.length === 0 ? [] : [say`also ${joined(otherCommands.map(code), ', ')}`]),
     ...([object.namespace, object.name, rolloutId].every(isPlainName)
       ? [say`with kubectl${rollout.finishedAt === null ? '' : ', at the next sweep'}: ${code(kubectl)}`]
       : []),
@@ -113,8 +117,11 @@ const commandLine = (rollout: Rollout, { object }: PlannedController): string | 
   return `<sub>${toMarkdown(joined(parts, ' · '))}</sub>`;
 };
 
-/** It is not paused, and nobody is measuring it. */
-const withoutJob = (rollout: Rollout): Rollout => ({
+/**
+ * An external controller keeps going after the job has ended. Its rollout is therefore shown as progressing instead of
+ * paused, and without pending metrics.
+ */
+const toUnmonitoredRollout = (rollout: Rollout): Rollout => ({
   ...rollout,
   phase: 'progressing',
   steps: rollout.steps.map((step) => ({
@@ -123,18 +130,26 @@ const withoutJob = (rollout: Rollout): Rollout => ({
   })),
 });
 
-/** What is always seen of a release that an external controller runs. */
-export const followedSections = (rollout: Rollout, engine: PlannedController, now: Ms): readonly (Section | null)[] => {
-  const lines = [...story(rollout, engine), unwatchedLine(rollout, now), controllerLine(rollout.plan, engine)];
-  const shown: Rollout = rollout.phase === 'left' ? withoutJob(rollout) : rollout;
+/** Builds the always-visible report sections for a release that an external controller runs. */
+export const followedSections = (
+  rollout: Rollout,
+  controller: PlannedController,
+  now: Ms,
+): readonly (Section | null)[] => {
+  const lines = [
+    ...describeControllerRelease(rollout, controller),
+    describeUnmonitoredPeriod(rollout, now),
+    controllerLine(rollout.plan, controller),
+  ];
+  const displayedRollout: Rollout = rollout.phase === 'left' ? toUnmonitoredRollout(rollout) : rollout;
   const hasSteps = rollout.plan.steps.length > 0 && (rollout.steps.length > 0 || rollout.phase !== 'rolled-back');
   return [
     section(null, [subjectLine(rollout, now)]),
     section(null, [...lines.filter((line) => line !== null).map(toMarkdown), ...dryRunLines(rollout)]),
     section(null, [
-      hasSteps ? stepTable(shown) : null,
-      checkTable(rollout.followed?.standing.checks ?? [], engine.title),
-      commandLine(rollout, engine),
+      hasSteps ? stepTable(displayedRollout) : null,
+      renderControllerChecksTable(rollout.followed?.standing.checks ?? [], controller.title),
+      renderControllerCommandsHint(rollout, controller),
     ]),
   ];
 };

@@ -1,4 +1,4 @@
-// A line of a report as styled words, which each chat turns into its own format.
+// Converts a line of a report into styled text spans, which each chat notifier renders in its own format.
 import type { Line, Words } from '../../rollout/model/notification.ts';
 import { safeUrl } from '../escape.ts';
 import { type Inline, toPlain } from '../inline.ts';
@@ -13,7 +13,7 @@ export const words = (text: string, style: Partial<Words> = {}): Words => ({
 
 export const lineOf = ({ parts }: Inline): Line =>
   parts.flatMap((part): Line => {
-    if (part.kind === 'strong') return lineOf(part.inner).map((one) => ({ ...one, isBold: true }));
+    if (part.kind === 'strong') return lineOf(part.inner).map((span) => ({ ...span, isBold: true }));
     const text = toPlain({ kind: 'inline', parts: [part] });
     if (text === '') return [];
     return [words(text, { isCode: part.kind === 'code', url: part.kind === 'link' ? safeUrl(part.url) : null })];

@@ -14,7 +14,7 @@ import { deploymentIn, extraTrafficText, type Situation, versions, wasAborted } 
 import { lineOf } from './blocks.ts';
 import { firstReleaseLines, rolloutLines } from './chat-lines.ts';
 
-const started = (at: Ms, line: Inline): ReleaseEvent => ({
+const buildReleaseStartedEvent = (at: Ms, line: Inline): ReleaseEvent => ({
   key: 'started',
   kind: 'started',
   at,
@@ -22,7 +22,7 @@ const started = (at: Ms, line: Inline): ReleaseEvent => ({
   calls: false,
 });
 
-const ended = (kind: ReleaseEvent['kind'], at: Ms, text: string): ReleaseEvent => ({
+const buildReleaseEndedEvent = (kind: ReleaseEvent['kind'], at: Ms, text: string): ReleaseEvent => ({
   key: kind,
   kind,
   at,
@@ -30,7 +30,7 @@ const ended = (kind: ReleaseEvent['kind'], at: Ms, text: string): ReleaseEvent =
   calls: kind !== 'promoted',
 });
 
-const firstReleaseEvents = (
+const listFirstReleaseEvents = (
   { times, subject, status, application }: FirstRelease,
   run: Run,
   headline: string,
@@ -38,14 +38,14 @@ const firstReleaseEvents = (
   times === null || status === 'planned'
     ? []
     : [
-        started(
+        buildReleaseStartedEvent(
           times.startedAt,
           say`${deploymentIn(subject.deployment, run.cluster)}: ${application === undefined || application.isFirst ? say`first release` : say`release without a canary`}`,
         ),
-        ended(status, times.finishedAt, headline),
+        buildReleaseEndedEvent(status, times.finishedAt, headline),
       ];
 
-const rolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonly ReleaseEvent[] => {
+const listRolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonly ReleaseEvent[] => {
   const { plan } = rollout;
   const name = deploymentIn(plan.target.deployment, plan.run.cluster);
   const { from, to } = versions(plan);
@@ -56,87 +56,101 @@ const rolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonly Re
     return at === null ? [] : [{ key: `step-${step.number}`, kind: 'step', at, text, calls: false, step }];
   });
   return [
-    started(rollout.startedAt, say`${name}: starting canary ${to} next to ${from}`),
+    buildReleaseStartedEvent(rollout.startedAt, say`${name}: starting canary ${to} next to ${from}`),
     ...steps,
-    ...standing(rollout, headline, now),
+    ...listOutcomeOrWaitEvents(rollout, headline, now),
   ];
 };
 
-/** An external controller does not say since when it waits: each job would find another time. */
-const followedWaits = ({ waits, step, asked }: Rollout, text: string): readonly ReleaseEvent[] =>
+/**
+ * An external controller does not report when a wait began, so each job would see a different time. The event key
+ * therefore uses the step instead.
+ */
+const listControllerWaitEvents = ({ waits, step, asked }: Rollout, text: string): readonly ReleaseEvent[] =>
   waits.flatMap((wait): readonly ReleaseEvent[] => {
     if (wait.kind !== 'approval' && wait.kind !== 'paused') return [];
-    const calls = wait.kind === 'approval';
-    const pauses = calls ? '' : `-${asked.filter(({ name }) => name === 'pause').length}`;
-    return [{ key: `${wait.kind}-${step + 1}${pauses}`, kind: wait.kind, at: wait.since, text, calls }];
+    const needsAttention = wait.kind === 'approval';
+    const pauses = needsAttention ? '' : `-${asked.filter(({ name }) => name === 'pause').length}`;
+    return [{ key: `${wait.kind}-${step + 1}${pauses}`, kind: wait.kind, at: wait.since, text, calls: needsAttention }];
   });
 
-/** How it ended, or whom it waits for. */
-const standing = (rollout: Rollout, text: string, now: Ms): readonly ReleaseEvent[] => {
+/** Lists the events for how a rollout ended, or for the pause or approval that it is waiting on. */
+const listOutcomeOrWaitEvents = (rollout: Rollout, text: string, now: Ms): readonly ReleaseEvent[] => {
   const { phase, reason, paused, approval } = rollout;
   const at = rollout.finishedAt ?? now;
-  if (phase === 'promoted') return [ended(phase, at, text)];
+  if (phase === 'promoted') return [buildReleaseEndedEvent(phase, at, text)];
   if (phase === 'rolled-back')
-    return [{ ...ended(wasAborted(rollout) ? 'aborted' : phase, at, text), calls: reason?.code !== 'superseded' }];
-  // A sweep that meets the same halt again must not call every few minutes; a person's command that ends in one does.
-  if (phase === 'halted') return [{ ...ended(phase, at, text), key: `halted-${rollout.asked.length}` }];
-  if (rollout.followed !== undefined) return followedWaits(rollout, text);
-  const waitsFor = (kind: string): boolean => phase === 'left' || rollout.waits.some((wait) => wait.kind === kind);
+    return [
+      {
+        ...buildReleaseEndedEvent(wasAborted(rollout) ? 'aborted' : phase, at, text),
+        calls: reason?.code !== 'superseded',
+      },
+    ];
+  // A sweep that finds the same halt again must not alert every few minutes. A user's command that ends in a halt does
+  // alert again.
+  if (phase === 'halted')
+    return [{ ...buildReleaseEndedEvent(phase, at, text), key: `halted-${rollout.asked.length}` }];
+  if (rollout.followed !== undefined) return listControllerWaitEvents(rollout, text);
+  const hasWaitOfKind = (kind: string): boolean => phase === 'left' || rollout.waits.some((wait) => wait.kind === kind);
   const events: ReleaseEvent[] = [];
-  if (paused !== null && waitsFor('paused')) {
-    // After `until` the workflow goes on, and who said `pause` knows of it. After a cancel nobody comes.
-    const calls = reason?.code === 'cancelled';
+  if (paused !== null && hasWaitOfKind('paused')) {
+    // Only a pause after a cancelled run raises an alert. After `until` the workflow continues, and a user who sent
+    // `pause` already knows.
+    const needsAttention = reason?.code === 'cancelled';
     events.push({
-      key: `${calls ? 'kept' : 'paused'}-${paused.since}`,
+      key: `${needsAttention ? 'kept' : 'paused'}-${paused.since}`,
       kind: 'paused',
       at: paused.since,
       text,
-      calls,
+      calls: needsAttention,
     });
   }
-  if (approval !== null && waitsForApproval(rollout) && waitsFor('approval'))
+  if (approval !== null && waitsForApproval(rollout) && hasWaitOfKind('approval'))
     events.push({ key: `approval-${approval.step + 1}`, kind: 'approval', at: approval.since, text, calls: true });
   return events;
 };
 
-/** null: no release was begun, so nobody outside has anything to know. `run`: this one, for what does not know its own. */
-export const notificationOf = (situation: Situation, run: Run, now: Ms): Notification | null => {
-  const made = (
+/**
+ * Builds the notification for a release, or returns null if no release was started. `run` is the current run, and is
+ * used for a first release, which has no plan.
+ */
+export const notificationOf = (subject: Situation, run: Run, now: Ms): Notification | null => {
+  const assembleNotification = (
     facts: Facts,
     lines: readonly Inline[],
-    moments: (headline: string) => readonly ReleaseEvent[],
+    listEvents: (headline: string) => readonly ReleaseEvent[],
   ): Notification => {
-    const headline = lineOf(headlineOf(situation, now, facts.cluster));
+    const headline = lineOf(headlineOf(subject, now, facts.cluster));
     const blocks = [{ kind: 'lines', lines: lines.map(lineOf) }] as const;
-    return { facts, headline, blocks, moments: moments(plainLine(headline)), at: now };
+    return { facts, headline, blocks, moments: listEvents(plainLine(headline)), at: now };
   };
-  switch (situation.kind) {
+  switch (subject.kind) {
     case 'running':
     case 'finished':
-      // It may still end with nothing touched, and its message would stay open for ever.
-      if (situation.rollout.followed?.standing.phase === 'unnoticed' && situation.rollout.finishedAt === null)
-        return null;
-      return made(rolloutFacts(situation.rollout), rolloutLines(situation.rollout), (headline) =>
-        rolloutEvents(situation.rollout, headline, now),
+      // A release that the external controller has not picked up may still end without changes, and its message would
+      // then stay open forever.
+      if (subject.rollout.followed?.standing.phase === 'unnoticed' && subject.rollout.finishedAt === null) return null;
+      return assembleNotification(buildRolloutFacts(subject.rollout), rolloutLines(subject.rollout), (headline) =>
+        listRolloutEvents(subject.rollout, headline, now),
       );
     case 'first-release':
-      if (situation.times === null) return null;
-      return made(factsOf(situation, run), firstReleaseLines(situation, run), (headline) =>
-        firstReleaseEvents(situation, run, headline),
+      if (subject.times === null) return null;
+      return assembleNotification(buildReleaseFacts(subject, run), firstReleaseLines(subject, run), (headline) =>
+        listFirstReleaseEvents(subject, run, headline),
       );
     default:
       return null;
   }
 };
 
-const RUNNING = { status: 'running', reasonCode: null, reason: null } as const;
+const RUNNING_FACTS = { status: 'running', reasonCode: null, reason: null } as const;
 
-const rolloutFacts = (rollout: Rollout): Facts => ({
-  ...factsOf({ kind: 'finished', rollout }, rollout.plan.run),
-  ...(isTerminal(rollout.phase) ? {} : RUNNING),
+const buildRolloutFacts = (rollout: Rollout): Facts => ({
+  ...buildReleaseFacts({ kind: 'finished', rollout }, rollout.plan.run),
+  ...(isTerminal(rollout.phase) ? {} : RUNNING_FACTS),
 });
 
-const factsOf = (outcome: Outcome, run: Run): Facts => {
+const buildReleaseFacts = (outcome: Outcome, run: Run): Facts => {
   const { rollout, status, reasonCode, reason, steps, harm } = resultOf(outcome);
   return {
     id: rollout?.id ?? '',

@@ -3,19 +3,19 @@ import type { Phase, Rollout, Wait } from '../../rollout/model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 
-/** Where the time of a release went, as far as one job saw it. */
+/** The spans that show how a release spent its time, as far as one job observed it. */
 export interface Timeline {
   readonly open: readonly Omit<TimelineSpan, 'to'>[];
   readonly over: readonly TimelineSpan[];
 }
 
-const PHASES: Readonly<Partial<Record<Phase, string>>> = {
+const PHASE_SPAN_NAMES: Readonly<Partial<Record<Phase, string>>> = {
   preparing: 'prepare',
   promoting: 'promote',
   'rolling-back': 'roll back',
 };
 
-const WAITS: Readonly<Record<Wait['kind'], string>> = {
+const WAIT_SPAN_NAMES: Readonly<Record<Wait['kind'], string>> = {
   evidence: 'wait for evidence',
   'no-data': 'wait for data',
   paused: 'paused',
@@ -24,16 +24,22 @@ const WAITS: Readonly<Record<Wait['kind'], string>> = {
 
 export const activitiesOf = ({ phase, step, stage, waits, plan }: Rollout): readonly Activity[] => {
   const isStep = phase === 'progressing';
-  const name = isStep ? `step ${step + 1}: ${formatWeight(plan.steps[step]?.weight ?? 0)}` : PHASES[phase];
+  const name = isStep ? `step ${step + 1}: ${formatWeight(plan.steps[step]?.weight ?? 0)}` : PHASE_SPAN_NAMES[phase];
   if (name === undefined) return [];
-  const parts = new Set([...(plan.engine === undefined ? [stage.name] : []), ...waits.map(({ kind }) => WAITS[kind])]);
+  const parts = new Set([
+    ...(plan.engine === undefined ? [stage.name] : []),
+    ...waits.map(({ kind }) => WAIT_SPAN_NAMES[kind]),
+  ]);
   return [
     { name, within: null, ...(isStep ? { step } : {}) },
     ...[...parts].map((part) => ({ name: part, within: name })),
   ];
 };
 
-/** It begins with the time since the job before, where this one, which began at `jobAt`, took the rollout up. */
+/**
+ * Creates a job's timeline. If the job, which started at `jobAt`, resumed a rollout, the timeline begins with the gap
+ * since the previous job.
+ */
 export const newTimeline = (rollout: Rollout | null, jobAt: Ms): Timeline => ({
   open: [],
   over: (rollout === null || rollout.phase === 'left' ? [] : rollout.unwatched)
@@ -41,24 +47,30 @@ export const newTimeline = (rollout: Rollout | null, jobAt: Ms): Timeline => ({
     .map((time) => ({ ...time, name: 'between two jobs', within: null, withinFrom: null })),
 });
 
-/** A stage that is one quick request explains no time, and there are dozens. */
-const SHORTEST_PART_MS: Ms = 250;
-/** Data that comes and goes for a day. */
-const MOST_PARTS = 2_000;
+/** Shorter child spans are dropped, because dozens of stages are just one quick request. */
+const MIN_CHILD_SPAN_MS: Ms = 250;
+/** Limits the number of child spans, which would grow very large if metric data came and went for a day. */
+const MAX_TIMELINE_SPANS = 2_000;
 
-const isSame = (one: Activity, other: Activity): boolean => one.name === other.name && one.within === other.within;
+const isSameActivity = (a: Activity, b: Activity): boolean => a.name === b.name && a.within === b.within;
 
-export const advanced = ({ open, over }: Timeline, doing: readonly Activity[], now: Ms): Timeline => {
-  const kept = open.filter((one) => doing.some((other) => isSame(one, other)));
-  const ended = open
-    .filter((one) => !kept.includes(one))
-    .filter(({ within, from }) => within === null || (now - from >= SHORTEST_PART_MS && over.length < MOST_PARTS));
-  const begun = doing
-    .filter((one) => !kept.some((other) => isSame(one, other)))
-    .map((one) => ({
-      ...one,
+export const advanced = ({ open, over }: Timeline, activities: readonly Activity[], now: Ms): Timeline => {
+  const continuingSpans = open.filter((span) => activities.some((activity) => isSameActivity(span, activity)));
+  const endedSpans = open
+    .filter((span) => !continuingSpans.includes(span))
+    .filter(
+      ({ within, from }) => within === null || (now - from >= MIN_CHILD_SPAN_MS && over.length < MAX_TIMELINE_SPANS),
+    );
+  const newSpans = activities
+    .filter((activity) => !continuingSpans.some((span) => isSameActivity(activity, span)))
+    .map((activity) => ({
+      ...activity,
       from: now,
-      withinFrom: one.within === null ? null : (kept.find(({ name }) => name === one.within)?.from ?? now),
+      withinFrom:
+        activity.within === null ? null : (continuingSpans.find(({ name }) => name === activity.within)?.from ?? now),
     }));
-  return { open: [...kept, ...begun], over: [...over, ...ended.map((one) => ({ ...one, to: now }))] };
+  return {
+    open: [...continuingSpans, ...newSpans],
+    over: [...over, ...endedSpans.map((span) => ({ ...span, to: now }))],
+  };
 };

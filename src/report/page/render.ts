@@ -6,25 +6,28 @@ import { runLink, toPlain } from '../inline.ts';
 import { instant, isoTime } from '../numbers.ts';
 import type { History, Open, Past, Snapshot } from './snapshot.ts';
 
-/** Markup that is ours. */
+/** HTML that is trusted or already escaped. */
 interface Html {
   readonly markup: string;
 }
 
-type Value = string | number | null | Html | readonly Value[];
+type HtmlValue = string | number | null | Html | readonly HtmlValue[];
 
-const markupOf = (value: Value): string => {
+const toEscapedMarkup = (value: HtmlValue): string => {
   if (value === null) return '';
-  if (typeof value === 'object') return 'markup' in value ? value.markup : value.map(markupOf).join('');
+  if (typeof value === 'object') return 'markup' in value ? value.markup : value.map(toEscapedMarkup).join('');
   return visible(String(value)).replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 };
 
-/** What stands in the template is ours; strings put in are hostile text, safe in elements and in quoted attributes. */
-const html = (strings: TemplateStringsArray, ...values: readonly Value[]): Html => ({
-  markup: strings.map((text, index) => `${text}${markupOf(values[index] ?? null)}`).join(''),
+/**
+ * A template tag for HTML. The template is trusted, and interpolated strings are escaped so that they are safe in
+ * elements and in quoted attributes.
+ */
+const safeHtml = (strings: TemplateStringsArray, ...values: readonly HtmlValue[]): Html => ({
+  markup: strings.map((text, index) => `${text}${toEscapedMarkup(values[index] ?? null)}`).join(''),
 });
 
-const STYLE = `
+const PAGE_STYLE = `
 :root { color-scheme: light dark; --page: #f6f8fa; --card: #fff; --text: #1f2328; --soft: #59636e; --line: #d1d9e0;
   --link: #0860ca; --success: #1a7336; --pending: #8a5c00; --failure: #c4202b }
 @media (prefers-color-scheme: dark) { :root { --page: #0d1117; --card: #161b22; --text: #f0f6fc; --soft: #a2abb5;
@@ -53,8 +56,11 @@ input { width: 100%; min-height: 44px; margin-top: 1rem; padding: 0 .8rem; font:
   .rows .head { grid-row: span 2 } }
 `;
 
-/** The page is whole without it. A schedule may stop without a word, and only the reader's clock can tell. */
-const SCRIPT = `
+/**
+ * The status page also works without this script. It adds the filter and a warning for an outdated page, because a
+ * scheduled workflow can stop silently and only the reader's clock reveals that.
+ */
+const PAGE_SCRIPT = `
 const [filter, none, old] = ['filter', 'none', 'old'].map((id) => document.getElementById(id));
 const items = [...document.querySelectorAll('li')];
 const apply = () => {
@@ -75,156 +81,185 @@ age();
 setInterval(age, 60000);
 `;
 
-const hashOf = (text: string): string => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
+const computeCspHash = (text: string): string => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 
-/** One file that asks nobody for anything, and in which nothing runs but the script above. */
-const framed = (title: string, body: Html): string =>
-  html`<!doctype html>
+/**
+ * Renders the status page as one self-contained file. Its Content Security Policy allows no network requests and only
+ * the page's own script.
+ */
+const renderHtmlDocument = (title: string, body: Html): string =>
+  safeHtml`<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; base-uri 'none'; style-src ${hashOf(STYLE)}; script-src ${hashOf(SCRIPT)}">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; base-uri 'none'; style-src ${computeCspHash(PAGE_STYLE)}; script-src ${computeCspHash(PAGE_SCRIPT)}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="robots" content="noindex">
 <title>${title}</title>
-<style>${{ markup: STYLE }}</style>
+<style>${{ markup: PAGE_STYLE }}</style>
 </head>
 <body>
 <main>${body}</main>
-<script>${{ markup: SCRIPT }}</script>
+<script>${{ markup: PAGE_SCRIPT }}</script>
 </body>
 </html>
 `.markup;
 
 export interface PageParts {
-  /** At least one. */
+  /** The cluster snapshots to show. There must be at least one. */
   readonly snapshots: readonly Snapshot[];
   readonly history: History;
-  /** Clusters in the order of their waves. */
+  /** The names of the expected clusters, in the order of their waves. */
   readonly expected: readonly string[];
   readonly problems: readonly string[];
 }
 
-type Placed<Value> = Value & { readonly cluster: string };
+type WithCluster<Value> = Value & { readonly cluster: string };
 
-const MOST_PAST = 300;
+const MAX_PAST_ROLLOUTS = 300;
 
-const nameOf = ({ namespace, deployment }: Pick<Open, 'namespace' | 'deployment'>): string =>
+const formatNamespacedName = ({ namespace, deployment }: Pick<Open, 'namespace' | 'deployment'>): string =>
   `${namespace}/${deployment}`;
 
-const timeOf = (at: Ms): Html => html`<time datetime="${isoTime(at)}">${instant(at, 0)}</time>`;
+const renderTimeElement = (at: Ms): Html => safeHtml`<time datetime="${isoTime(at)}">${instant(at, 0)}</time>`;
 
-const runOf = (url: string | null): Html | null => {
+const renderRunLink = (url: string | null): Html | null => {
   const link = runLink(url ?? '');
-  return link === null ? null : html`<a href="${safeUrl(url ?? '')}" rel="noreferrer">${toPlain(link)}</a>`;
+  return link === null ? null : safeHtml`<a href="${safeUrl(url ?? '')}" rel="noreferrer">${toPlain(link)}</a>`;
 };
 
-const footOf = (parts: readonly (Html | string | null)[]): Html => {
-  const given = parts.filter((part) => part !== null && part !== '');
-  return html`<p class="soft">${given.map((part, index) => (index === 0 ? part : html` · ${part}`))}</p>`;
+const renderFooterLine = (parts: readonly (Html | string | null)[]): Html => {
+  const nonEmptyParts = parts.filter((part) => part !== null && part !== '');
+  return safeHtml`<p class="soft">${nonEmptyParts.map((part, index) => (index === 0 ? part : safeHtml` · ${part}`))}</p>`;
 };
 
-const itemOf = (one: Placed<Open> | Past, body: Html): Html => {
-  const { state, words } = STANDINGS[one.standing];
-  const where = one.cluster === '' ? null : html` <span>in ${one.cluster}</span>`;
-  return html`<li class="${state}"><div class="head"><h3>${nameOf(one)}${where}</h3> <b>${words}</b></div> ${body}</li>\n`;
+const renderRolloutListItem = (rollout: WithCluster<Open> | Past, body: Html): Html => {
+  const { state, words } = STANDINGS[rollout.standing];
+  const clusterLabel = rollout.cluster === '' ? null : safeHtml` <span>in ${rollout.cluster}</span>`;
+  return safeHtml`<li class="${state}"><div class="head"><h3>${formatNamespacedName(rollout)}${clusterLabel}</h3> <b>${words}</b></div> ${body}</li>\n`;
 };
 
-const openItem = (one: Placed<Open>): Html => {
-  const { versions, percent, step, savedAt, text, runUrl } = one;
+const renderOpenRolloutItem = (rollout: WithCluster<Open>): Html => {
+  const { versions, percent, step, savedAt, text, runUrl } = rollout;
   const share = percent === null ? 'weight unknown' : `${percent}% on the new version`;
-  const bar = percent === null ? null : html`<progress max="100" value="${percent}" aria-label="${share}"></progress>`;
-  const foot = footOf([step && `step ${step}`, savedAt === null ? null : timeOf(savedAt), runOf(runUrl)]);
-  return itemOf(one, html`<p>${versions && `${versions} · `}${share}</p> ${bar} <p>${text}</p> ${foot}`);
+  const bar =
+    percent === null ? null : safeHtml`<progress max="100" value="${percent}" aria-label="${share}"></progress>`;
+  const footer = renderFooterLine([
+    step && `step ${step}`,
+    savedAt === null ? null : renderTimeElement(savedAt),
+    renderRunLink(runUrl),
+  ]);
+  return renderRolloutListItem(
+    rollout,
+    safeHtml`<p>${versions && `${versions} · `}${share}</p> ${bar} <p>${text}</p> ${footer}`,
+  );
 };
 
-const pastItem = (one: Past): Html =>
-  itemOf(
-    one,
-    html`<p>${one.text}</p> ${footOf([timeOf(one.at), `${one.commit.slice(0, 7)} ${one.title}`, runOf(one.runUrl)])}`,
+const renderPastRolloutItem = (rollout: Past): Html =>
+  renderRolloutListItem(
+    rollout,
+    safeHtml`<p>${rollout.text}</p> ${renderFooterLine([renderTimeElement(rollout.at), `${rollout.commit.slice(0, 7)} ${rollout.title}`, renderRunLink(rollout.runUrl)])}`,
   );
 
-const stableItem = ([name, all]: readonly [string, readonly Placed<Snapshot['stable'][number]>[]]): Html => {
-  const differs = new Set(all.flatMap(({ version }) => version ?? [])).size > 1;
-  const lines = all.map(
-    ({ cluster, version }) => html`<div><dt>${cluster}</dt> <dd>${version ?? 'unknown'}</dd></div> `,
+const renderStableVersionsItem = ([name, clusterVersions]: readonly [
+  string,
+  readonly WithCluster<Snapshot['stable'][number]>[],
+]): Html => {
+  const doVersionsDiffer = new Set(clusterVersions.flatMap(({ version }) => version ?? [])).size > 1;
+  const lines = clusterVersions.map(
+    ({ cluster, version }) => safeHtml`<div><dt>${cluster}</dt> <dd>${version ?? 'unknown'}</dd></div> `,
   );
-  const head = html`<div class="head"><h3>${name}</h3> ${differs ? html`<b>differs</b>` : null}</div>`;
-  return html`<li class="${differs ? 'pending' : ''}">${head} <dl>${lines}</dl></li>\n`;
+  const header = safeHtml`<div class="head"><h3>${name}</h3> ${doVersionsDiffer ? safeHtml`<b>differs</b>` : null}</div>`;
+  return safeHtml`<li class="${doVersionsDiffer ? 'pending' : ''}">${header} <dl>${lines}</dl></li>\n`;
 };
 
-const once = <Value>(all: readonly Value[], keyOf: (value: Value) => string): readonly Value[] => [
-  ...new Map(all.map((one) => [keyOf(one), one])).values(),
+const dedupeByKey = <Value>(values: readonly Value[], getKey: (value: Value) => string): readonly Value[] => [
+  ...new Map(values.map((value) => [getKey(value), value])).values(),
 ];
 
-/** Two steps may have looked at the same namespace. */
-const ofAll = <Value extends Pick<Open, 'namespace' | 'deployment'>>(
+/**
+ * Collects entries from all snapshots without duplicates, because two workflow steps may have read the same namespace.
+ */
+const collectFromSnapshots = <Value extends Pick<Open, 'namespace' | 'deployment'>>(
   snapshots: readonly Snapshot[],
   pick: (snapshot: Snapshot) => readonly Value[] | null,
-): readonly Placed<Value>[] =>
-  once(
-    snapshots.flatMap((snapshot) => (pick(snapshot) ?? []).map((one) => ({ ...one, cluster: snapshot.cluster }))),
-    (one) => `${one.cluster} ${nameOf(one)}`,
-  ).toSorted((one, other) => nameOf(one).localeCompare(nameOf(other), 'en'));
+): readonly WithCluster<Value>[] =>
+  dedupeByKey(
+    snapshots.flatMap((snapshot) => (pick(snapshot) ?? []).map((entry) => ({ ...entry, cluster: snapshot.cluster }))),
+    (entry) => `${entry.cluster} ${formatNamespacedName(entry)}`,
+  ).toSorted((a, b) => formatNamespacedName(a).localeCompare(formatNamespacedName(b), 'en'));
 
-const sectionOf = (
+const renderPageSection = (
   title: string,
-  form: 'cards' | 'rows',
+  layout: 'cards' | 'rows',
   items: readonly Html[],
   note: string | null = null,
 ): Html | null =>
   items.length === 0 && note === null
     ? null
-    : html`<section aria-label="${title}"><h2>${title}</h2>\n<ul class="${form}">${items}</ul>${note === null ? null : footOf([note])}</section>\n`;
+    : safeHtml`<section aria-label="${title}"><h2>${title}</h2>\n<ul class="${layout}">${items}</ul>${note === null ? null : renderFooterLine([note])}</section>\n`;
 
-const pastSection = ({ rollouts, reach }: History): Html | null => {
+const renderPastRolloutsSection = ({ rollouts, reach }: History): Html | null => {
   if (reach === null) return null;
-  const all = once(rollouts, (one) => JSON.stringify(one)).toSorted((one, other) => other.at - one.at);
-  const count = all.length > MOST_PAST ? `The newest ${MOST_PAST} of ${all.length}` : all.length || 'None';
-  return sectionOf('Past', 'rows', all.slice(0, MOST_PAST).map(pastItem), `${count} found in ${reach}.`);
+  const pastRollouts = dedupeByKey(rollouts, (a) => JSON.stringify(a)).toSorted((a, b) => b.at - a.at);
+  const count =
+    pastRollouts.length > MAX_PAST_ROLLOUTS
+      ? `The newest ${MAX_PAST_ROLLOUTS} of ${pastRollouts.length}`
+      : pastRollouts.length || 'None';
+  return renderPageSection(
+    'Past',
+    'rows',
+    pastRollouts.slice(0, MAX_PAST_ROLLOUTS).map(renderPastRolloutItem),
+    `${count} found in ${reach}.`,
+  );
 };
 
-/** A cluster that was not read is not one in which nothing is open. */
-const titleOf = (open: readonly Open[], unread: number): string => {
-  const halted = open.filter(({ standing }) => standing === 'halted').length;
+/** The title mentions unread clusters, because they may have open rollouts too. */
+const formatStatusPageTitle = (open: readonly Open[], unreadClusterCount: number): string => {
+  const haltedCount = open.filter(({ standing }) => standing === 'halted').length;
   const count = open.length === 1 ? '1 rollout is open' : `${open.length} rollouts are open`;
-  const none = unread === 0 ? 'No rollout is open' : 'No open rollout was seen';
+  const emptyText = unreadClusterCount === 0 ? 'No rollout is open' : 'No open rollout was seen';
   return [
-    open.length === 0 ? none : count,
-    ...(halted === 0 ? [] : [`${halted} ${halted === 1 ? 'needs' : 'need'} manual action`]),
-    ...(unread === 0 ? [] : [`${unread} ${unread === 1 ? 'cluster was' : 'clusters were'} not read`]),
+    open.length === 0 ? emptyText : count,
+    ...(haltedCount === 0 ? [] : [`${haltedCount} ${haltedCount === 1 ? 'needs' : 'need'} manual action`]),
+    ...(unreadClusterCount === 0
+      ? []
+      : [`${unreadClusterCount} ${unreadClusterCount === 1 ? 'cluster was' : 'clusters were'} not read`]),
   ].join(', ');
 };
 
-/** Open rollouts with the worst first, what stable runs in each cluster, and past rollouts. */
-export const renderPage = ({ snapshots: found, history, expected, problems }: PageParts): string => {
-  const names = [...new Set([...expected, ...found.map(({ cluster }) => cluster).sort()])];
-  const snapshots = names.flatMap((name) => found.filter(({ cluster }) => cluster === name));
-  const silent = expected.filter((name) => !found.some(({ cluster }) => cluster === name));
-  const unread = new Set([...silent, ...found.filter(({ open }) => open === null).map(({ cluster }) => cluster)]);
-  const rank = ({ standing }: Open): number => WORST_FIRST.indexOf(standing);
-  const open = ofAll(snapshots, (one) => one.open).toSorted((one, other) => rank(one) - rank(other));
+/** Renders the status page: open rollouts with the worst first, stable's version in each cluster, and past rollouts. */
+export const renderPage = ({ snapshots: allSnapshots, history, expected, problems }: PageParts): string => {
+  const names = [...new Set([...expected, ...allSnapshots.map(({ cluster }) => cluster).sort()])];
+  const snapshots = names.flatMap((name) => allSnapshots.filter(({ cluster }) => cluster === name));
+  const missingClusters = expected.filter((name) => !allSnapshots.some(({ cluster }) => cluster === name));
+  const unreadClusters = new Set([
+    ...missingClusters,
+    ...allSnapshots.filter(({ open }) => open === null).map(({ cluster }) => cluster),
+  ]);
+  const rankByStatus = ({ standing }: Open): number => WORST_FIRST.indexOf(standing);
+  const open = collectFromSnapshots(snapshots, (a) => a.open).toSorted((a, b) => rankByStatus(a) - rankByStatus(b));
   const stable = Map.groupBy(
-    ofAll(snapshots, (one) => one.stable),
-    nameOf,
+    collectFromSnapshots(snapshots, (snapshot) => snapshot.stable),
+    formatNamespacedName,
   );
   const notices = [
-    ...silent.map((name) => `${name} was not read. No step has added it to this page.`),
-    ...[...snapshots, history, { problems }].flatMap((one) => one.problems),
+    ...missingClusters.map((name) => `${name} was not read. No step has added it to this page.`),
+    ...[...snapshots, history, { problems }].flatMap((source) => source.problems),
   ];
   const scopes = [...Map.groupBy(snapshots, ({ scope }) => scope)].map(
-    ([scope, all]) => `${scope} in ${all.map(({ cluster }) => cluster).join(', ')}`,
+    ([scope, scopeSnapshots]) => `${scope} in ${scopeSnapshots.map(({ cluster }) => cluster).join(', ')}`,
   );
-  const at = Math.min(...snapshots.map((one) => one.at));
-  const title = titleOf(open, Math.max(unread.size, problems.length));
-  return framed(
+  const at = Math.min(...snapshots.map((snapshot) => snapshot.at));
+  const title = formatStatusPageTitle(open, Math.max(unreadClusters.size, problems.length));
+  return renderHtmlDocument(
     title,
-    html`<h1>${title}</h1>
-${footOf([html`As of ${timeOf(at)}`, ...scopes])}
+    safeHtml`<h1>${title}</h1>
+${renderFooterLine([safeHtml`As of ${renderTimeElement(at)}`, ...scopes])}
 <p id="old" class="notice" data-at="${at}" hidden>This page is more than two hours old. Reload it, or check the workflow that writes it.</p>
-${[...new Set(notices)].map((text) => html`<p class="notice">${text}</p>\n`)}
+${[...new Set(notices)].map((text) => safeHtml`<p class="notice">${text}</p>\n`)}
 <input id="filter" type="search" aria-label="Filter" placeholder="Filter by name, cluster or version" autocapitalize="none" hidden>
 <p id="none" class="soft" role="status" hidden>No matches.</p>
-${sectionOf('Open', 'cards', open.map(openItem))}${sectionOf('Stable versions', 'cards', [...stable].map(stableItem))}${pastSection(history)}`,
+${renderPageSection('Open', 'cards', open.map(renderOpenRolloutItem))}${renderPageSection('Stable versions', 'cards', [...stable].map(renderStableVersionsItem))}${renderPastRolloutsSection(history)}`,
   );
 };

@@ -1,57 +1,74 @@
 import { z } from 'zod';
 import { WORST_FIRST } from '../clusters.ts';
 
-const text = z.string();
-/** Within what a Date can say. */
-const time = z.number().min(0).max(8e15);
-const named = { namespace: text, deployment: text };
-const reported = { ...named, standing: z.enum(WORST_FIRST), text, runUrl: text.nullable() };
+const textSchema = z.string();
+/** A timestamp must lie within the range that a JavaScript `Date` can represent. */
+const timestampSchema = z.number().min(0).max(8e15);
+const deploymentFields = { namespace: textSchema, deployment: textSchema };
+const rolloutFields = {
+  ...deploymentFields,
+  standing: z.enum(WORST_FIRST),
+  text: textSchema,
+  runUrl: textSchema.nullable(),
+};
 
-const OPEN = z.object({
-  ...reported,
-  /** `1.4.1 → 1.4.2`; '': not known. */
-  versions: text,
-  /** Share of users on the new version; null: not known. */
+const OPEN_ROLLOUT_SCHEMA = z.object({
+  ...rolloutFields,
+  /** The version change, such as `1.4.1 → 1.4.2`. Empty if it is unknown. */
+  versions: textSchema,
+  /** The share of users on the new version, in percent. Null if it is unknown. */
   percent: z.number().nullable(),
-  step: text,
-  savedAt: time.nullable(),
+  step: textSchema,
+  savedAt: timestampSchema.nullable(),
 });
 
-const PAST = z.object({ ...reported, cluster: text, at: time, commit: text, title: text });
-
-const HISTORY = z.object({
-  /** The run and the repositories that it was read for: further steps need not ask GitHub again. */
-  key: text,
-  rollouts: z.array(PAST),
-  /** How far it looks back; null: it is switched off. */
-  reach: text.nullable(),
-  problems: z.array(text),
+const PAST_ROLLOUT_SCHEMA = z.object({
+  ...rolloutFields,
+  cluster: textSchema,
+  at: timestampSchema,
+  commit: textSchema,
+  title: textSchema,
 });
 
-/** What one step saw. It lies beside the page and is published with it, so it has nothing that the page would not show. */
-const SNAPSHOT = z.object({
+const HISTORY_SCHEMA = z.object({
+  /**
+   * Identifies the run and the repositories that the history was read for, so that later steps need not query GitHub
+   * again.
+   */
+  key: textSchema,
+  rollouts: z.array(PAST_ROLLOUT_SCHEMA),
+  /** A description of how far back the history goes. Null if the history is disabled. */
+  reach: textSchema.nullable(),
+  problems: z.array(textSchema),
+});
+
+/**
+ * The cluster state that one workflow step read. It is published next to the status page, so it contains nothing that
+ * the page would not show.
+ */
+const SNAPSHOT_SCHEMA = z.object({
   schemaVersion: z.literal(1),
-  cluster: text,
-  /** `shop`, `all namespaces`. */
-  scope: text,
-  at: time,
-  /** null: the cluster could not be read. */
-  open: z.array(OPEN).nullable(),
-  /** `version` null: it could not be read. */
-  stable: z.array(z.object({ ...named, version: text.nullable() })),
-  problems: z.array(text),
-  history: HISTORY,
+  cluster: textSchema,
+  /** The namespaces that were read, such as `shop` or `all namespaces`. */
+  scope: textSchema,
+  at: timestampSchema,
+  /** The open rollouts. Null if the cluster could not be read. */
+  open: z.array(OPEN_ROLLOUT_SCHEMA).nullable(),
+  /** The stable version of each Deployment. `version` is null if it could not be read. */
+  stable: z.array(z.object({ ...deploymentFields, version: textSchema.nullable() })),
+  problems: z.array(textSchema),
+  history: HISTORY_SCHEMA,
 });
 
-export type Open = Readonly<z.infer<typeof OPEN>>;
-export type Past = Readonly<z.infer<typeof PAST>>;
-export type History = Readonly<z.infer<typeof HISTORY>>;
-export type Snapshot = Readonly<z.infer<typeof SNAPSHOT>>;
+export type Open = Readonly<z.infer<typeof OPEN_ROLLOUT_SCHEMA>>;
+export type Past = Readonly<z.infer<typeof PAST_ROLLOUT_SCHEMA>>;
+export type History = Readonly<z.infer<typeof HISTORY_SCHEMA>>;
+export type Snapshot = Readonly<z.infer<typeof SNAPSHOT_SCHEMA>>;
 
-/** null: it is none, or of a later version. */
+/** Returns null if the JSON is not a valid snapshot, or has a later schema version. */
 export const parseSnapshot = (json: string): Snapshot | null => {
   try {
-    return SNAPSHOT.parse(JSON.parse(json));
+    return SNAPSHOT_SCHEMA.parse(JSON.parse(json));
   } catch {
     return null;
   }
