@@ -53,8 +53,8 @@ export interface ServedKind extends ResourceKind {
 export type WatchEvent = { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly object: KubeObject };
 
 /**
- * A client for the Kubernetes API server. It may retry reads, but never writes: the caller must read the object again
- * and plan a new write.
+ * A client for the Kubernetes API server. Reads may be retried, but a failed write is never retried: the caller must
+ * read the object again and plan a new write.
  */
 export interface Cluster {
   /** The namespace of the current kubeconfig context. */

@@ -171,7 +171,7 @@ const BACKEND_LIST_FORMAT = { weight: 'weight', absent: () => 100 };
 const getBackendServicePort = (entry: Fields): Json => countOf(entry['servicePort']) ?? textOf(entry['servicePort']);
 
 /** An ApisixRoute's backend is always a Service in the route's own namespace. */
-const createBackendDescriber =
+const createApisixBackendParser =
   (namespace: string, serviceNames: Sides) =>
   (entry: Fields): Described | null => {
     const name = textOf(entry['serviceName']);
@@ -187,7 +187,7 @@ const createBackendDescriber =
   };
 
 /** An entry in a rule's `upstreams` gets a share of the traffic just like its `backends`. */
-const describeUpstreamBackend = (entry: Fields): Described | null => {
+const parseUpstreamBackend = (entry: Fields): Described | null => {
   const name = textOf(entry['name']);
   return name === null
     ? null
@@ -202,13 +202,13 @@ const parseHttpRule = (fields: Fields, index: number, namespace: string, service
   const backends = readEntries(
     fields['backends'] ?? [],
     `${pointer}/backends`,
-    createBackendDescriber(namespace, serviceNames),
+    createApisixBackendParser(namespace, serviceNames),
     BACKEND_LIST_FORMAT,
   );
   const upstreams = readEntries(
     fields['upstreams'] ?? [],
     `${pointer}/upstreams`,
-    describeUpstreamBackend,
+    parseUpstreamBackend,
     BACKEND_LIST_FORMAT,
   );
   if (backends === null) return `${text}.backends is not a list of Services with integer weights`;

@@ -40,7 +40,7 @@ const VIRTUAL_NODE: ResourceKind = { apiVersion: API_VERSION, kind: 'VirtualNode
  */
 const PROTOCOLS = ['httpRoute', 'http2Route', 'grpcRoute', 'tcpRoute'] as const;
 
-const createWeightedTargetDescriber =
+const createWeightedTargetParser =
   (routerNamespace: string, serviceNames: Sides) =>
   (entry: Fields): Described | null => {
     const node = fieldsOf(entry['virtualNodeRef']);
@@ -71,7 +71,7 @@ const parseVirtualRouterRules: Dialect['rules'] = (object, serviceNames) => {
     const text = `spec.routes[${index}].${protocol}`;
     const targets = fieldsOf(fields['action'])['weightedTargets'];
     const pointer = `/spec/routes/${index}/${protocol}/action/weightedTargets`;
-    const backends = readEntries(targets, pointer, createWeightedTargetDescriber(namespace, serviceNames));
+    const backends = readEntries(targets, pointer, createWeightedTargetParser(namespace, serviceNames));
     if (backends === null) return `${text}.action.weightedTargets is not a list of nodes with integer weights`;
     const signature = canonical([fieldsOf(route)['name'], protocol, fields['match']]);
     return { index, text, signature, backends, form: null };

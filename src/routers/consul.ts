@@ -44,7 +44,7 @@ const getSplitServiceName = (entry: Fields, { metadata }: KubeObject): string =>
 const targetsOtherNamespaceOrPartition = (entry: Fields, namespace: string): boolean =>
   asNonEmptyString(entry['partition']) !== null || (asNonEmptyString(entry['namespace']) ?? namespace) !== namespace;
 
-const createSplitDescriber =
+const createConsulSplitParser =
   (object: KubeObject, serviceNames: Sides) =>
   (entry: Fields): Described => {
     const namespace = object.metadata.namespace ?? serviceNames.namespace;
@@ -67,7 +67,12 @@ const SPLIT_LIST_FORMAT: Listing = { weight: 'weight', absent: () => 0, decimals
 
 const parseServiceSplitterRules: Dialect['rules'] = (object, serviceNames) => {
   const { splits } = fieldsOf(object['spec']);
-  const backends = readEntries(splits, '/spec/splits', createSplitDescriber(object, serviceNames), SPLIT_LIST_FORMAT);
+  const backends = readEntries(
+    splits,
+    '/spec/splits',
+    createConsulSplitParser(object, serviceNames),
+    SPLIT_LIST_FORMAT,
+  );
   return backends === null
     ? problem('spec.splits is not a list of services whose weights have at most two decimals')
     : ok([{ index: 0, text: 'spec.splits', signature: 'splits', backends, form: null }]);

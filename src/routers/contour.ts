@@ -99,7 +99,7 @@ const computeRoutePrecedence = (route: Fields): readonly [place: string, headers
 };
 
 /** Returns true if a route to another backend takes precedence over this route, but not over its preview copy. */
-const wouldLoseToPreviewRoute = (otherRoute: Fields, route: Fields, addedHeaderCount: number): boolean => {
+const wouldPreviewOverrideRoute = (otherRoute: Fields, route: Fields, addedHeaderCount: number): boolean => {
   const [[otherPathKey, otherHeaders, otherParameters], [pathKey, headers, parameters]] = [
     computeRoutePrecedence(otherRoute),
     computeRoutePrecedence(route),
@@ -135,7 +135,7 @@ const previewRules: PreviewRules = {
     const conflictIndex = routes.findIndex(
       (otherRoute) =>
         findActiveStableBackend(otherRoute, service) === null &&
-        stableRoutes.some(({ route }) => wouldLoseToPreviewRoute(otherRoute, route, cohortConditions.length)),
+        stableRoutes.some(({ route }) => wouldPreviewOverrideRoute(otherRoute, route, cohortConditions.length)),
     );
     if (conflictIndex >= 0)
       return problem(
@@ -184,7 +184,7 @@ const previewRules: PreviewRules = {
 const HTTP_PROXY = routeKind('projectcontour.io/v1', 'HTTPProxy', 'httpproxies');
 
 /** An HTTPProxy can route only to Services in its own namespace. */
-const createBackendDescriber =
+const createHttpProxyBackendParser =
   (namespace: string, serviceNames: Sides) =>
   (entry: Fields): Described | null => {
     const name = textOf(entry['name']);
@@ -210,7 +210,7 @@ const parseHttpProxyBackends = (
   namespace: string,
   serviceNames: Sides,
 ): readonly Backend[] | null => {
-  const entries = readEntries(list, pointer, createBackendDescriber(namespace, serviceNames), {
+  const entries = readEntries(list, pointer, createHttpProxyBackendParser(namespace, serviceNames), {
     weight: 'weight',
     absent: () => 0,
   });

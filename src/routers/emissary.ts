@@ -344,9 +344,9 @@ const checkMappingGroupConflict = (userRoute: Main): readonly Finding[] => {
 };
 
 /**
- * A Mapping with a weight gets that percentage of its group's traffic, and the Mapping without one gets the rest:
- * https://www.getambassador.io/docs/emissary/latest/topics/using/canary (canary releases). Weight 0 becomes a runtime
- * fraction of 0, which matches no request (v3route.py).
+ * A Mapping with a weight gets that percentage of its group's traffic, and the Mapping without one gets the rest.
+ * Weight 0 becomes a runtime fraction of 0, which matches no request (v3route.py).
+ * https://www.getambassador.io/docs/emissary/latest/topics/using/canary
  */
 const mappingAdapter: SiblingDialect = {
   kind: MAPPING,

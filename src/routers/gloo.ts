@@ -25,189 +25,228 @@ import {
 } from './base/weighted/entries.ts';
 import { weightedRouter } from './base/weighted/router.ts';
 
-/** The differences between the two kinds. */
-interface Shape {
+/** Describes where a Gloo RouteTable or VirtualService keeps its list of routes. */
+interface GlooKindLayout {
   readonly kind: RouteKind;
-  /** Members of `spec` that lead to the list of routes. */
+  /** The field names on the path from `spec` to the list of routes. */
   readonly path: readonly string[];
 }
 
-/** Not yet known to be a list. */
-const routesIn = ({ path }: Shape, object: KubeObject): unknown =>
+/** Returns the value of the field that holds the routes. The caller must check that it is a list. */
+const getRoutesField = ({ path }: GlooKindLayout, object: KubeObject): unknown =>
   path.reduce<unknown>((value, member) => fieldsOf(value)[member], object['spec']) ?? [];
 
-/** A destination without a weight gets nothing (projects/gloo/pkg/translator/route_config.go, setWeightedClusters). */
-const ZERO_IF_ABSENT: Listing = { weight: 'weight', absent: () => 0 };
+/**
+ * A Gloo destination without a weight gets no traffic (projects/gloo/pkg/translator/route_config.go,
+ * setWeightedClusters).
+ */
+const DESTINATION_LIST_FORMAT: Listing = { weight: 'weight', absent: () => 0 };
 
-/** How a destination names a Service. */
-interface Named {
+/** The Service that a Gloo destination references, with a function that points the destination at another Service. */
+interface DestinationService {
   readonly service: string;
   readonly renamed: (service: string) => Json;
-  /** From the destination on. */
+  /** The JSON Pointers to the fields that name the Service, relative to the destination. */
   readonly identity: Described['identity'];
 }
 
-const PORT = /^[0-9]{1,5}$/;
+const PORT_NUMBER = /^[0-9]{1,5}$/;
 
 /**
- * A Service of the rollout's namespace: by itself, or by the Upstream that discovery makes of it, `shop-checkout-80`
- * (projects/gloo/pkg/plugins/kubernetes/uds_convert.go). null: anything else.
+ * Resolves a destination to a Service in the rollout's namespace, or returns null. A destination names either the
+ * Service itself or its discovered Upstream, such as `shop-checkout-80`
+ * (projects/gloo/pkg/plugins/kubernetes/uds_convert.go).
  */
-const namedBy = (destination: Fields, { namespace, service, canaryService }: Sides): Named | null => {
+const resolveDestinationService = (
+  destination: Fields,
+  { namespace, service, canaryService }: Sides,
+): DestinationService | null => {
   const kube = fieldsOf(destination['kube']);
   const ref = fieldsOf(kube['ref']);
   const name = textOf(ref['name']);
   if (name !== null) {
-    const renamed = (other: string) =>
-      copyOf(destination, { kube: copyOf(kube, { ref: copyOf(ref, { name: other }) }) });
-    return ref['namespace'] === namespace ? { service: name, renamed, identity: ['/kube/ref/name'] } : null;
+    const withService = (otherService: string) =>
+      copyOf(destination, { kube: copyOf(kube, { ref: copyOf(ref, { name: otherService }) }) });
+    return ref['namespace'] === namespace
+      ? { service: name, renamed: withService, identity: ['/kube/ref/name'] }
+      : null;
   }
   const upstream = fieldsOf(destination['upstream']);
-  const discovered = textOf(upstream['name']) ?? '';
-  for (const one of [service, canaryService]) {
-    const prefix = `${namespace}-${one}-`;
-    const port = discovered.slice(prefix.length);
-    if (one === null || !discovered.startsWith(prefix) || !PORT.test(port)) continue;
-    const renamed = (other: string) =>
-      copyOf(destination, { upstream: copyOf(upstream, { name: `${namespace}-${other}-${port}` }) });
-    return { service: one, renamed, identity: ['/upstream/name'] };
+  const upstreamName = textOf(upstream['name']) ?? '';
+  for (const serviceName of [service, canaryService]) {
+    const prefix = `${namespace}-${serviceName}-`;
+    const port = upstreamName.slice(prefix.length);
+    if (serviceName === null || !upstreamName.startsWith(prefix) || !PORT_NUMBER.test(port)) continue;
+    const withService = (otherService: string) =>
+      copyOf(destination, { upstream: copyOf(upstream, { name: `${namespace}-${otherService}-${port}` }) });
+    return { service: serviceName, renamed: withService, identity: ['/upstream/name'] };
   }
   return null;
 };
 
-const describeIn =
-  (sides: Sides, under: string) =>
+const createGlooDestinationParser =
+  (serviceNames: Sides, pointerPrefix: string) =>
   (destination: Fields): Described => {
-    const named = namedBy(destination, sides);
+    const destinationService = resolveDestinationService(destination, serviceNames);
     const upstream = fieldsOf(destination['upstream']);
     const { kube, upstream: _upstream, ...rest } = destination;
     return {
-      role: roleOf(named === null ? null : { name: named.service, namespace: sides.namespace }, sides),
-      name: named?.service ?? textOf(upstream['name']) ?? textOf(fieldsOf(fieldsOf(kube)['ref'])['name']) ?? '?',
+      role: roleOf(
+        destinationService === null ? null : { name: destinationService.service, namespace: serviceNames.namespace },
+        serviceNames,
+      ),
+      name:
+        destinationService?.service ??
+        textOf(upstream['name']) ??
+        textOf(fieldsOf(fieldsOf(kube)['ref'])['name']) ??
+        '?',
       pair: canonical([
         isFields(kube) ? ['kube', fieldsOf(kube)['port'] ?? null] : ['upstream', upstream['namespace'] ?? null],
         /-([0-9]+)$/.exec(textOf(upstream['name']) ?? '')?.[1] ?? null,
         rest,
       ]),
       key: canonical(destination),
-      identity: (named?.identity ?? []).map((pointer) => `${under}${pointer}`),
+      identity: (destinationService?.identity ?? []).map((pointer) => `${pointerPrefix}${pointer}`),
     };
   };
 
-/** The path, within a `multi` entry, of the equivalent of `single`. */
-const UNDER = '/destination';
+/** The JSON Pointer to the destination within a `multi` entry. That destination has the same structure as `single`. */
+const DESTINATION_FIELD_POINTER = '/destination';
 
-/** The only destination of a route: it gets everything, and has no place for a weight. */
-const singleBackend = (single: Fields, at: string, sides: Sides): Backend => {
-  const { role, name, pair, key, identity: members } = describeIn(sides, '')(single);
-  const identity = identityTests(single, at, members);
+/** Parses a route's `single` destination, which gets all traffic and has no weight field. */
+const parseSingleDestination = (single: Fields, pointer: string, serviceNames: Sides): Backend => {
+  const { role, name, pair, key, identity: members } = createGlooDestinationParser(serviceNames, '')(single);
+  const identity = identityTests(single, pointer, members);
   const fields = { destination: single };
-  return { role, name, pair, key, at, weightAt: `${at}/weight`, weight: 1, written: 1, identity, fields };
+  return { role, name, pair, key, at: pointer, weightAt: `${pointer}/weight`, weight: 1, written: 1, identity, fields };
 };
 
-/** One route's backends; [] if it has none of its own. null: unknown format. */
-const backendsIn = (action: Fields, at: string, sides: Sides): readonly Backend[] | null => {
+/**
+ * Parses the backends of a route action. Returns an empty list if it has none of its own, and null if the format is
+ * unknown.
+ */
+const parseRouteActionBackends = (action: Fields, pointer: string, serviceNames: Sides): readonly Backend[] | null => {
   const { single, multi } = action;
-  if (isFields(single)) return [singleBackend(single, `${at}/single`, sides)];
+  if (isFields(single)) return [parseSingleDestination(single, `${pointer}/single`, serviceNames)];
   if (multi === undefined) return [];
-  const describe = (entry: Fields): Described => describeIn(sides, UNDER)(fieldsOf(entry['destination']));
-  return readEntries(fieldsOf(multi)['destinations'], `${at}/multi/destinations`, describe, ZERO_IF_ABSENT);
+  const describeEntry = (entry: Fields): Described =>
+    createGlooDestinationParser(serviceNames, DESTINATION_FIELD_POINTER)(fieldsOf(entry['destination']));
+  return readEntries(
+    fieldsOf(multi)['destinations'],
+    `${pointer}/multi/destinations`,
+    describeEntry,
+    DESTINATION_LIST_FORMAT,
+  );
 };
 
-/** In words, or as the numbers of older versions (projects/gloo/api/v1, Status.State). */
-const STATES: readonly string[] = ['Pending', 'Accepted', 'Rejected', 'Warning'];
+/**
+ * Gloo's status states, indexed by the numbers that older versions write instead of these names (projects/gloo/api/v1,
+ * Status.State).
+ */
+const STATUS_STATES: readonly string[] = ['Pending', 'Accepted', 'Rejected', 'Warning'];
 
-/** Names of discovered Upstreams that are longer are cut and hashed (solo-kit, SanitizeNameV2). */
-const LONGEST_NAME = 63;
+/** Gloo truncates and hashes the name of a discovered Upstream that is longer than this (solo-kit, SanitizeNameV2). */
+const MAX_UPSTREAM_NAME_LENGTH = 63;
 
-interface Reported {
+interface GlooStatus {
   readonly state: string;
   readonly text: string;
 }
 
-/** One for each Gloo that reports, by its namespace. They carry no generation. */
-const reportsOf = ({ object }: Pick<Route, 'object'>): readonly Reported[] =>
-  Object.values(fieldsOf(fieldsOf(object['status'])['statuses'])).map((one) => {
-    const { state, reason } = fieldsOf(one);
+/** Lists one status for each Gloo installation that reports on the route. These statuses have no generation. */
+const listGlooStatuses = ({ object }: Pick<Route, 'object'>): readonly GlooStatus[] =>
+  Object.values(fieldsOf(fieldsOf(object['status'])['statuses'])).map((glooStatus) => {
+    const { state, reason } = fieldsOf(glooStatus);
     const text = shortened(textOf(reason) ?? '');
-    return { state: textOf(state) ?? STATES[countOf(state) ?? 0] ?? '?', text };
+    return { state: textOf(state) ?? STATUS_STATES[countOf(state) ?? 0] ?? '?', text };
   });
 
-const refusal = (route: Route, { state, text }: Reported): string =>
+const formatGlooStatus = (route: Route, { state, text }: GlooStatus): string =>
   `Gloo ${state === 'Rejected' ? 'rejected' : 'reports a warning for'} ${refText(route.ref)}: ${text}`;
 
-/** An existing warning would be indistinguishable from one caused by the canary. */
-const complaintFinding = (route: Route, reported: Reported): Finding =>
+/**
+ * An existing Gloo warning also blocks the rollout, because it could not be distinguished from one caused by the
+ * canary.
+ */
+const buildNotAcceptedFinding = (route: Route, glooStatus: GlooStatus): Finding =>
   finding(
     'route-not-accepted',
     refText(route.ref),
-    refusal(route, reported),
+    formatGlooStatus(route, glooStatus),
     'Fix the problem that Gloo reports, then retry.',
   );
 
-/** A warning is mostly an Upstream that discovery has not made yet. */
-const status = (route: Route): Verification | null => {
-  const reports = reportsOf(route);
-  const rejected = reports.find(({ state }) => state === 'Rejected');
-  const warned = reports.find(({ state }) => state === 'Warning');
-  if (rejected !== undefined) return { kind: 'refused', code: 'route-not-accepted', reason: refusal(route, rejected) };
-  return warned === undefined
+/** A Gloo warning counts as pending, because it usually means that discovery has not created an Upstream yet. */
+const verifyGlooRouteStatus = (route: Route): Verification | null => {
+  const statuses = listGlooStatuses(route);
+  const rejection = statuses.find(({ state }) => state === 'Rejected');
+  const warning = statuses.find(({ state }) => state === 'Warning');
+  if (rejection !== undefined)
+    return { kind: 'refused', code: 'route-not-accepted', reason: formatGlooStatus(route, rejection) };
+  return warning === undefined
     ? null
-    : { kind: 'pending', waitingFor: `Gloo to accept ${refText(route.ref)} (${warned.text})`, taken: true };
+    : { kind: 'pending', waitingFor: `Gloo to accept ${refText(route.ref)} (${warning.text})`, taken: true };
 };
 
-const ended = finding(
+const endOfLifeFinding = finding(
   'router-end-of-life',
   'route',
   'Open source Gloo Gateway reaches end of life on 2026-12-31 and gets no fixes after that',
   'Move the route to the Gateway API with kgateway: docs/routers/gateway-api.md.',
 );
 
-const upstreamsOf = (action: Fields): readonly string[] =>
-  [action['single'], ...listOf(fieldsOf(action['multi'])['destinations']).map((one) => fieldsOf(one)['destination'])]
+const listActionUpstreamNames = (action: Fields): readonly string[] =>
+  [
+    action['single'],
+    ...listOf(fieldsOf(action['multi'])['destinations']).map((entry) => fieldsOf(entry)['destination']),
+  ]
     .map((destination) => textOf(fieldsOf(fieldsOf(destination)['upstream'])['name']))
     .filter((name) => name !== null);
 
-/** Routes that may lead to stable by another object: that is the one to name, or none that is written. */
-const elsewhere = (shape: Shape, { object }: Route): readonly string[] =>
-  listOf(routesIn(shape, object)).flatMap((route, index) => {
+/**
+ * Describes the routes that may reach stable indirectly, through a delegated RouteTable, an UpstreamGroup or an
+ * Upstream. The rollout cannot split those in this object.
+ */
+const describeIndirectRoutes = (layout: GlooKindLayout, { object }: Route): readonly string[] =>
+  listOf(getRoutesField(layout, object)).flatMap((route, index) => {
     const { delegateAction, routeAction } = fieldsOf(route);
-    const text = `spec.${shape.path.join('.')}[${index}]`;
+    const text = `spec.${layout.path.join('.')}[${index}]`;
     if (isFields(delegateAction)) return [`${text} delegates to another RouteTable`];
     if (isFields(fieldsOf(routeAction)['upstreamGroup'])) return [`${text} routes to an UpstreamGroup`];
-    return upstreamsOf(fieldsOf(routeAction)).map(
-      (name) => `${text} routes to Upstream ${name.slice(0, LONGEST_NAME)}`,
+    return listActionUpstreamNames(fieldsOf(routeAction)).map(
+      (name) => `${text} routes to Upstream ${name.slice(0, MAX_UPSTREAM_NAME_LENGTH)}`,
     );
   });
 
-const nameFindings = (route: Route, sides: Sides): readonly Finding[] =>
+const checkUpstreamNameLength = (route: Route, serviceNames: Sides): readonly Finding[] =>
   route.rules.flatMap(({ text, backends }) =>
     backends
       .filter(({ role }) => role === 'stable')
       .flatMap(({ fields }) => {
         const upstream = fieldsOf(fieldsOf(fields['destination'])['upstream']);
         const port = /-([0-9]+)$/.exec(textOf(upstream['name']) ?? '')?.[1];
-        const name = `${sides.namespace}-${sides.canaryService}-${port}`;
-        if (port === undefined || name.length <= LONGEST_NAME) return [];
-        const message = `: ${text} uses an Upstream. The discovered Upstream of Service ${sides.canaryService} would get a truncated name that cannot be predicted`;
+        const name = `${serviceNames.namespace}-${serviceNames.canaryService}-${port}`;
+        if (port === undefined || name.length <= MAX_UPSTREAM_NAME_LENGTH) return [];
+        const message = `: ${text} uses an Upstream. The discovered Upstream of Service ${serviceNames.canaryService} would get a truncated name that cannot be predicted`;
         const advice = 'Reference the Service directly with `kube: { ref: { name, namespace }, port }`.';
         return [routeFinding('gloo-upstream-name', route, message, advice)];
       }),
   );
 
-const optionsOf = (shape: Shape, { object }: Route, index: number): Fields =>
-  fieldsOf(fieldsOf(listOf(routesIn(shape, object))[index])['options']);
+const getRouteOptions = (layout: GlooKindLayout, { object }: Route, index: number): Fields =>
+  fieldsOf(fieldsOf(listOf(getRoutesField(layout, object))[index])['options']);
 
-/** Side effects of adding a second destination. */
-const servingFindings = (shape: Shape, route: Route): readonly Finding[] =>
+/** Checks the `lbHash` and `subset` settings, which do not work as expected once the canary is a second destination. */
+const checkAffinityAndSubsets = (layout: GlooKindLayout, route: Route): readonly Finding[] =>
   route.rules.flatMap(({ index, text, backends }) => {
     const stables = backends.filter(({ role }) => role === 'stable');
     const subset = stables.find(({ fields }) => isFields(fieldsOf(fields['destination'])['subset']));
     return [
-      ...(stables.length > 0 && isFields(optionsOf(shape, route, index)['lbHash'])
+      ...(stables.length > 0 && isFields(getRouteOptions(layout, route, index)['lbHash'])
         ? [stickyFinding(route, `${text}.options.lbHash`)]
         : []),
-      // translator/route_config.go, checkThatSubsetMatchesUpstream: else Gloo refuses the route.
+      // Gloo rejects a route whose subset is not defined by its Upstream (translator/route_config.go,
+      // checkThatSubsetMatchesUpstream).
       ...(subset === undefined
         ? []
         : [
@@ -221,168 +260,207 @@ const servingFindings = (shape: Shape, route: Route): readonly Finding[] =>
     ];
   });
 
-const checkOf =
-  (shape: Shape): NonNullable<Dialect['check']> =>
-  (route, sides, claimed) => {
-    const complaint = reportsOf(route).find(({ state }) => state === 'Rejected' || (state === 'Warning' && !claimed));
-    const refused = complaint === undefined ? [] : [complaintFinding(route, complaint)];
-    if (claimed) return refused;
-    const leads = route.rules.some(({ backends }) => backends.some(({ role }) => role === 'stable'));
-    const away = leads ? [] : elsewhere(shape, route).slice(0, 3);
-    const advice = `Set \`route\` to the RouteTable that routes directly to Service ${sides.service}. UpstreamGroups and static Upstreams are not supported; use \`kube\` destinations.`;
+const createGlooRouteChecker =
+  (layout: GlooKindLayout): NonNullable<Dialect['check']> =>
+  (route, serviceNames, isRolloutStarted) => {
+    const problemStatus = listGlooStatuses(route).find(
+      ({ state }) => state === 'Rejected' || (state === 'Warning' && !isRolloutStarted),
+    );
+    const statusFindings = problemStatus === undefined ? [] : [buildNotAcceptedFinding(route, problemStatus)];
+    if (isRolloutStarted) return statusFindings;
+    const routesToStable = route.rules.some(({ backends }) => backends.some(({ role }) => role === 'stable'));
+    const indirectRoutes = routesToStable ? [] : describeIndirectRoutes(layout, route).slice(0, 3);
+    const advice = `Set \`route\` to the RouteTable that routes directly to Service ${serviceNames.service}. UpstreamGroups and static Upstreams are not supported; use \`kube\` destinations.`;
     return [
-      ended,
-      ...refused,
-      ...nameFindings(route, sides),
-      ...servingFindings(shape, route),
-      ...away.map((text) => routeFinding('gloo-indirect-destination', route, `: ${text}`, advice)),
+      endOfLifeFinding,
+      ...statusFindings,
+      ...checkUpstreamNameLength(route, serviceNames),
+      ...checkAffinityAndSubsets(layout, route),
+      ...indirectRoutes.map((text) => routeFinding('gloo-indirect-destination', route, `: ${text}`, advice)),
     ];
   };
 
-/** The name prefix of our rules. The Service name follows, because rollouts can share a route. */
-const NAME = 'canary-rollout-preview-';
+/**
+ * The name prefix of preview routes. The Service's name follows it, because several rollouts can share a route object.
+ */
+const PREVIEW_ROUTE_PREFIX = 'canary-rollout-preview-';
 
-const isPreviewRoute = (route: unknown): boolean => textOf(fieldsOf(route)['name'])?.startsWith(NAME) === true;
+const isPreviewRoute = (route: unknown): boolean =>
+  textOf(fieldsOf(route)['name'])?.startsWith(PREVIEW_ROUTE_PREFIX) === true;
 
-/** The pointer to the only destination of our routes. */
-const DESTINATION = `/routeAction/multi/destinations/0${UNDER}`;
+/** The JSON Pointer to the only destination of a preview route. */
+const PREVIEW_DESTINATION_POINTER = `/routeAction/multi/destinations/0${DESTINATION_FIELD_POINTER}`;
 
-const conditionOf = (cohort: Cohort): Fields =>
+const buildCohortHeaderMatcher = (cohort: Cohort): Fields =>
   cohort.kind === 'header'
     ? { name: cohort.name, value: cohort.value }
     : { name: 'Cookie', value: cookiePattern(cohort), regex: true };
 
-interface Names {
+interface PreviewServices {
   readonly namespace: string;
   readonly service: string;
   readonly to: string;
 }
 
-/** The destination at another Service. Subsets are those of stable's Upstream. null: it leads to none of the two. */
-const pointed = (destination: Fields, { namespace, service, to }: Names): Json => {
-  const { subset: _subset, ...whole } = destination;
-  return namedBy(whole, { namespace, service, canaryService: to, companions: [] })?.renamed(to) ?? null;
+/**
+ * Points a destination at the preview Service, and drops its subset, which belongs to stable's Upstream. Returns null
+ * if the destination is for neither of the two Services.
+ */
+const pointDestinationAtPreview = (destination: Fields, { namespace, service, to }: PreviewServices): Json => {
+  const { subset: _subset, ...withoutSubset } = destination;
+  return (
+    resolveDestinationService(withoutSubset, { namespace, service, canaryService: to, companions: [] })?.renamed(to) ??
+    null
+  );
 };
 
-/** Stable's entry of a route that sends it requests; null: there is none. */
-const stableIn = (route: Fields, { namespace, service }: Omit<Names, 'to'>): Fields | null => {
+/** Finds the route's destination that sends traffic to stable. Returns null if there is none. */
+const findActiveStableDestination = (
+  route: Fields,
+  { namespace, service }: Omit<PreviewServices, 'to'>,
+): Fields | null => {
   const { single, multi } = fieldsOf(route['routeAction']);
   const entries = isFields(single)
     ? [{ destination: single, weight: 1 }]
     : listOf(fieldsOf(multi)['destinations']).map(fieldsOf);
-  const sides = { namespace, service, canaryService: null, companions: [] };
-  const isStable = (entry: Fields): boolean =>
-    Number(entry['weight'] ?? 0) > 0 && namedBy(fieldsOf(entry['destination']), sides)?.service === service;
-  return entries.find(isStable) ?? null;
+  const serviceNames = { namespace, service, canaryService: null, companions: [] };
+  const isActiveStableEntry = (entry: Fields): boolean =>
+    Number(entry['weight'] ?? 0) > 0 &&
+    resolveDestinationService(fieldsOf(entry['destination']), serviceNames)?.service === service;
+  return entries.find(isActiveStableEntry) ?? null;
 };
 
-const hasKnownName = (destination: unknown): boolean =>
-  (textOf(fieldsOf(fieldsOf(destination)['upstream'])['name']) ?? '').length <= LONGEST_NAME;
+const hasPredictableUpstreamName = (destination: unknown): boolean =>
+  (textOf(fieldsOf(fieldsOf(destination)['upstream'])['name']) ?? '').length <= MAX_UPSTREAM_NAME_LENGTH;
 
-/** The Service that one of our routes currently references. */
-const nowIn = (route: Fields, namespace: string): ReturnType<typeof namedBy> => {
+/** Reads the Service that a preview route currently references. */
+const readPreviewRouteService = (route: Fields, namespace: string): ReturnType<typeof resolveDestinationService> => {
   const [entry] = listOf(fieldsOf(fieldsOf(route['routeAction'])['multi'])['destinations']);
   const destination = fieldsOf(fieldsOf(entry)['destination']);
-  const discovered = textOf(fieldsOf(destination['upstream'])['name']) ?? '';
-  const service = discovered.slice(namespace.length + 1).replace(/-\d+$/, '');
-  return namedBy(destination, { namespace, service, canaryService: null, companions: [] });
+  const upstreamName = textOf(fieldsOf(destination['upstream'])['name']) ?? '';
+  const service = upstreamName.slice(namespace.length + 1).replace(/-\d+$/, '');
+  return resolveDestinationService(destination, { namespace, service, canaryService: null, companions: [] });
 };
 
-/** A route without matchers has the prefix `/` (projects/gateway/pkg/defaults/matchers.go). */
-const routeFor = (route: Fields, entry: Fields, names: Names, cohort: Cohort): Json => {
+/**
+ * Builds the preview copy of a route. A Gloo route without matchers has the prefix `/`
+ * (projects/gateway/pkg/defaults/matchers.go).
+ */
+const buildPreviewRoute = (route: Fields, entry: Fields, names: PreviewServices, cohort: Cohort): Json => {
   const matchers = listOf(route['matchers']).map(fieldsOf);
-  const destination = pointed(fieldsOf(entry['destination']), names);
+  const destination = pointDestinationAtPreview(fieldsOf(entry['destination']), names);
   return copyOf({
     ...route,
-    name: `${NAME}${names.service}`,
+    name: `${PREVIEW_ROUTE_PREFIX}${names.service}`,
     matchers: (matchers.length === 0 ? [{ prefix: '/' }] : matchers).map((matcher) => ({
       ...matcher,
-      headers: [...listOf(matcher['headers']), conditionOf(cohort)],
+      headers: [...listOf(matcher['headers']), buildCohortHeaderMatcher(cohort)],
     })),
     routeAction: { multi: { destinations: [{ ...entry, destination, weight: 1 }] } },
   });
 };
 
-const alreadyMatches = (route: Fields, name: unknown): boolean =>
+const hasHeaderMatcher = (route: Fields, name: unknown): boolean =>
   listOf(route['matchers'])
     .flatMap((matcher) => listOf(fieldsOf(matcher)['headers']))
     .some((header) => textOf(fieldsOf(header)['name'])?.toLowerCase() === String(name).toLowerCase());
 
 /**
- * The first route that matches is used, and where Gloo orders those of several RouteTables, it does by paths and
- * methods alone: each of ours goes before the one that it copies. https://github.com/solo-io/gloo at v1.22.1
+ * Each preview route is inserted ahead of the route that it copies, because Gloo uses the first match. When Gloo merges
+ * several RouteTables, it sorts only by path and method. https://github.com/solo-io/gloo at v1.22.1
  * (projects/gateway/pkg/translator/converter.go, visit; projects/gloo/pkg/utils/sort_routes.go)
  */
-const previewRulesOf = (shapes: readonly Shape[]): PreviewRules => {
-  const placeOf = (object: KubeObject): { readonly path: readonly string[]; readonly routes: readonly Fields[] } => {
-    const shape = shapes.find(({ kind }) => kind.kind === object.kind);
-    return shape === undefined
+const createPreviewRulesAdapter = (layouts: readonly GlooKindLayout[]): PreviewRules => {
+  const locateRouteList = (
+    object: KubeObject,
+  ): { readonly path: readonly string[]; readonly routes: readonly Fields[] } => {
+    const layout = layouts.find(({ kind }) => kind.kind === object.kind);
+    return layout === undefined
       ? { path: [], routes: [] }
-      : { path: ['spec', ...shape.path], routes: listOf(routesIn(shape, object)).map(fieldsOf) };
+      : { path: ['spec', ...layout.path], routes: listOf(getRoutesField(layout, object)).map(fieldsOf) };
   };
-  const open = (object: KubeObject, names: Names, cohort: Cohort): Result<readonly Operation[], string> => {
-    const { path, routes } = placeOf(object);
-    const found = routes.flatMap((route, index) => {
-      const entry = isPreviewRoute(route) ? null : stableIn(route, names);
+  const buildInsertPreviewOperations = (
+    object: KubeObject,
+    names: PreviewServices,
+    cohort: Cohort,
+  ): Result<readonly Operation[], string> => {
+    const { path, routes } = locateRouteList(object);
+    const stableRoutes = routes.flatMap((route, index) => {
+      const entry = isPreviewRoute(route) ? null : findActiveStableDestination(route, names);
       return entry === null ? [] : [{ route, index, entry }];
     });
-    const { name } = conditionOf(cohort);
-    if (found.length === 0) return problem(`no rule routes to Service ${names.service}`);
-    if (found.some(({ route }) => alreadyMatches(route, name)))
+    const { name } = buildCohortHeaderMatcher(cohort);
+    if (stableRoutes.length === 0) return problem(`no rule routes to Service ${names.service}`);
+    if (stableRoutes.some(({ route }) => hasHeaderMatcher(route, name)))
       return problem(`its rules already match on the header ${name}`);
-    if (!found.every(({ entry }) => hasKnownName(pointed(fieldsOf(entry['destination']), names))))
+    if (
+      !stableRoutes.every(({ entry }) =>
+        hasPredictableUpstreamName(pointDestinationAtPreview(fieldsOf(entry['destination']), names)),
+      )
+    )
       return problem(
         'it uses an Upstream, and the preview Upstream would get a truncated name that cannot be predicted',
       );
-    // From the last on, so that no index moves before it is used.
+    // Routes are inserted starting from the last, so that no index moves before it is used.
     return ok(
-      [...found]
+      [...stableRoutes]
         .reverse()
-        .map(({ route, index, entry }) => addAt(`/${path.join('/')}/${index}`, routeFor(route, entry, names, cohort))),
+        .map(({ route, index, entry }) =>
+          addAt(`/${path.join('/')}/${index}`, buildPreviewRoute(route, entry, names, cohort)),
+        ),
     );
   };
   return {
-    open: (object, service, to, cohort) =>
-      open(object, { namespace: object.metadata.namespace ?? '', service, to }, cohort),
+    open: (object, service, targetService, cohort) =>
+      buildInsertPreviewOperations(
+        object,
+        { namespace: object.metadata.namespace ?? '', service, to: targetService },
+        cohort,
+      ),
     address: (object, service) => {
       const { domains } = fieldsOf(fieldsOf(object['spec'])['virtualHost']);
       const names = { namespace: object.metadata.namespace ?? '', service };
-      const route = placeOf(object).routes.find((one) => !isPreviewRoute(one) && stableIn(one, names) !== null);
+      const route = locateRouteList(object).routes.find(
+        (candidate) => !isPreviewRoute(candidate) && findActiveStableDestination(candidate, names) !== null,
+      );
       const matcher = fieldsOf(listOf(route?.['matchers'])[0]);
       return publicAddress(listOf(domains)[0], firstText(matcher, 'prefix', 'exact'));
     },
     rules: (object, service) => {
-      const { path, routes } = placeOf(object);
+      const { path, routes } = locateRouteList(object);
       return routes.flatMap((route, index) => {
-        if (route['name'] !== `${NAME}${service}`) return [];
-        const at = `/${path.join('/')}/${index}`;
-        const now = nowIn(route, object.metadata.namespace ?? '');
+        if (route['name'] !== `${PREVIEW_ROUTE_PREFIX}${service}`) return [];
+        const pointer = `/${path.join('/')}/${index}`;
+        const currentService = readPreviewRouteService(route, object.metadata.namespace ?? '');
         return [
           {
-            service: now?.service ?? '',
-            identity: [testOf(`${at}/name`, `${NAME}${service}`)],
-            point: (to) => (now === null ? [] : [addAt(`${at}${DESTINATION}`, now.renamed(to))]),
-            remove: [removeAt(at)],
+            service: currentService?.service ?? '',
+            identity: [testOf(`${pointer}/name`, `${PREVIEW_ROUTE_PREFIX}${service}`)],
+            point: (targetService) =>
+              currentService === null
+                ? []
+                : [addAt(`${pointer}${PREVIEW_DESTINATION_POINTER}`, currentService.renamed(targetService))],
+            remove: [removeAt(pointer)],
           },
         ];
       });
     },
-    fields: (object, service) => [`${placeOf(object).path.join('.')}[${NAME}${service}]`],
+    fields: (object, service) => [`${locateRouteList(object).path.join('.')}[${PREVIEW_ROUTE_PREFIX}${service}]`],
   };
 };
 
-const rulesOf =
-  (shape: Shape): Dialect['rules'] =>
-  (object, sides) => {
-    const where = ['spec', ...shape.path];
-    const routes = routesIn(shape, object);
-    if (!Array.isArray(routes)) return problem(`${where.join('.')} is not a list`);
+const createGlooRulesParser =
+  (layout: GlooKindLayout): Dialect['rules'] =>
+  (object, serviceNames) => {
+    const listPath = ['spec', ...layout.path];
+    const routes = getRoutesField(layout, object);
+    if (!Array.isArray(routes)) return problem(`${listPath.join('.')} is not a list`);
     return readRules(routes, (route, index) => {
       if (isPreviewRoute(route)) return null;
-      const text = `${where.join('.')}[${index}]`;
+      const text = `${listPath.join('.')}[${index}]`;
       const { routeAction, matchers, name } = fieldsOf(route);
       const action = fieldsOf(routeAction);
-      const backends = backendsIn(action, `/${where.join('/')}/${index}/routeAction`, sides);
+      const backends = parseRouteActionBackends(action, `/${listPath.join('/')}/${index}/routeAction`, serviceNames);
       if (backends === null)
         return `${text}.routeAction.multi.destinations is not a list of destinations with integer weights`;
       const form = isFields(action['single']) ? 'single' : null;
@@ -390,65 +468,81 @@ const rulesOf =
     });
   };
 
-const entryOf = (destination: Json, weight: number): Json => ({ destination, weight });
+const buildWeightedDestination = (destination: Json, weight: number): Json => ({ destination, weight });
 
-/** `multi` in place of `single`, or one more entry. */
-const insert: Dialect['insert'] = (rule, stable, weights, sides) => {
+/** Adds the canary destination to `multi`. A route with a `single` destination is converted to `multi`. */
+const insertCanaryDestination: Dialect['insert'] = (rule, stable, weights, serviceNames) => {
   const destination = fieldsOf(stable.fields['destination']);
-  const copied = namedBy(destination, sides)?.renamed(sides.canaryService ?? '') ?? {};
+  const canaryDestination =
+    resolveDestinationService(destination, serviceNames)?.renamed(serviceNames.canaryService ?? '') ?? {};
   if (rule.form === null)
-    return [addAfter(stable, copyOf(stable.fields, { destination: copied, weight: weights.canary }))];
-  const action = stable.at.slice(0, stable.at.lastIndexOf('/'));
-  const destinations = [entryOf(copyOf(destination), weights.stable), entryOf(copied, weights.canary)];
-  return [removeAt(stable.at), addAt(`${action}/multi`, { destinations })];
+    return [addAfter(stable, copyOf(stable.fields, { destination: canaryDestination, weight: weights.canary }))];
+  const actionPointer = stable.at.slice(0, stable.at.lastIndexOf('/'));
+  const destinations = [
+    buildWeightedDestination(copyOf(destination), weights.stable),
+    buildWeightedDestination(canaryDestination, weights.canary),
+  ];
+  return [removeAt(stable.at), addAt(`${actionPointer}/multi`, { destinations })];
 };
 
-/** Back to `single`; where somebody has added a destination or options, the list stays, with the weights of both at stable. */
-const close: NonNullable<Dialect['close']> = ({ backends }) => {
+/**
+ * Converts `multi` back to `single`. If a destination or options were added during the rollout, the list stays, and
+ * stable gets the canary's weight.
+ */
+const restoreSingleDestination: NonNullable<Dialect['close']> = ({ backends }) => {
   const canaries = backends.filter(({ role }) => role === 'canary');
   const [stable, ...others] = backends.filter(({ role }) => role !== 'canary');
   if (stable?.role === 'stable' && others.length === 0 && stable.fields['options'] === undefined) {
-    const action = stable.at.slice(0, stable.at.indexOf('/multi/'));
-    return [removeAt(`${action}/multi`), addAt(`${action}/single`, copyOf(fieldsOf(stable.fields['destination'])))];
+    const actionPointer = stable.at.slice(0, stable.at.indexOf('/multi/'));
+    return [
+      removeAt(`${actionPointer}/multi`),
+      addAt(`${actionPointer}/single`, copyOf(fieldsOf(stable.fields['destination']))),
+    ];
   }
   const [first] = backends.filter(({ role }) => role === 'stable');
   if (first === undefined) return null;
-  const returned = canaries.reduce((sum, { weight }) => sum + weight, first.weight);
+  const combinedWeight = canaries.reduce((sum, { weight }) => sum + weight, first.weight);
   return [
-    ...(returned === first.weight ? [] : [addAt(first.weightAt, returned)]),
+    ...(combinedWeight === first.weight ? [] : [addAt(first.weightAt, combinedWeight)]),
     ...[...canaries].reverse().map(({ at }) => removeAt(at)),
   ];
 };
 
-const rename: Dialect['rename'] = ({ at, fields }, sides) => {
-  const renamed =
-    sides.service === null ? null : namedBy(fieldsOf(fields['destination']), sides)?.renamed(sides.service);
-  return renamed == null ? [] : [addAt(`${at}${UNDER}`, renamed)];
+const pointDestinationAtStable: Dialect['rename'] = ({ at, fields }, serviceNames) => {
+  const stableDestination =
+    serviceNames.service === null
+      ? null
+      : resolveDestinationService(fieldsOf(fields['destination']), serviceNames)?.renamed(serviceNames.service);
+  return stableDestination == null ? [] : [addAt(`${at}${DESTINATION_FIELD_POINTER}`, stableDestination)];
 };
 
-/** https://docs.solo.io/gloo-edge/latest/reference/api/ (WeightedDestination.weight: uint32; all of a route at 0 break the listener) */
-const dialectOf = (shape: Shape): Dialect => ({
-  kind: shape.kind,
-  // Envoy refuses a route whose weights add up to more than 4294967295: dozens of these do not.
+/**
+ * Gloo's WeightedDestination.weight is a uint32. A route whose weights are all 0 breaks the listener:
+ * https://docs.solo.io/gloo-edge/latest/reference/api/
+ */
+const createGlooRouteAdapter = (layout: GlooKindLayout): Dialect => ({
+  kind: layout.kind,
+  // Envoy rejects a route whose weights add up to more than 4294967295. Dozens of weights at this limit stay below
+  // that.
   limits: { relative: { largest: 100_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
-  rules: rulesOf(shape),
-  insert,
+  rules: createGlooRulesParser(layout),
+  insert: insertCanaryDestination,
   opens: ({ form }) => form !== null,
   remove: removeEntry,
-  close,
-  rename,
-  check: checkOf(shape),
-  status,
-  fields: ({ text, form }, { service, canaryService }, multiplied) => {
+  close: restoreSingleDestination,
+  rename: pointDestinationAtStable,
+  check: createGlooRouteChecker(layout),
+  status: verifyGlooRouteStatus,
+  fields: ({ text, form }, { service, canaryService }, isScaled) => {
     if (form !== null) return [`${text}.routeAction.single`, `${text}.routeAction.multi`];
     const list = `${text}.routeAction.multi.destinations`;
-    return [`${list}[${canaryService}]`, multiplied ? `${list}[].weight` : `${list}[${service}].weight`];
+    return [`${list}[${canaryService}]`, isScaled ? `${list}[].weight` : `${list}[${service}].weight`];
   },
 });
 
 const API_VERSION = 'gateway.solo.io/v1';
-const SHAPES: readonly Shape[] = [
+const KIND_LAYOUTS: readonly GlooKindLayout[] = [
   { kind: routeKind(API_VERSION, 'RouteTable', 'routetables'), path: ['routes'] },
   {
     kind: routeKind(API_VERSION, 'VirtualService', 'virtualservices', ['gloovirtualservice', 'gloovirtualservices']),
@@ -456,11 +550,11 @@ const SHAPES: readonly Shape[] = [
   },
 ];
 
-const router = weightedRouter({
+const glooWeightedRouter = weightedRouter({
   name: 'gloo',
   title: 'Gloo Edge: RouteTable and VirtualService of gateway.solo.io',
-  dialects: SHAPES.map(dialectOf),
-  // Its status names no generation, so an acceptance may be that of the version before.
+  dialects: KIND_LAYOUTS.map(createGlooRouteAdapter),
+  // Gloo's status has no generation, so `Accepted` may refer to the previous version of the route.
   rung: 'V0',
   settleMs: 10_000,
   writes: [
@@ -469,5 +563,5 @@ const router = weightedRouter({
   ],
 });
 
-/** Gloo Edge: the weights of destinations in its own kinds. */
-export const gloo: TrafficRouter = withPreviewRules(router, previewRulesOf(SHAPES));
+/** The router for Gloo Edge, which sets destination weights in RouteTables and VirtualServices. */
+export const gloo: TrafficRouter = withPreviewRules(glooWeightedRouter, createPreviewRulesAdapter(KIND_LAYOUTS));

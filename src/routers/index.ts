@@ -19,7 +19,7 @@ import { skipper } from './skipper/skipper.ts';
 import { smi } from './smi.ts';
 import { traefik } from './traefik/traefik.ts';
 
-/** Every router there is. One more is one file, and one line here. */
+/** All supported routers. To add a router, write its file and add one line here. */
 export const routers: readonly TrafficRouter[] = [
   gatewayApi,
   istio,
@@ -42,7 +42,7 @@ export const routers: readonly TrafficRouter[] = [
   appmesh,
 ];
 
-/** The kinds that `route` accepts, with their routers, for config parsing and messages. */
+/** The kinds that the `route` input accepts, each with its router, for parsing the configuration and for messages. */
 export const routeKinds: readonly { readonly router: string; readonly kind: RouteKind }[] = routers.flatMap(
   ({ name, kinds }) => kinds.map((kind) => ({ router: name, kind })),
 );

@@ -34,25 +34,29 @@ import { isClaimed, objectFindings, routeFinding } from './base/findings.ts';
 import { kindPermissions } from './base/kinds.ts';
 import { tokenTest } from './base/patches.ts';
 
-const KIND: TrafficRouter['kinds'][number] = { ...KNATIVE, aliases: ['ksvc', 'kservice'], versions: ['v1'] };
-const LIST = '/spec/traffic';
-const WHOLE = 100;
+const KNATIVE_ROUTE_KIND: TrafficRouter['kinds'][number] = {
+  ...KNATIVE,
+  aliases: ['ksvc', 'kservice'],
+  versions: ['v1'],
+};
+const TRAFFIC_POINTER = '/spec/traffic';
+const TOTAL_PERCENT = 100;
 
-/** The Service as this router reads it. */
-interface Route extends Places {
+/** A Knative Service with its parsed `spec.traffic` entries. */
+interface KnativeRoute extends Places {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
   readonly entries: readonly Entry[];
-  /** The combined percentage of stable and canary. */
+  /** The combined traffic percentage of stable and the canary. */
   readonly total: number;
-  /** Stable's entry follows the latest revision, and that is the canary. */
+  /** True if stable's traffic entry follows the latest revision, and the latest ready revision is the canary. */
   readonly isOverrun: boolean;
 }
 
-const foundAt = (original: Json | undefined, ref: ObjectRef): Entry | null =>
+const findOriginalServingEntry = (original: Json | undefined, ref: ObjectRef): Entry | null =>
   entriesOf(fieldsOf(original)[refKey(ref)] ?? [])?.find(({ percent }) => percent > 0) ?? null;
 
-const routeOf = (cache: ObjectCache, target: Target, original?: Json): Result<Route, string> => {
+const readKnativeRoute = (cache: ObjectCache, target: Target, original?: Json): Result<KnativeRoute, string> => {
   const [ref] = target.routes;
   if (ref === undefined) return problem('no Knative Service is specified');
   const object = objectIn(cache, ref);
@@ -60,141 +64,182 @@ const routeOf = (cache: ObjectCache, target: Target, original?: Json): Result<Ro
   const entries = trafficOf(object);
   if (entries === null)
     return problem(`${refText(ref)}: spec.traffic is not a list of revisions with integer percentages`);
-  const tag = foundAt(original, ref)?.tag ?? entries.find(({ percent }) => percent > 0)?.tag ?? '';
-  const places = placesIn(entries, target, tag);
-  const own = [places.stable, places.canary];
-  const others = entries.reduce((sum, { percent }, index) => sum + (own.includes(index) ? 0 : percent), 0);
-  const isLatest = entries[places.stable]?.revision === '';
-  const isOverrun = isLatest && latestReady(object) === target.canaryDeployment;
-  return ok({ ref, object, entries, ...places, total: WHOLE - others, isOverrun });
+  const tag = findOriginalServingEntry(original, ref)?.tag ?? entries.find(({ percent }) => percent > 0)?.tag ?? '';
+  const indexes = placesIn(entries, target, tag);
+  const rolloutIndexes = [indexes.stable, indexes.canary];
+  const otherPercent = entries.reduce(
+    (sum, { percent }, index) => sum + (rolloutIndexes.includes(index) ? 0 : percent),
+    0,
+  );
+  const stableFollowsLatest = entries[indexes.stable]?.revision === '';
+  const isOverrun = stableFollowsLatest && latestReady(object) === target.canaryDeployment;
+  return ok({ ref, object, entries, ...indexes, total: TOTAL_PERCENT - otherPercent, isOverrun });
 };
 
-/** The percent that the canary has by the list. */
-const canaryPercent = ({ entries, canary, isOverrun, total }: Route): number =>
+/** Returns the canary's percentage of traffic according to `spec.traffic`. */
+const getCanaryPercent = ({ entries, canary, isOverrun, total }: KnativeRoute): number =>
   isOverrun ? total : (entries[canary]?.percent ?? 0);
 
-const shareOf = (route: Route): Result<BasisPoints, string> => {
+const readCanaryShare = (route: KnativeRoute): Result<BasisPoints, string> => {
   const where = refText(route.ref);
-  if (route.total < WHOLE) return problem(`${where}: another revision has ${WHOLE - route.total}% of the traffic`);
-  if (route.stable < 0 && canaryPercent(route) < WHOLE) return problem(`${where} lost its traffic target for stable`);
-  return ok(canaryPercent(route) * (ALL_TRAFFIC / WHOLE));
+  if (route.total < TOTAL_PERCENT)
+    return problem(`${where}: another revision has ${TOTAL_PERCENT - route.total}% of the traffic`);
+  if (route.stable < 0 && getCanaryPercent(route) < TOTAL_PERCENT)
+    return problem(`${where} lost its traffic target for stable`);
+  return ok(getCanaryPercent(route) * (ALL_TRAFFIC / TOTAL_PERCENT));
 };
 
-const forward = ({ ref, object }: Route, { holder }: Pick<Guard, 'holder'>, list: readonly Json[]) =>
+const buildTrafficListPatch = (
+  { ref, object }: KnativeRoute,
+  { holder }: Pick<Guard, 'holder'>,
+  list: readonly Json[],
+) =>
   jsonPatch(ref, [
     testOf('/metadata/uid', object.metadata.uid ?? ''),
     testOf('/metadata/generation', object.metadata.generation ?? 0),
     tokenTest(ref, holder),
-    addAt(LIST, list),
+    addAt(TRAFFIC_POINTER, list),
   ]);
 
-const jsonOf = ({ fields }: Entry): Json => JSON.parse(JSON.stringify(fields));
+const trafficEntryToJson = ({ fields }: Entry): Json => JSON.parse(JSON.stringify(fields));
 
-/** The list with these entries in place of stable's and the canary's. */
-const withOwn = ({ entries, stable, canary }: Route, own: readonly Json[]): readonly Json[] => {
-  const first = stable < 0 ? canary : stable;
-  return entries.flatMap((entry, index) => (index === first ? own : index === canary ? [] : [jsonOf(entry)]));
+/** Returns the traffic list with these entries in place of stable's and the canary's. */
+const replaceStableAndCanaryEntries = (
+  { entries, stable, canary }: KnativeRoute,
+  newEntries: readonly Json[],
+): readonly Json[] => {
+  const insertIndex = stable < 0 ? canary : stable;
+  return entries.flatMap((entry, index) =>
+    index === insertIndex ? newEntries : index === canary ? [] : [trafficEntryToJson(entry)],
+  );
 };
 
-const plan: TrafficRouter['plan'] = (cache, target, want, guard, original) => {
-  const route = routeOf(cache, target, original);
-  if (want.cohort !== null || want.mirror > 0)
+const planKnativeTraffic: TrafficRouter['plan'] = (cache, target, desiredTraffic, guard, original) => {
+  const route = readKnativeRoute(cache, target, original);
+  if (desiredTraffic.cohort !== null || desiredTraffic.mirror > 0)
     return problem('header routing, cookie routing and mirroring cannot be set as weights');
-  if (want.canary % 100 !== 0) return problem(`Knative does not support a weight of ${formatWeight(want.canary)}`);
+  if (desiredTraffic.canary % 100 !== 0)
+    return problem(`Knative does not support a weight of ${formatWeight(desiredTraffic.canary)}`);
   if (!route.ok) return route;
   const { entries, stable, canary, total, isOverrun } = route.value;
-  const before = entries[stable];
-  if (total < WHOLE || before === undefined) {
-    const share = shareOf(route.value);
+  const currentEntry = entries[stable];
+  if (total < TOTAL_PERCENT || currentEntry === undefined) {
+    const share = readCanaryShare(route.value);
     return problem(share.ok ? `${refText(route.value.ref)} lost its traffic target for stable` : share.problem);
   }
-  const percent = want.canary / 100;
-  const isSo =
+  const percent = desiredTraffic.canary / 100;
+  const isAlreadySet =
     !isOverrun &&
-    before.percent === WHOLE - percent &&
-    (percent === 0 ? canary < 0 : entries[canary]?.percent === percent && before.revision !== '');
-  if (isSo) return ok([]);
+    currentEntry.percent === TOTAL_PERCENT - percent &&
+    (percent === 0 ? canary < 0 : entries[canary]?.percent === percent && currentEntry.revision !== '');
+  if (isAlreadySet) return ok([]);
   const { stable: name = '' } = target.succeeds ?? {};
   const entry = { revisionName: target.canaryDeployment, latestRevision: false, percent };
-  // A revision that is not ready keeps the whole list from its effect, whatever its percent (pkg/reconciler/route/traffic/
-  // traffic.go, addRevisionTarget): without traffic the canary has no entry. Stable's stays, so that it is not collected.
-  const own = [pinned(before, name, WHOLE - percent), ...(percent === 0 ? [] : [entry])];
-  return ok([forward(route.value, guard, withOwn(route.value, own))]);
+  // The canary has no entry at 0%, because a revision that is not ready blocks the whole traffic list, whatever its
+  // percentage (pkg/reconciler/route/traffic/traffic.go, addRevisionTarget). Stable keeps its entry, so that its
+  // revision is not garbage collected.
+  const newEntries = [pinned(currentEntry, name, TOTAL_PERCENT - percent), ...(percent === 0 ? [] : [entry])];
+  return ok([buildTrafficListPatch(route.value, guard, replaceStableAndCanaryEntries(route.value, newEntries))]);
 };
 
-const nameTest = (index: number, name: string): Operation => testOf(`${LIST}/${index}/revisionName`, name);
+const buildRevisionNameTest = (index: number, name: string): Operation =>
+  testOf(`${TRAFFIC_POINTER}/${index}/revisionName`, name);
 
-/** Gives stable the combined percentage, whatever the weights are when the patch arrives. */
-const backward = (route: Route, target: Target, canary: number): readonly Operation[] => {
+/**
+ * Builds the operations that give stable the combined percentage and remove the canary's entry, whatever the weights
+ * are when the patch arrives.
+ */
+const buildRollbackOperations = (route: KnativeRoute, target: Target, canary: number): readonly Operation[] => {
   const { stable, total } = route;
   const { stable: name = '' } = target.succeeds ?? {};
-  const all = addAt(`${LIST}/${stable}/percent`, total);
-  return [nameTest(stable, name), nameTest(canary, target.canaryDeployment), all, removeAt(`${LIST}/${canary}`)];
+  const setStablePercent = addAt(`${TRAFFIC_POINTER}/${stable}/percent`, total);
+  return [
+    buildRevisionNameTest(stable, name),
+    buildRevisionNameTest(canary, target.canaryDeployment),
+    setStablePercent,
+    removeAt(`${TRAFFIC_POINTER}/${canary}`),
+  ];
 };
 
-const wayBack: TrafficRouter['wayBack'] = (cache, target, guard, original) => {
-  const found = routeOf(cache, target, original);
-  if (!found.ok) return [];
-  const route = found.value;
+const planKnativeRollback: TrafficRouter['wayBack'] = (cache, target, guard, original) => {
+  const routeResult = readKnativeRoute(cache, target, original);
+  if (!routeResult.ok) return [];
+  const route = routeResult.value;
   const { entries, stable, canary, total, ref } = route;
   if (canary < 0 && !route.isOverrun) return [];
-  const token = tokenTest(ref, guard.wayBack);
-  const before = entries[stable < 0 ? canary : stable];
-  if (before === undefined) return [];
-  if (stable >= 0 && canary >= 0 && before.revision !== '')
-    return [jsonPatch(ref, [token, ...backward(route, target, canary)])];
-  // Somebody has changed the entries: the list is written anew, if it is still the one that was read.
-  const list = withOwn(route, [pinned(before, target.succeeds?.stable ?? '', total)]);
-  return [jsonPatch(ref, [token, testOf(LIST, entries.map(jsonOf)), addAt(LIST, list)])];
+  const rollbackTokenTest = tokenTest(ref, guard.wayBack);
+  const currentEntry = entries[stable < 0 ? canary : stable];
+  if (currentEntry === undefined) return [];
+  if (stable >= 0 && canary >= 0 && currentEntry.revision !== '')
+    return [jsonPatch(ref, [rollbackTokenTest, ...buildRollbackOperations(route, target, canary)])];
+  // The entries were edited outside the rollout. The whole list is replaced, provided that it has not changed since it
+  // was read.
+  const list = replaceStableAndCanaryEntries(route, [pinned(currentEntry, target.succeeds?.stable ?? '', total)]);
+  return [
+    jsonPatch(ref, [
+      rollbackTokenTest,
+      testOf(TRAFFIC_POINTER, entries.map(trafficEntryToJson)),
+      addAt(TRAFFIC_POINTER, list),
+    ]),
+  ];
 };
 
-const returns: TrafficRouter['returns'] = (cache, target, guard) => {
-  const route = routeOf(cache, target);
+const planDeferredKnativeRollback: TrafficRouter['returns'] = (cache, target, guard) => {
+  const route = readKnativeRoute(cache, target);
   if (!route.ok || route.value.stable < 0) return [];
   const { ref, stable, canary } = route.value;
-  const place = canary < 0 ? stable + 1 : canary;
-  return [jsonPatch(ref, [tokenTest(ref, guard.wayBack), ...backward(route.value, target, place)])];
+  const canaryIndex = canary < 0 ? stable + 1 : canary;
+  return [
+    jsonPatch(ref, [tokenTest(ref, guard.wayBack), ...buildRollbackOperations(route.value, target, canaryIndex)]),
+  ];
 };
 
 /**
- * The list as it was found. Past the point of no return, where the way-back mark is gone, an entry that named stable's revision
- * names the new one. Otherwise an entry may follow the latest revision again only when that is not the refused one.
+ * Restores the original traffic list. After the point of no return, when the rollback token is gone, an entry that
+ * named stable's revision names the new revision instead. After a rollback, an entry may follow the latest revision
+ * again only if that is not the rejected one.
  */
-const restore: TrafficRouter['restore'] = (cache, target, original, guard) => {
-  const found = routeOf(cache, target, original);
-  if (!found.ok) return [];
-  const route = found.value;
+const planKnativeTrafficRestore: TrafficRouter['restore'] = (cache, target, original, guard) => {
+  const routeResult = readKnativeRoute(cache, target, original);
+  if (!routeResult.ok) return [];
+  const route = routeResult.value;
   const { entries, object, total } = route;
-  const before = entries[route.stable < 0 ? route.canary : route.stable];
-  const isPromoted = markOn(object, guard.wayBack) !== guard.wayBack.value && canaryPercent(route) > 0;
-  const isRefused =
+  const currentEntry = entries[route.stable < 0 ? route.canary : route.stable];
+  const isPromoted = markOn(object, guard.wayBack) !== guard.wayBack.value && getCanaryPercent(route) > 0;
+  const isLatestRejected =
     latestReady(object) === target.canaryDeployment || isSameTemplate(templateOf(object), target.succeeds?.released);
-  if (before === undefined || (before.revision === '' && route.canary < 0)) return [];
-  const first = foundAt(original, route.ref);
+  if (currentEntry === undefined || (currentEntry.revision === '' && route.canary < 0)) return [];
+  const originalEntry = findOriginalServingEntry(original, route.ref);
   const name = isPromoted ? target.canaryDeployment : (target.succeeds?.stable ?? '');
-  const isAsFound = first !== null && (first.revision === '' ? isPromoted || !isRefused : first.revision === name);
-  const entry = isAsFound ? { ...first.fields, percent: total } : pinned(first ?? before, name, total);
-  const list = withOwn(route, [entry as Json]);
-  return canonical(list) === canonical(entries.map(jsonOf)) ? [] : [forward(route, guard, list)];
+  const canUseOriginalEntry =
+    originalEntry !== null &&
+    (originalEntry.revision === '' ? isPromoted || !isLatestRejected : originalEntry.revision === name);
+  const entry = canUseOriginalEntry
+    ? { ...originalEntry.fields, percent: total }
+    : pinned(originalEntry ?? currentEntry, name, total);
+  const list = replaceStableAndCanaryEntries(route, [entry as Json]);
+  return canonical(list) === canonical(entries.map(trafficEntryToJson))
+    ? []
+    : [buildTrafficListPatch(route, guard, list)];
 };
 
-/** `checkout-00007 30 %`, by the status. */
-const servingIn = (object: KubeObject): readonly string[] =>
+/** Describes each revision that has traffic according to the Service's status, such as `checkout-00007 30%`. */
+const describeServingRevisions = (object: KubeObject): readonly string[] =>
   listOf(fieldsOf(object['status'])['traffic'])
     .map(fieldsOf)
     .filter(({ percent }) => typeof percent === 'number' && percent > 0)
     .map(({ revisionName, percent }) => `${textOf(revisionName) ?? ''} ${String(percent)}%`);
 
-const startFindings = (route: Route, target: Target): readonly Finding[] => {
+const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target): readonly Finding[] => {
   const { entries, object } = route;
-  const serving = entries.filter(({ percent }) => percent > 0);
-  const [first] = serving;
-  if (serving.length !== 1 || first?.percent !== WHOLE)
+  const servingEntries = entries.filter(({ percent }) => percent > 0);
+  const [first] = servingEntries;
+  if (servingEntries.length !== 1 || first?.percent !== TOTAL_PERCENT)
     return [
       routeFinding(
         'route-already-split',
         route,
-        ` already splits traffic: ${serving.map(({ revision, percent }) => `${revision || 'the latest revision'} has ${percent}%`).join(', ')}`,
+        ` already splits traffic: ${servingEntries.map(({ revision, percent }) => `${revision || 'the latest revision'} has ${percent}%`).join(', ')}`,
         'Send all traffic to one revision first. Targets at 0% and their tags can stay.',
       ),
     ];
@@ -208,19 +253,20 @@ const startFindings = (route: Route, target: Target): readonly Finding[] => {
         'Retry the rollout.',
       ),
     ];
-  // With `serving.knative.dev/rollout-duration`, the status lists each revision of a target
+  // With `serving.knative.dev/rollout-duration`, the status lists each revision of a target while traffic shifts
   // (GetRevisionTrafficTargets).
-  const moving = servingIn(object);
-  if (moving.length > 1)
+  const servingRevisions = describeServingRevisions(object);
+  if (servingRevisions.length > 1)
     return [
       routeFinding(
         'knative-traffic-moving',
         route,
-        `: Knative is still shifting traffic (${moving.join(', ')})`,
+        `: Knative is still shifting traffic (${servingRevisions.join(', ')})`,
         'Retry when it has finished.',
       ),
     ];
-  // Knative merges targets that differ only in their percent, so the status never matches such a list.
+  // Knative merges targets that differ only in their percentage, so its status would never match a list with
+  // duplicates.
   if (entries.some((entry) => entry !== first && entry.revision === name && entry.tag === first.tag))
     return [
       routeFinding(
@@ -233,45 +279,59 @@ const startFindings = (route: Route, target: Target): readonly Finding[] => {
   return [];
 };
 
-const check: TrafficRouter['check'] = (cache, target) => {
-  const route = routeOf(cache, target);
+const checkKnativeService: TrafficRouter['check'] = (cache, target) => {
+  const route = readKnativeRoute(cache, target);
   if (route.ok) {
     if (isClaimed(route.value, target)) return objectFindings(route.value);
-    return [...objectFindings(route.value), ...startFindings(route.value, target)];
+    return [...objectFindings(route.value), ...checkTrafficBeforeRollout(route.value, target)];
   }
   const where = target.routes.map(refText).join(', ');
   const exists = target.routes.some((ref) => objectIn(cache, ref) !== null);
   return [finding(exists ? 'route-unreadable' : 'route-missing', where, route.problem)];
 };
 
-/** `RoutesReady` follows the probes of all gateways (pkg/reconciler/route, knative.dev/networking/pkg/status). */
-const verify: TrafficRouter['verify'] = (cache, target, want, original) => {
-  const route = routeOf(cache, target, original);
-  const share = route.ok ? shareOf(route.value) : route;
-  const pending = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
-  if (!route.ok || !share.ok) return pending(share.ok ? 'the Service' : share.problem);
-  if (share.value !== want.canary)
-    return pending(`the canary weight to reach ${formatWeight(want.canary)} (currently ${formatWeight(share.value)})`);
+/**
+ * Knative's `RoutesReady` condition confirms the data plane, because it waits for probes of all gateways
+ * (pkg/reconciler/route, knative.dev/networking/pkg/status).
+ */
+const verifyKnativeTraffic: TrafficRouter['verify'] = (cache, target, desiredTraffic, original) => {
+  const route = readKnativeRoute(cache, target, original);
+  const share = route.ok ? readCanaryShare(route.value) : route;
+  const createPendingVerification = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
+  if (!route.ok || !share.ok) return createPendingVerification(share.ok ? 'the Service' : share.problem);
+  if (share.value !== desiredTraffic.canary)
+    return createPendingVerification(
+      `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
+    );
   const { object, ref } = route.value;
-  const routes = conditionNow(object, 'RoutesReady');
-  if (!isTrue(routes)) {
-    const why = [routes?.['reason'], routes?.['message']].map(textOf).filter((text) => text !== null && text !== '');
-    return pending(`Knative to apply ${refText(ref)}${why.length === 0 ? '' : ` (${why.join(': ')})`}`);
+  const routesReady = conditionNow(object, 'RoutesReady');
+  if (!isTrue(routesReady)) {
+    const details = [routesReady?.['reason'], routesReady?.['message']]
+      .map(textOf)
+      .filter((text) => text !== null && text !== '');
+    return createPendingVerification(
+      `Knative to apply ${refText(ref)}${details.length === 0 ? '' : ` (${details.join(': ')})`}`,
+    );
   }
-  const reported = listOf(fieldsOf(object['status'])['traffic'])
+  const reportedPercent = listOf(fieldsOf(object['status'])['traffic'])
     .map(fieldsOf)
     .filter(({ revisionName }) => revisionName === target.canaryDeployment)
     .reduce((sum, { percent }) => sum + (typeof percent === 'number' ? percent : 0), 0);
-  return reported * 100 === want.canary
+  return reportedPercent * 100 === desiredTraffic.canary
     ? { kind: 'reached', rung: 'V2' }
-    : pending(`the status of ${refText(ref)} to report ${formatWeight(want.canary)} (currently ${reported}%)`);
+    : createPendingVerification(
+        `the status of ${refText(ref)} to report ${formatWeight(desiredTraffic.canary)} (currently ${reportedPercent}%)`,
+      );
 };
 
-/** A Service of Knative, which splits between its revisions itself. Nothing else is released behind it. */
+/**
+ * The router for a Knative Service, which splits traffic between its own revisions. It cannot be used for other
+ * workloads.
+ */
 export const knative: TrafficRouter = {
   name: 'knative',
   title: 'Knative Serving: the revisions of a Service',
-  kinds: [KIND],
+  kinds: [KNATIVE_ROUTE_KIND],
   workload: 'knative',
   abilities: {
     unit: 'requests',
@@ -285,11 +345,11 @@ export const knative: TrafficRouter = {
     mirror: false,
   },
   writes: ['`spec.traffic`', '`spec.template`, with the new images'],
-  permissions: kindPermissions([KIND]),
+  permissions: kindPermissions([KNATIVE_ROUTE_KIND]),
   candidates: () => [],
   leadsTo: () => null,
   reads: ({ routes }) => routes,
-  check,
+  check: checkKnativeService,
   original: (cache, { routes }) =>
     Object.fromEntries(
       routes.map((ref) => [
@@ -298,15 +358,15 @@ export const knative: TrafficRouter = {
       ]),
     ),
   current: (cache, target, original) => {
-    const route = routeOf(cache, target, original);
-    const share = route.ok ? shareOf(route.value) : route;
+    const route = readKnativeRoute(cache, target, original);
+    const share = route.ok ? readCanaryShare(route.value) : route;
     return share.ok ? ok(weightOnly(share.value)) : share;
   },
-  plan,
-  wayBack,
-  returns,
-  restore,
-  verify,
+  plan: planKnativeTraffic,
+  wayBack: planKnativeRollback,
+  returns: planDeferredKnativeRollback,
+  restore: planKnativeTrafficRestore,
+  verify: verifyKnativeTraffic,
   fields: (_cache, { routes }) =>
     Object.fromEntries(routes.map((ref) => [refKey(ref), ['spec.traffic', 'spec.template.spec.containers[].image']])),
 };

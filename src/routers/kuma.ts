@@ -24,233 +24,271 @@ import {
 } from './base/weighted/entries.ts';
 import { weightedRouter } from './base/weighted/router.ts';
 
-/** Labels of the MeshService that Kuma makes of a Service. https://kuma.io/docs/latest/networking/meshservice/ */
-const NAME = 'kuma.io/display-name';
-const NAMESPACE = 'k8s.kuma.io/namespace';
+/**
+ * The labels of the MeshService that Kuma generates for a Service: https://kuma.io/docs/latest/networking/meshservice/
+ */
+const DISPLAY_NAME_LABEL = 'kuma.io/display-name';
+const NAMESPACE_LABEL = 'k8s.kuma.io/namespace';
 
-/** How an entry names a Service. */
+/** The Service that a Kuma backendRef references, and how to point that reference at another Service. */
 export interface Named extends ServiceHost {
-  /** The fields to set to reference another Service in the namespace. */
+  /** Returns the fields to set in order to reference another Service in the same namespace. */
   readonly renamed: (service: string) => readonly (readonly [member: string, value: Json])[];
   readonly identity: Described['identity'];
 }
 
-/** `checkout_shop_svc_80`: the tag `kuma.io/service`, for meshes without MeshServices. https://kuma.io/docs/latest/production/dp-config/dpp-on-kubernetes/ */
-const TAG = /^([a-z0-9-]+)_([a-z0-9-]+)_svc_([0-9]+)$/;
+/**
+ * Matches a `kuma.io/service` tag such as `checkout_shop_svc_80`, which meshes without MeshServices use:
+ * https://kuma.io/docs/latest/production/dp-config/dpp-on-kubernetes/
+ */
+const SERVICE_TAG_PATTERN = /^([a-z0-9-]+)_([a-z0-9-]+)_svc_([0-9]+)$/;
 
-/** Resolves by name and namespace, tag, or labels (the only form from Kuma 3.0). null: not a single Service. */
-const namedBy = (entry: Fields, ownNamespace: string): Named | null => {
+/**
+ * Resolves a MeshService reference by name and namespace, by tag, or by labels (the only form from Kuma 3.0). Returns
+ * null if it does not identify a single Service.
+ */
+const resolveMeshServiceRef = (entry: Fields, policyNamespace: string): Named | null => {
   const name = textOf(entry['name']);
   const labels = entry['labels'];
   if (entry['kind'] !== 'MeshService') return null;
   if (name !== null) {
-    const [, service, namespace, port] = TAG.exec(name) ?? [];
+    const [, service, namespace, port] = SERVICE_TAG_PATTERN.exec(name) ?? [];
     const identity = ['/name'];
     if (service !== undefined && namespace !== undefined)
       return {
         name: service,
         namespace,
         identity,
-        renamed: (other) => [['name', `${other}_${namespace}_svc_${port}`]],
+        renamed: (otherService) => [['name', `${otherService}_${namespace}_svc_${port}`]],
       };
-    const own = textOf(entry['namespace']) ?? ownNamespace;
-    return { name, namespace: own, identity, renamed: (other) => [['name', other]] };
+    const serviceNamespace = textOf(entry['namespace']) ?? policyNamespace;
+    return { name, namespace: serviceNamespace, identity, renamed: (otherService) => [['name', otherService]] };
   }
   if (!isFields(labels)) return null;
-  const [service, namespace] = [textOf(labels[NAME]), textOf(labels[NAMESPACE])];
+  const [service, namespace] = [textOf(labels[DISPLAY_NAME_LABEL]), textOf(labels[NAMESPACE_LABEL])];
   if (service === null || namespace === null) return null;
-  const renamed = (other: string) => [['labels', copyOf(labels, { [NAME]: other })]] as const;
-  return { name: service, namespace, identity: ['/labels'], renamed };
+  const fieldsForService = (otherService: string) =>
+    [['labels', copyOf(labels, { [DISPLAY_NAME_LABEL]: otherService })]] as const;
+  return { name: service, namespace, identity: ['/labels'], renamed: fieldsForService };
 };
 
-/** Names are in lower case: api/common/v1alpha1/header.go, HeaderName. */
-const conditionOf = (cohort: Cohort): Fields =>
+/** Kuma requires header names in lower case (api/common/v1alpha1/header.go, HeaderName). */
+const buildCohortHeaderMatch = (cohort: Cohort): Fields =>
   cohort.kind === 'header'
     ? { type: 'Exact', name: cohort.name.toLowerCase(), value: cohort.value }
     : { type: 'RegularExpression', name: 'cookie', value: cookiePattern(cohort) };
 
-const toOf = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['to']).map(fieldsOf);
-const rulesOf = (to: Fields): readonly Fields[] => listOf(to['rules']).map(fieldsOf);
-const refsOf = (rule: Fields): readonly Fields[] => listOf(fieldsOf(rule['default'])['backendRefs']).map(fieldsOf);
-const headersOf = (match: Fields): readonly unknown[] => listOf(match['headers']);
+const listPolicyDestinations = (object: KubeObject): readonly Fields[] =>
+  listOf(fieldsOf(object['spec'])['to']).map(fieldsOf);
+const listRulesOfDestination = (destination: Fields): readonly Fields[] => listOf(destination['rules']).map(fieldsOf);
+const listBackendRefs = (rule: Fields): readonly Fields[] =>
+  listOf(fieldsOf(rule['default'])['backendRefs']).map(fieldsOf);
+const listHeaderMatches = (match: Fields): readonly unknown[] => listOf(match['headers']);
 
-const refsTo = (rule: Fields, service: string, namespace: string): readonly Fields[] =>
-  refsOf(rule).filter((entry) => {
-    const named = namedBy(entry, namespace);
-    return named?.name === service && named.namespace === namespace && entry['weight'] !== 0;
+const listActiveRefsToService = (rule: Fields, service: string, namespace: string): readonly Fields[] =>
+  listBackendRefs(rule).filter((entry) => {
+    const serviceRef = resolveMeshServiceRef(entry, namespace);
+    return serviceRef?.name === service && serviceRef.namespace === namespace && entry['weight'] !== 0;
   });
 
-const ruleFor = (rule: Fields, backendRefs: readonly Fields[], condition: Fields): Fields => ({
+const buildPreviewRule = (rule: Fields, backendRefs: readonly Fields[], condition: Fields): Fields => ({
   ...rule,
   matches: listOf(rule['matches'])
     .map(fieldsOf)
-    .map((match) => ({ ...match, headers: [...headersOf(match), condition] })),
+    .map((match) => ({ ...match, headers: [...listHeaderMatches(match), condition] })),
   default: { ...fieldsOf(rule['default']), backendRefs: backendRefs.map(({ weight: _weight, ...entry }) => entry) },
 });
 
-/** Labels that Kuma computes. The mesh label is set by the user. */
-const isComputed = (key: string): boolean => /^(k8s\.)?kuma\.io\//.test(key) && key !== 'kuma.io/mesh';
+/** Returns true for a label that Kuma generates itself. Only `kuma.io/mesh` is set by the user. */
+const isKumaGeneratedLabel = (key: string): boolean => /^(k8s\.)?kuma\.io\//.test(key) && key !== 'kuma.io/mesh';
 
 /**
- * Rules of all policies for one destination are one list, in the order of the Gateway API: path, method, number of headers,
- * then of query parameters. https://github.com/kumahq/kuma at v2.14.3 (pkg/plugins/policies/meshhttproute:
- * plugin/v1alpha1/listeners.go, prepareRoutes; api/v1alpha1/compare.go, CompareMatch)
+ * The preview is a separate policy. Kuma merges the rules of all policies for a destination, and ranks them as the
+ * Gateway API does: by path, method, number of headers, and then number of query parameters.
+ * https://github.com/kumahq/kuma at v2.14.3 (pkg/plugins/policies/meshhttproute: plugin/v1alpha1/listeners.go,
+ * prepareRoutes; api/v1alpha1/compare.go, CompareMatch)
  */
 const previewRoute: PreviewRoute = {
   isOf: ({ kind }) => kind === 'MeshHTTPRoute',
   copy: (object, service, cohort) => {
     const namespace = object.metadata.namespace ?? '';
-    const condition = conditionOf(cohort);
-    const isOurs = (rule: Fields): boolean => refsTo(rule, service, namespace).length > 0;
-    const destinations = toOf(object).filter((to) => rulesOf(to).some(isOurs));
+    const condition = buildCohortHeaderMatch(cohort);
+    const routesToStable = (rule: Fields): boolean => listActiveRefsToService(rule, service, namespace).length > 0;
+    const destinations = listPolicyDestinations(object).filter((destination) =>
+      listRulesOfDestination(destination).some(routesToStable),
+    );
     if (destinations.length === 0) return problem(`no rule routes to Service ${service}`);
-    for (const to of destinations) {
-      const own = matchesIn(rulesOf(to).filter(isOurs));
-      const others = matchesIn(rulesOf(to).filter((rule) => !isOurs(rule)));
-      if (own.some((match) => headersOf(match).some((header) => fieldsOf(header)['name'] === condition['name'])))
+    for (const destination of destinations) {
+      const stableMatches = matchesIn(listRulesOfDestination(destination).filter(routesToStable));
+      const otherMatches = matchesIn(listRulesOfDestination(destination).filter((rule) => !routesToStable(rule)));
+      if (
+        stableMatches.some((match) =>
+          listHeaderMatches(match).some((header) => fieldsOf(header)['name'] === condition['name']),
+        )
+      )
         return problem(`its rules already match on the header ${condition['name']}`);
-      if (others.some((match) => own.some((one) => wouldLose(match, one, false)))) return problem(LOSES);
+      if (otherMatches.some((match) => stableMatches.some((stableMatch) => wouldLose(match, stableMatch, false))))
+        return problem(LOSES);
     }
     const spec = copyOf({
       ...fieldsOf(object['spec']),
-      to: destinations.map((to) => ({
-        ...to,
-        rules: rulesOf(to)
-          .filter(isOurs)
-          .map((rule) => ruleFor(rule, refsTo(rule, service, namespace), condition)),
+      to: destinations.map((destination) => ({
+        ...destination,
+        rules: listRulesOfDestination(destination)
+          .filter(routesToStable)
+          .map((rule) => buildPreviewRule(rule, listActiveRefsToService(rule, service, namespace), condition)),
       })),
     });
-    const labels = Object.entries(copiedLabels(object)).filter(([key]) => !isComputed(key));
+    const labels = Object.entries(copiedLabels(object)).filter(([key]) => !isKumaGeneratedLabel(key));
     return ok({ labels: Object.fromEntries(labels), fields: { spec } });
   },
   names: (copy) =>
-    toOf(copy).flatMap((to, outer) =>
-      rulesOf(to).flatMap((rule, inner) =>
-        refsOf(rule).flatMap((entry, index): readonly ServiceName[] => {
-          const named = namedBy(entry, copy.metadata.namespace ?? '');
-          const [member] = named?.renamed('').map(([name]) => name) ?? [];
-          if (named === null || member === undefined) return [];
-          const at = `/spec/to/${outer}/rules/${inner}/default/backendRefs/${index}/${member}`;
-          return [[at, named.name, (service) => named.renamed(service)[0]?.[1] ?? null]];
+    listPolicyDestinations(copy).flatMap((destination, destinationIndex) =>
+      listRulesOfDestination(destination).flatMap((rule, ruleIndex) =>
+        listBackendRefs(rule).flatMap((entry, index): readonly ServiceName[] => {
+          const serviceRef = resolveMeshServiceRef(entry, copy.metadata.namespace ?? '');
+          const [field] = serviceRef?.renamed('').map(([name]) => name) ?? [];
+          if (serviceRef === null || field === undefined) return [];
+          const pointer = `/spec/to/${destinationIndex}/rules/${ruleIndex}/default/backendRefs/${index}/${field}`;
+          return [[pointer, serviceRef.name, (service) => serviceRef.renamed(service)[0]?.[1] ?? null]];
         }),
       ),
     ),
 };
 
-const kindOf = (kind: string, plural: string): RouteKind => routeKind('kuma.io/v1alpha1', kind, plural);
+const createKumaRouteKind = (kind: string, plural: string): RouteKind => routeKind('kuma.io/v1alpha1', kind, plural);
 
-const describe =
-  (namespace: string, sides: Sides) =>
+const createKumaBackendRefParser =
+  (namespace: string, serviceNames: Sides) =>
   (entry: Fields): Described => {
     const { weight: _weight, ...rest } = entry;
-    const named = namedBy(entry, namespace);
+    const serviceRef = resolveMeshServiceRef(entry, namespace);
     const port = countOf(entry['port']);
-    const tag = TAG.exec(textOf(entry['name']) ?? '')?.[3];
+    const tag = SERVICE_TAG_PATTERN.exec(textOf(entry['name']) ?? '')?.[3];
     return {
-      role: roleOf(named, sides),
-      name: named?.name ?? textOf(entry['name']) ?? textOf(entry['kind']) ?? '?',
+      role: roleOf(serviceRef, serviceNames),
+      name: serviceRef?.name ?? textOf(entry['name']) ?? textOf(entry['kind']) ?? '?',
       pair: canonical([
         port,
         entry['sectionName'] ?? null,
         tag ?? null,
-        { ...fieldsOf(entry['labels']), [NAME]: null },
+        { ...fieldsOf(entry['labels']), [DISPLAY_NAME_LABEL]: null },
       ]),
       key: canonical(rest),
-      identity: [...(named?.identity ?? []), '/port'],
+      identity: [...(serviceRef?.identity ?? []), '/port'],
     };
   };
 
-interface Place {
+interface LocatedRule {
   readonly text: string;
   readonly at: string;
   readonly to: Fields;
   readonly rule: Fields;
 }
 
-/** Every rule of every destination. */
-const placesOf = (spec: Fields): readonly Place[] | null => {
+/** Lists the rules of all destinations in `spec.to`, each with its location. Returns null if the spec is malformed. */
+const listPolicyRulesWithPaths = (spec: Fields): readonly LocatedRule[] | null => {
   const { to: list = [] } = spec;
   if (!Array.isArray(list)) return null;
-  const places: Place[] = [];
-  for (const [outer, to] of list.entries()) {
-    const rules = fieldsOf(to)['rules'] ?? [];
+  const locatedRules: LocatedRule[] = [];
+  for (const [destinationIndex, destination] of list.entries()) {
+    const rules = fieldsOf(destination)['rules'] ?? [];
     if (!Array.isArray(rules)) return null;
-    for (const [inner, rule] of rules.entries()) {
-      const text = `spec.to[${outer}].rules[${inner}]`;
-      places.push({ text, at: `/spec/to/${outer}/rules/${inner}`, to: fieldsOf(to), rule: fieldsOf(rule) });
+    for (const [ruleIndex, rule] of rules.entries()) {
+      const text = `spec.to[${destinationIndex}].rules[${ruleIndex}]`;
+      locatedRules.push({
+        text,
+        at: `/spec/to/${destinationIndex}/rules/${ruleIndex}`,
+        to: fieldsOf(destination),
+        rule: fieldsOf(rule),
+      });
     }
   }
-  return places;
+  return locatedRules;
 };
 
-const rules: Dialect['rules'] = (object, sides) => {
-  const places = placesOf(fieldsOf(object['spec']));
-  if (places === null) return problem('spec.to is not a list of destinations with a list of rules each');
-  const namespace = object.metadata.namespace ?? sides.namespace;
-  return readRules(places, ({ text, at, to, rule }, index) => {
+const parseKumaRouteRules: Dialect['rules'] = (object, serviceNames) => {
+  const locatedRules = listPolicyRulesWithPaths(fieldsOf(object['spec']));
+  if (locatedRules === null) return problem('spec.to is not a list of destinations with a list of rules each');
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
+  return readRules(locatedRules, ({ text, at, to, rule }, index) => {
     const refs = fieldsOf(rule['default'])['backendRefs'] ?? [];
-    const backends = readEntries(refs, `${at}/default/backendRefs`, describe(namespace, sides));
+    const backends = readEntries(
+      refs,
+      `${at}/default/backendRefs`,
+      createKumaBackendRefParser(namespace, serviceNames),
+    );
     if (backends === null) return `${text}.default.backendRefs is not a list of backends with integer weights`;
     const signature = canonical([to['targetRef'], to['hostnames'], rule['matches']]);
     return { index, text, signature, backends, form: null };
   });
 };
 
-const isRedirect = (rule: Fields): boolean =>
+const isRedirectRule = (rule: Fields): boolean =>
   listOf(fieldsOf(rule['default'])['filters']).some((filter) => fieldsOf(filter)['type'] === 'RequestRedirect');
 
-/** Rules that lead to stable by their destination alone, for every port of it: there is no entry to copy. */
-const implicitPlaces = (object: KubeObject, sides: Sides): readonly Place[] =>
-  (placesOf(fieldsOf(object['spec'])) ?? []).filter(({ to, rule }) => {
+/**
+ * Lists the rules without backendRefs whose destination is stable. They route to all of its ports, and have no backend
+ * to copy for the canary.
+ */
+const listImplicitStableRules = (object: KubeObject, serviceNames: Sides): readonly LocatedRule[] =>
+  (listPolicyRulesWithPaths(fieldsOf(object['spec'])) ?? []).filter(({ to, rule }) => {
     const isEmpty = listOf(fieldsOf(rule['default'])['backendRefs']).length === 0;
-    const named = namedBy(fieldsOf(to['targetRef']), object.metadata.namespace ?? sides.namespace);
-    return isEmpty && !isRedirect(rule) && roleOf(named, sides) === 'stable';
+    const serviceRef = resolveMeshServiceRef(
+      fieldsOf(to['targetRef']),
+      object.metadata.namespace ?? serviceNames.namespace,
+    );
+    return isEmpty && !isRedirectRule(rule) && roleOf(serviceRef, serviceNames) === 'stable';
   });
 
-const implicitFindings = ({ object, ref }: Route, sides: Sides): readonly Finding[] =>
-  implicitPlaces(object, sides).map(({ text }) =>
+const checkRulesWithoutBackendRefs = ({ object, ref }: Route, serviceNames: Sides): readonly Finding[] =>
+  listImplicitStableRules(object, serviceNames).map(({ text }) =>
     routeFinding(
       'kuma-no-backend-refs',
       { ref },
-      `: ${text} has no backendRefs, so its traffic to Service ${sides.service} cannot be weighted`,
-      `Add \`backendRefs: [{ kind: MeshService, name: ${sides.service}, namespace: ${sides.namespace}, port: PORT }]\`.`,
+      `: ${text} has no backendRefs, so its traffic to Service ${serviceNames.service} cannot be weighted`,
+      `Add \`backendRefs: [{ kind: MeshService, name: ${serviceNames.service}, namespace: ${serviceNames.namespace}, port: PORT }]\`.`,
     ),
   );
 
-/** Tags select versions within one Service, so the Service alone does not identify stable's pods. */
-const subsetFindings = ({ object, ref }: Route, sides: Sides): readonly Finding[] =>
-  (placesOf(fieldsOf(object['spec'])) ?? []).flatMap(({ text, rule }) => {
+/**
+ * Rejects a MeshServiceSubset. Its tags select versions within one Service, so the Service alone does not identify
+ * stable's pods.
+ */
+const checkMeshServiceSubsets = ({ object, ref }: Route, serviceNames: Sides): readonly Finding[] =>
+  (listPolicyRulesWithPaths(fieldsOf(object['spec'])) ?? []).flatMap(({ text, rule }) => {
     const isSubset = listOf(fieldsOf(rule['default'])['backendRefs'])
       .map(fieldsOf)
       .some(
         (entry) =>
           entry['kind'] === 'MeshServiceSubset' &&
-          roleOf(namedBy({ ...entry, kind: 'MeshService' }, ref.namespace), sides) === 'stable',
+          roleOf(resolveMeshServiceRef({ ...entry, kind: 'MeshService' }, ref.namespace), serviceNames) === 'stable',
       );
     if (!isSubset) return [];
-    const message = `: ${text} splits Service ${sides.service} by tags (MeshServiceSubset), which Kuma 3.0 rejects`;
+    const message = `: ${text} splits Service ${serviceNames.service} by tags (MeshServiceSubset), which Kuma 3.0 rejects`;
     const advice = 'Reference the whole Service with `kind: MeshService`.';
     return [routeFinding('kuma-subset', { ref }, message, advice)];
   });
 
-const check: NonNullable<Dialect['check']> = (route, sides, claimed) => {
+const checkKumaRoute: NonNullable<Dialect['check']> = (route, serviceNames, isRolloutStarted) => {
   const { object, ref } = route;
   const { labels = {} } = object.metadata;
   const { kind = 'Mesh' } = fieldsOf(fieldsOf(object['spec'])['targetRef']);
-  // https://kuma.io/docs/latest/production/deployment/multi-zone/: a zone gets copies, and puts them back when they are changed.
+  // In a multi-zone mesh, a zone gets copies of global policies and reverts any change to them:
+  // https://kuma.io/docs/latest/production/deployment/multi-zone/
   if (labels['kuma.io/origin'] === 'global')
     return [
       routeFinding(
         'route-owned-by-controller',
         route,
         ' is synced from the global control plane (label kuma.io/origin), which would revert any change',
-        `Create a ${ref.kind} in this zone, in namespace ${sides.namespace}.`,
+        `Create a ${ref.kind} in this zone, in namespace ${serviceNames.namespace}.`,
       ),
     ];
-  if (claimed) return [];
+  if (isRolloutStarted) return [];
   return [
-    ...implicitFindings(route, sides),
-    ...subsetFindings(route, sides),
+    ...checkRulesWithoutBackendRefs(route, serviceNames),
+    ...checkMeshServiceSubsets(route, serviceNames),
     ...(kind === 'Mesh'
       ? []
       : [
@@ -260,6 +298,7 @@ const check: NonNullable<Dialect['check']> = (route, sides, claimed) => {
             ' applies only to some proxies (spec.targetRef). Other callers stay on stable',
           ),
         ]),
+    // A consumer policy applies only to callers in its own namespace:
     // https://kuma.io/docs/latest/policies/introduction/#producer-consumer-model
     ...(labels['kuma.io/policy-role'] === 'consumer'
       ? [
@@ -274,35 +313,45 @@ const check: NonNullable<Dialect['check']> = (route, sides, claimed) => {
   ];
 };
 
-/** https://kuma.io/docs/latest/policies/meshhttproute/ (weight: 0 to 4294967295, relative, 1 when absent) */
-const dialectOf = (kind: RouteKind): Dialect => ({
+/**
+ * Kuma's weights are relative, range from 0 to 4294967295, and default to 1:
+ * https://kuma.io/docs/latest/policies/meshhttproute/
+ */
+const createKumaRouteAdapter = (kind: RouteKind): Dialect => ({
   kind,
-  // Envoy refuses a route whose weights add up to more than 4294967295: dozens of these do not.
+  // Envoy rejects a route whose weights add up to more than 4294967295. Dozens of weights at this limit stay below
+  // that.
   limits: { relative: { largest: 100_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
-  rules,
-  leads: (object, sides) => implicitPlaces(object, sides).length > 0 || null,
+  rules: parseKumaRouteRules,
+  leads: (object, serviceNames) => listImplicitStableRules(object, serviceNames).length > 0 || null,
   insert: (_rule, stable, { canary }, { namespace, canaryService }) => {
-    const named = canaryService === null ? [] : (namedBy(stable.fields, namespace)?.renamed(canaryService) ?? []);
-    return [addAfter(stable, copyOf(stable.fields, { ...Object.fromEntries(named), weight: canary }))];
+    const canaryFields =
+      canaryService === null ? [] : (resolveMeshServiceRef(stable.fields, namespace)?.renamed(canaryService) ?? []);
+    return [addAfter(stable, copyOf(stable.fields, { ...Object.fromEntries(canaryFields), weight: canary }))];
   },
   remove: removeEntry,
   rename: ({ at, fields }, { namespace, service }) =>
     service === null
       ? []
-      : (namedBy(fields, namespace)?.renamed(service) ?? []).map(([member, value]) => addAt(`${at}/${member}`, value)),
-  check,
-  fields: ({ text }, { service, canaryService }, multiplied) => {
+      : (resolveMeshServiceRef(fields, namespace)?.renamed(service) ?? []).map(([field, value]) =>
+          addAt(`${at}/${field}`, value),
+        ),
+  check: checkKumaRoute,
+  fields: ({ text }, { service, canaryService }, isScaled) => {
     const list = `${text}.default.backendRefs`;
-    return [`${list}[${canaryService}]`, multiplied ? `${list}[].weight` : `${list}[${service}].weight`];
+    return [`${list}[${canaryService}]`, isScaled ? `${list}[].weight` : `${list}[${service}].weight`];
   },
 });
 
-const router = weightedRouter({
+const kumaWeightedRouter = weightedRouter({
   name: 'kuma',
   title: 'Kuma and Kong Mesh: MeshHTTPRoute and MeshTCPRoute',
-  dialects: [kindOf('MeshHTTPRoute', 'meshhttproutes'), kindOf('MeshTCPRoute', 'meshtcproutes')].map(dialectOf),
-  // The policy has no status for the proxies. That would need the DataplaneInsights of all callers.
+  dialects: [
+    createKumaRouteKind('MeshHTTPRoute', 'meshhttproutes'),
+    createKumaRouteKind('MeshTCPRoute', 'meshtcproutes'),
+  ].map(createKumaRouteAdapter),
+  // A Kuma policy has no status for the proxies. Confirming a weight would need the DataplaneInsights of all callers.
   rung: 'V0',
   settleMs: 15_000,
   writes: [
@@ -311,5 +360,8 @@ const router = weightedRouter({
   ],
 });
 
-/** Kuma and Kong Mesh: the weights of their policies for routes. The canary's MeshService comes from its Service. */
-export const kuma: TrafficRouter = withPreview(router, [previewRoute]);
+/**
+ * The router for Kuma and Kong Mesh, which sets weights in their route policies. Kuma generates the canary's
+ * MeshService from its Service.
+ */
+export const kuma: TrafficRouter = withPreview(kumaWeightedRouter, [previewRoute]);

@@ -12,39 +12,45 @@ import type { Backend, Dialect, Route, Rule, Sides } from './base/weighted/diale
 import { copyOf, type Described, type Listing, readEntries, roleOf } from './base/weighted/entries.ts';
 import { weightedRouter } from './base/weighted/router.ts';
 
-const COOKIES_OFF = 'haproxy.router.openshift.io/disable_cookies';
-const BALANCE = 'haproxy.router.openshift.io/balance';
-const BALANCES = ['roundrobin', 'leastconn', 'source', 'random'];
+const DISABLE_COOKIES_ANNOTATION = 'haproxy.router.openshift.io/disable_cookies';
+const BALANCE_ANNOTATION = 'haproxy.router.openshift.io/balance';
+const BALANCE_ALGORITHMS = ['roundrobin', 'leastconn', 'source', 'random'];
 
-/** Each router's admission status. The conditions have no generation. */
-const admissions = (route: Route): readonly { readonly router: string; readonly admitted: Fields | null }[] =>
+/**
+ * Lists the `Admitted` condition from each OpenShift router that reports on the Route. These conditions have no
+ * generation.
+ */
+const listRouterAdmissions = (route: Route): readonly { readonly router: string; readonly admitted: Fields | null }[] =>
   listOf(fieldsOf(route.object['status'])['ingress']).map((entry) => {
     const router = shortened(textOf(fieldsOf(entry)['routerName']) ?? '?');
     return { router, admitted: conditionOf(entry, 'Admitted') };
   });
 
-const refusalText = (route: Route, router: string, admitted: Fields): string => {
-  const why = complaint(admitted);
-  return `router ${router} has not admitted ${refText(route.ref)}${why === '' ? '' : `: ${why}`}`;
+const formatNotAdmittedMessage = (route: Route, router: string, admitted: Fields): string => {
+  const detail = complaint(admitted);
+  return `router ${router} has not admitted ${refText(route.ref)}${detail === '' ? '' : `: ${detail}`}`;
 };
 
-const admissionFindings = (route: Route): readonly Finding[] => {
-  const routers = admissions(route);
-  const refuse = (message: string): Finding => finding('route-not-accepted', refText(route.ref), message);
+const checkRouteAdmitted = (route: Route): readonly Finding[] => {
+  const routers = listRouterAdmissions(route);
+  const buildNotAcceptedFinding = (message: string): Finding =>
+    finding('route-not-accepted', refText(route.ref), message);
   if (routers.length === 0)
-    return [refuse(`no router has admitted ${refText(route.ref)}. Check that a router serves it`)];
+    return [buildNotAcceptedFinding(`no router has admitted ${refText(route.ref)}. Check that a router serves it`)];
   return routers.flatMap(({ router, admitted }) =>
-    admitted?.['status'] === 'True' ? [] : [refuse(refusalText(route, router, admitted ?? {}))],
+    admitted?.['status'] === 'True'
+      ? []
+      : [buildNotAcceptedFinding(formatNotAdmittedMessage(route, router, admitted ?? {}))],
   );
 };
 
 /**
- * Without `destinationCACertificate` the router asks each pod for a certificate of `SERVICE.NAMESPACE.svc`, by the Service
- * that it stands for. The canary's pods have stable's certificate, so that no request reaches them.
+ * Without `destinationCACertificate`, the OpenShift router requires each pod to present a certificate for
+ * `SERVICE.NAMESPACE.svc`. Canary pods have stable's certificate, so no request would reach them.
  * https://github.com/openshift/router at 4b401a8: pkg/router/template/router.go (VerifyServiceHostname),
  * images/router/haproxy/conf/haproxy-config.template (verifyhost)
  */
-const certificateFindings = (route: Route, { service, canaryService }: Sides): readonly Finding[] => {
+const checkReencryptCertificate = (route: Route, { service, canaryService }: Sides): readonly Finding[] => {
   const { termination, destinationCACertificate } = fieldsOf(fieldsOf(route.object['spec'])['tls']);
   if (termination !== 'reencrypt' || textOf(destinationCACertificate)) return [];
   return [
@@ -59,83 +65,87 @@ const certificateFindings = (route: Route, { service, canaryService }: Sides): r
 };
 
 /**
- * The annotation takes the place of `roundrobin`, which the router sets by itself as soon as two Services have a weight,
- * whatever its own default is (haproxy-config.template). `leastconn` goes by open connections, and in turn among pods that
- * have as many: https://docs.haproxy.org/2.8/configuration.html#4.2-balance
+ * The `balance` annotation overrides `roundrobin`, which the router otherwise uses once two Services have a weight
+ * (haproxy-config.template). `leastconn` picks the pod with the fewest open connections, and rotates among pods that
+ * are tied: https://docs.haproxy.org/2.8/configuration.html#4.2-balance
  */
-const balanceFindings = (route: Route): readonly Finding[] => {
-  if (route.object.metadata.annotations?.[BALANCE] !== 'leastconn') return [];
+const checkLeastconnBalancing = (route: Route): readonly Finding[] => {
+  if (route.object.metadata.annotations?.[BALANCE_ANNOTATION] !== 'leastconn') return [];
   return [
     routeFinding(
       'openshift-leastconn',
       route,
-      `: with the annotation ${BALANCE}: leastconn, idle pods get requests in turn regardless of weight. With 3 stable pods, one canary pod would get 25% instead of 5%`,
+      `: with the annotation ${BALANCE_ANNOTATION}: leastconn, idle pods get requests in turn regardless of weight. With 3 stable pods, one canary pod would get 25% instead of 5%`,
       'Remove the annotation for the rollout, or set it to roundrobin or random.',
       { allow: 'leastconn' },
     ),
   ];
 };
 
-const isPassthrough = ({ object }: Route): boolean =>
+const isTlsPassthroughRoute = ({ object }: Route): boolean =>
   fieldsOf(fieldsOf(object['spec'])['tls'])['termination'] === 'passthrough';
 
-const hasCookie = (route: Route): boolean =>
-  !isPassthrough(route) && !['true', 'TRUE'].includes(route.object.metadata.annotations?.[COOKIES_OFF] ?? '');
+const usesSessionCookie = (route: Route): boolean =>
+  !isTlsPassthroughRoute(route) &&
+  !['true', 'TRUE'].includes(route.object.metadata.annotations?.[DISABLE_COOKIES_ANNOTATION] ?? '');
 
 /**
- * Passthrough hashes consistently, so that a weight moves its part of the clients only. Elsewhere the hash is HAProxy's
- * own, by the place in the list, and another sum of weights gives most clients another pod
- * (https://docs.haproxy.org/2.8/configuration.html#4.2-hash-type). Without the annotation, passthrough goes by the address
- * while one Service alone has a weight, and in turn from the second on (haproxy-config.template, ActiveServiceUnits).
+ * Checks balancing by client IP. Passthrough Routes hash consistently, so a weight change moves only its share of
+ * clients. Other Routes use HAProxy's default hash, where a different weight total moves most clients to another pod
+ * (https://docs.haproxy.org/2.8/configuration.html#4.2-hash-type).
+ *
+ * Without the annotation, passthrough balances by client IP while only one Service has a weight, and by round robin
+ * once there are two (haproxy-config.template, ActiveServiceUnits).
  */
-const addressFindings = (route: Route): readonly Finding[] => {
-  const isAlone = route.rules.flatMap(({ backends }) => backends).filter(({ weight }) => weight > 0).length < 2;
-  const balance = route.object.metadata.annotations?.[BALANCE] ?? '';
+const checkSourceIpBalancing = (route: Route): readonly Finding[] => {
+  const hasSingleActiveBackend =
+    route.rules.flatMap(({ backends }) => backends).filter(({ weight }) => weight > 0).length < 2;
+  const balance = route.object.metadata.annotations?.[BALANCE_ANNOTATION] ?? '';
   if (balance === 'source') {
-    const moves =
-      isPassthrough(route) || hasCookie(route)
+    const podChangeNote =
+      isTlsPassthroughRoute(route) || usesSessionCookie(route)
         ? ''
         : '. Each weight change also moves most clients to a different pod, on stable too';
     return [
       routeFinding(
         'openshift-source-balance',
         route,
-        `: the annotation balance: source picks pods by client IP, so with few clients the canary gets far more or less than its weight${moves}`,
-        moves === ''
-          ? `Use ${BALANCE}: roundrobin or random.`
-          : `Use ${BALANCE}: roundrobin or random. If pods hold session state, remove ${COOKIES_OFF} to enable the router's cookie.`,
+        `: the annotation balance: source picks pods by client IP, so with few clients the canary gets far more or less than its weight${podChangeNote}`,
+        podChangeNote === ''
+          ? `Use ${BALANCE_ANNOTATION}: roundrobin or random.`
+          : `Use ${BALANCE_ANNOTATION}: roundrobin or random. If pods hold session state, remove ${DISABLE_COOKIES_ANNOTATION} to enable the router's cookie.`,
       ),
     ];
   }
-  return !isPassthrough(route) || !isAlone || BALANCES.includes(balance)
+  return !isTlsPassthroughRoute(route) || !hasSingleActiveBackend || BALANCE_ALGORITHMS.includes(balance)
     ? []
     : [
         routeFinding(
           'openshift-source-balance',
           route,
           ": the router balances by client IP, but switches to round robin while a second Service has a weight. Stable's clients change pods too",
-          `If pods hold session state, set the annotation ${BALANCE}: source. A weight then moves only its share of clients.`,
+          `If pods hold session state, set the annotation ${BALANCE_ANNOTATION}: source. A weight then moves only its share of clients.`,
         ),
       ];
 };
 
 /**
- * Cookies pin a client to one pod unless they are switched off, and are not set for passthrough.
+ * OpenShift pins each client to one pod with a cookie, unless cookies are disabled or the Route uses TLS passthrough.
  * https://docs.openshift.com/container-platform/latest/networking/routes/route-configuration.html
  */
-const affinityFindings = (route: Route): readonly Finding[] => {
+const checkSessionAffinity = (route: Route): readonly Finding[] => {
   return [
-    ...(hasCookie(route)
+    ...(usesSessionCookie(route)
       ? [
           routeFinding(
             'route-version-affinity',
             route,
             ': its session cookie pins clients to the pod that served their first request, so only new clients follow the weights',
-            `If the application does not need sticky sessions, set the annotation ${COOKIES_OFF}: "true". A rollback removes the canary backend, which ends its sessions.`,
+            `If the application does not need sticky sessions, set the annotation ${DISABLE_COOKIES_ANNOTATION}: "true". A rollback removes the canary backend, which ends its sessions.`,
           ),
         ]
       : []),
-    ...(isPassthrough(route)
+    ...(isTlsPassthroughRoute(route)
       ? [
           routeFinding(
             'route-splits-connections',
@@ -148,64 +158,72 @@ const affinityFindings = (route: Route): readonly Finding[] => {
   ];
 };
 
-const status: NonNullable<Dialect['status']> = (route) => {
-  const refused = admissions(route).find(({ admitted }) => admitted?.['status'] === 'False');
-  if (refused === undefined) return null;
+const verifyRouteAdmission: NonNullable<Dialect['status']> = (route) => {
+  const rejection = listRouterAdmissions(route).find(({ admitted }) => admitted?.['status'] === 'False');
+  if (rejection === undefined) return null;
   return {
     kind: 'refused',
     code: 'route-not-accepted',
-    reason: refusalText(route, refused.router, refused.admitted ?? {}),
+    reason: formatNotAdmittedMessage(route, rejection.router, rejection.admitted ?? {}),
   };
 };
 
-const check: NonNullable<Dialect['check']> = (route, sides, claimed) => [
-  ...admissionFindings(route),
-  ...(claimed
+const checkOpenShiftRoute: NonNullable<Dialect['check']> = (route, serviceNames, isRolloutStarted) => [
+  ...checkRouteAdmitted(route),
+  ...(isRolloutStarted
     ? []
     : [
-        ...certificateFindings(route, sides),
-        ...balanceFindings(route),
-        ...affinityFindings(route),
-        ...addressFindings(route),
+        ...checkReencryptCertificate(route, serviceNames),
+        ...checkLeastconnBalancing(route),
+        ...checkSessionAffinity(route),
+        ...checkSourceIpBalancing(route),
       ]),
 ];
 
-/** `route` alone is the name of the input, and Knative has a Route too. */
-const KIND = routeKind('route.openshift.io/v1', 'Route', 'routes', ['openshiftroute', 'openshiftroutes']);
+/** The alias is `openshiftroute`, because `route` is the name of the input and Knative also has a Route kind. */
+const OPENSHIFT_ROUTE = routeKind('route.openshift.io/v1', 'Route', 'routes', ['openshiftroute', 'openshiftroutes']);
 
-/** The API fills an absent weight in: https://docs.openshift.com/container-platform/latest/rest_api/network_apis/route-route-openshift-io-v1.html */
-const HUNDRED_IF_ABSENT: Listing = { weight: 'weight', absent: () => 100 };
+/**
+ * The OpenShift API defaults an omitted weight to 100:
+ * https://docs.openshift.com/container-platform/latest/rest_api/network_apis/route-route-openshift-io-v1.html
+ */
+const BACKEND_LIST_FORMAT: Listing = { weight: 'weight', absent: () => 100 };
 
-const describe =
-  (namespace: string, sides: Sides) =>
+const createOpenShiftBackendParser =
+  (namespace: string, serviceNames: Sides) =>
   (entry: Fields): Described | null => {
     const name = textOf(entry['name']);
     if (name === null) return null;
     const isService = ['Service', '', null].includes(textOf(entry['kind']));
-    const role = roleOf(isService ? { name, namespace } : null, sides);
+    const role = roleOf(isService ? { name, namespace } : null, serviceNames);
     return { role, name, pair: '', key: name, identity: ['/name'] };
   };
 
-const TO = '/spec/to';
-const ALTERNATES = '/spec/alternateBackends';
+const TO_POINTER = '/spec/to';
+const ALTERNATES_POINTER = '/spec/alternateBackends';
 
-const backendsOf = (spec: Fields, namespace: string, sides: Sides): readonly Backend[] | null => {
-  const describeEntry = describe(namespace, sides);
-  const to = readEntries([spec['to']], TO, describeEntry, HUNDRED_IF_ABSENT);
-  const alternates = readEntries(spec['alternateBackends'] ?? [], ALTERNATES, describeEntry, HUNDRED_IF_ABSENT);
-  if (to === null || alternates === null) return null;
-  // `to` is no list: its entry is where the list would be.
-  const first = to.map((backend) => {
-    const inTo = (path: string): string => path.replace(`${TO}/0`, TO);
-    const identity = backend.identity.map((test) => ({ ...test, path: inTo(test.path) }));
-    return { ...backend, at: inTo(backend.at), weightAt: inTo(backend.weightAt), identity };
+const parseRouteBackends = (spec: Fields, namespace: string, serviceNames: Sides): readonly Backend[] | null => {
+  const describeEntry = createOpenShiftBackendParser(namespace, serviceNames);
+  const primaryEntries = readEntries([spec['to']], TO_POINTER, describeEntry, BACKEND_LIST_FORMAT);
+  const alternates = readEntries(
+    spec['alternateBackends'] ?? [],
+    ALTERNATES_POINTER,
+    describeEntry,
+    BACKEND_LIST_FORMAT,
+  );
+  if (primaryEntries === null || alternates === null) return null;
+  // `spec.to` is a single backend that was parsed as a list of one, so the index is removed from its JSON Pointers.
+  const primaryBackends = primaryEntries.map((backend) => {
+    const stripListIndex = (path: string): string => path.replace(`${TO_POINTER}/0`, TO_POINTER);
+    const identity = backend.identity.map((test) => ({ ...test, path: stripListIndex(test.path) }));
+    return { ...backend, at: stripListIndex(backend.at), weightAt: stripListIndex(backend.weightAt), identity };
   });
-  return [...first, ...alternates];
+  return [...primaryBackends, ...alternates];
 };
 
-const rules: Dialect['rules'] = (object, sides) => {
+const parseOpenShiftRouteRules: Dialect['rules'] = (object, serviceNames) => {
   const spec = fieldsOf(object['spec']);
-  const backends = backendsOf(spec, object.metadata.namespace ?? sides.namespace, sides);
+  const backends = parseRouteBackends(spec, object.metadata.namespace ?? serviceNames.namespace, serviceNames);
   if (backends === null) return problem('spec.to and spec.alternateBackends do not name Services with integer weights');
   const rule: Rule = {
     index: 0,
@@ -214,64 +232,70 @@ const rules: Dialect['rules'] = (object, sides) => {
     backends,
     form: null,
   };
-  // The router keeps one weight for each name, whatever the list says.
+  // The OpenShift router keeps only one weight for each Service name, so a Service must not be listed twice.
   const names = backends.map(({ name }) => name);
-  const twice = names.find((name, index) => names.indexOf(name) !== index);
-  return twice === undefined ? ok([rule]) : problem(`lists Service ${twice} more than once`);
+  const duplicateName = names.find((name, index) => names.indexOf(name) !== index);
+  return duplicateName === undefined ? ok([rule]) : problem(`lists Service ${duplicateName} more than once`);
 };
 
-const insert: Dialect['insert'] = (_rule, stable, { canary }, { canaryService }, object) => {
+const insertCanaryBackend: Dialect['insert'] = (_rule, stable, { canary }, { canaryService }, object) => {
   const entry = copyOf(stable.fields, { name: canaryService, weight: canary });
   return Array.isArray(fieldsOf(object['spec'])['alternateBackends'])
-    ? [addAt(`${ALTERNATES}/-`, entry)]
-    : [addAt(ALTERNATES, [entry])];
+    ? [addAt(`${ALTERNATES_POINTER}/-`, entry)]
+    : [addAt(ALTERNATES_POINTER, [entry])];
 };
 
-const isOnly = (object: KubeObject): boolean => listOf(fieldsOf(object['spec'])['alternateBackends']).length === 1;
+const hasSingleAlternateBackend = (object: KubeObject): boolean =>
+  listOf(fieldsOf(object['spec'])['alternateBackends']).length === 1;
 
 /**
- * Removing the last alternate removes the list, because the API server keeps no empty one. A delayed rollback patch is
- * rejected if an alternate was added since. If the canary was moved to `spec.to`, which cannot be removed, stable
- * replaces it with the combined weight.
+ * Removing the last alternate backend also removes the list, because the API server does not keep an empty one. A
+ * delayed rollback patch is rejected if an alternate was added since. If the canary was moved to `spec.to`, which
+ * cannot be removed, stable replaces it with the combined weight.
  */
-const remove: Dialect['remove'] = ({ backends }, backend, object) => {
+const removeRouteBackend: Dialect['remove'] = ({ backends }, backend, object) => {
   const stable = backends.find(({ role }) => role === 'stable');
-  const emptied = isOnly(object) ? [testOf(ALTERNATES, []), removeAt(ALTERNATES)] : [];
-  const taken = (at: string): readonly Operation[] => [removeAt(at), ...emptied];
-  if (backend.at !== TO) return taken(backend.at);
+  const removeListOperations = hasSingleAlternateBackend(object)
+    ? [testOf(ALTERNATES_POINTER, []), removeAt(ALTERNATES_POINTER)]
+    : [];
+  const removeAlternateAt = (pointer: string): readonly Operation[] => [removeAt(pointer), ...removeListOperations];
+  if (backend.at !== TO_POINTER) return removeAlternateAt(backend.at);
   if (stable === undefined) return [];
-  return [addAt(TO, copyOf(stable.fields, { weight: stable.weight + backend.weight })), ...taken(stable.at)];
+  return [
+    addAt(TO_POINTER, copyOf(stable.fields, { weight: stable.weight + backend.weight })),
+    ...removeAlternateAt(stable.at),
+  ];
 };
 
-const openshiftRoute: Dialect = {
-  kind: KIND,
+const openshiftRouteAdapter: Dialect = {
+  kind: OPENSHIFT_ROUTE,
   limits: { relative: { largest: 256, parts: 100 }, maxBackends: 4 },
-  // A server of weight 0 keeps the clients that have its cookie; without an entry they go to stable at once.
+  // The canary backend is removed at weight 0, because HAProxy would keep sending it the clients that have its cookie.
   zeroWeightEntry: false,
-  rules,
-  insert,
-  remove,
+  rules: parseOpenShiftRouteRules,
+  insert: insertCanaryBackend,
+  remove: removeRouteBackend,
   rename: ({ at }, { service }) => (service === null ? [] : [addAt(`${at}/name`, service)]),
-  check,
-  status,
-  fields: ({ backends }, { service, canaryService }, multiplied) => {
-    const inTo = backends.some(({ role, at }) => role === 'stable' && at === TO);
-    const own = inTo ? 'spec.to.weight' : `spec.alternateBackends[${service}].weight`;
+  check: checkOpenShiftRoute,
+  status: verifyRouteAdmission,
+  fields: ({ backends }, { service, canaryService }, isScaled) => {
+    const isStablePrimary = backends.some(({ role, at }) => role === 'stable' && at === TO_POINTER);
+    const stableWeightField = isStablePrimary ? 'spec.to.weight' : `spec.alternateBackends[${service}].weight`;
     return [
       `spec.alternateBackends[${canaryService}]`,
-      ...(multiplied ? ['spec.to.weight', 'spec.alternateBackends[].weight'] : [own]),
+      ...(isScaled ? ['spec.to.weight', 'spec.alternateBackends[].weight'] : [stableWeightField]),
     ];
   },
 };
 
-/** OpenShift's Route, served by its HAProxy router. */
+/** The router for OpenShift Routes, which are served by OpenShift's HAProxy router. */
 export const openshift: TrafficRouter = weightedRouter({
   name: 'openshift',
   title: 'OpenShift Route',
-  dialects: [openshiftRoute],
-  // `Admitted` has no generation: True says that the route is served, not that this weight is.
+  dialects: [openshiftRouteAdapter],
+  // The `Admitted` condition has no generation. It shows that the Route is served, but not with which weight.
   rung: 'V0',
-  // The router reloads at most every 5 s (RELOAD_INTERVAL), and there may be several.
+  // An OpenShift router reloads at most every 5s (RELOAD_INTERVAL), and a cluster may have several routers.
   settleMs: 15_000,
   writes: [
     '`spec.to.weight`',

@@ -1,7 +1,10 @@
-// Routers that are not supported, and words for `route` that name none.
+// Lists unsupported routers, and common values of the `route` input that do not name a route.
 import type { RefusedRoute } from '../ports/refused-route.ts';
 
-/** Refused with the way out. A word of a router must not be one of these: a test holds it. */
+/**
+ * The routers that are rejected, each with an alternative. Their `words` must not overlap with a supported router's
+ * aliases, which a test enforces.
+ */
 export const REFUSED_ROUTES: readonly RefusedRoute[] = [
   {
     name: 'Open Service Mesh',
@@ -16,7 +19,7 @@ export const REFUSED_ROUTES: readonly RefusedRoute[] = [
       { apiVersion: 'policy.openservicemesh.io/v1alpha1', kind: 'Egress', plural: 'egresses', isNamespaced: true },
     ],
     takes: ['trafficsplits.split.smi-spec.io'],
-    // https://github.com/openservicemesh/osm: archived.
+    // The Open Service Mesh repository is archived: https://github.com/openservicemesh/osm
     why: 'Open Service Mesh is archived, and its TrafficSplits are not supported',
     wayOut: 'migrate to a mesh that supports HTTPRoute (Istio, Linkerd), or use `route: replicas`',
   },
@@ -25,7 +28,8 @@ export const REFUSED_ROUTES: readonly RefusedRoute[] = [
     words: ['trafficroute', 'trafficroutes', 'trafficroute.kuma.io', 'trafficroutes.kuma.io'],
     kinds: [{ apiVersion: 'kuma.io/v1alpha1', kind: 'TrafficRoute', plural: 'trafficroutes', isNamespaced: false }],
     takes: [],
-    // https://kuma.io/docs/latest/policies/traffic-route/: without effect on what a MeshHTTPRoute routes; Kuma 3 has no such kind.
+    // A TrafficRoute has no effect on traffic that a MeshHTTPRoute routes, and Kuma 3 does not have the kind:
+    // https://kuma.io/docs/latest/policies/traffic-route/
     why: 'a MeshHTTPRoute overrides a TrafficRoute, and Kuma 3 removes the kind',
     wayOut: 'use a MeshHTTPRoute',
   },
@@ -47,9 +51,10 @@ export const REFUSED_ROUTES: readonly RefusedRoute[] = [
       { apiVersion: 'traefik.containo.us/v1alpha1', kind: 'IngressRoute', plural: 'ingressroutes', isNamespaced: true },
     ],
     takes: [],
-    // Traefik 2.10 and 2.11 come with the definitions of both groups.
+    // Traefik 2.10 and 2.11 install the CRDs of both API groups, so serving the legacy group is not a problem in
+    // itself.
     isUsual: true,
-    // https://doc.traefik.io/traefik/migrate/v2-to-v3-details/: the group is no longer read.
+    // Traefik 3 does not read the `traefik.containo.us` group: https://doc.traefik.io/traefik/migrate/v2-to-v3-details/
     why: 'Traefik 3 no longer supports the API group `traefik.containo.us`',
     wayOut: 'recreate the objects in the API group `traefik.io` (Traefik 2.10 or newer)',
   },
@@ -58,15 +63,19 @@ export const REFUSED_ROUTES: readonly RefusedRoute[] = [
     words: ['haproxy', 'haproxy-ingress'],
     kinds: [],
     takes: [],
-    // https://github.com/haproxytech/kubernetes-ingress (pkg/route/route.go: a condition of its own is asked before all paths,
-    // by the beginning of the path) and https://haproxy-ingress.github.io/docs/configuration/keys/#blue-green.
+    // HAProxy evaluates a `route-acl` condition before all other paths, by path prefix
+    // (https://github.com/haproxytech/kubernetes-ingress, pkg/route/route.go). For `blue-green-balance`, see
+    // https://haproxy-ingress.github.io/docs/configuration/keys/#blue-green
     why: "`route-acl` captures requests for the host's other Services, and `blue-green-balance` needs the canary pods in the stable Service",
     wayOut: 'use an HTTPRoute served by an HAProxy controller, or `route: replicas`',
     page: 'haproxy',
   },
 ];
 
-/** Words that users write for a route, and that are none: what to write instead. A router's own word counts before these. */
+/**
+ * Kinds that users mistakenly put in the `route` input, each with advice on what to write instead. A supported router's
+ * alias takes precedence over these.
+ */
 export const WORDS_INSTEAD: readonly { readonly words: readonly string[]; readonly advice: string }[] = [
   {
     words: ['service', 'services', 'svc'],

@@ -28,138 +28,191 @@ import { countOf, fieldsOf } from '../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem } from '../util/units.ts';
 import { routeFinding } from './base/findings.ts';
 
-const stableRef = (target: Target): ObjectRef => objectRef(DEPLOYMENT, target.namespace, target.deployment);
-const canaryRef = (target: Target): ObjectRef => objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment);
-const serviceRef = (target: Target): ObjectRef | null =>
+const buildStableDeploymentRef = (target: Target): ObjectRef =>
+  objectRef(DEPLOYMENT, target.namespace, target.deployment);
+const buildCanaryDeploymentRef = (target: Target): ObjectRef =>
+  objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment);
+const buildServiceRef = (target: Target): ObjectRef | null =>
   target.service === null ? null : objectRef(SERVICE, target.namespace, target.service);
-const slicesRef = (target: Target): ListRef | null =>
+const buildEndpointSlicesRef = (target: Target): ListRef | null =>
   target.service === null
     ? null
     : listRef(ENDPOINT_SLICE, target.namespace, `kubernetes.io/service-name=${target.service}`);
 
-/** The API server defaults an absent count to 1. null: the Deployment does not exist, or the count is none. */
-const replicasOf = (deployment: KubeObject | null): number | null => {
+/**
+ * Reads `spec.replicas`, which the API server defaults to 1. Returns null if the Deployment does not exist or the count
+ * is invalid.
+ */
+const readDeploymentReplicas = (deployment: KubeObject | null): number | null => {
   if (deployment === null) return null;
   const replicas = asKind('Deployment', deployment).spec?.replicas;
   return replicas === undefined ? 1 : countOf(replicas);
 };
 
-/** Pods of the new version that are asked for: a pair that runs what it was found with has none. */
-const canaryPods = (target: Target, canary: KubeObject | null): number =>
-  canary === null || isUntouched(target, canary) ? 0 : (replicasOf(canary) ?? 0);
+/**
+ * Returns the desired number of pods of the new version. An existing canary Deployment that the rollout has not changed
+ * yet counts as 0.
+ */
+const countDesiredCanaryPods = (target: Target, canary: KubeObject | null): number =>
+  canary === null || isUntouched(target, canary) ? 0 : (readDeploymentReplicas(canary) ?? 0);
 
-const startOf = (original: Json | undefined): number => countOf(fieldsOf(original)['stableReplicas']) ?? 0;
-
-/** Pods of stable that shares are measured against: never fewer than at the start. */
-const baseOf = (cache: ObjectCache, target: Target, original: Json | undefined): number =>
-  Math.max(startOf(original), replicasOf(objectIn(cache, stableRef(target))) ?? 0);
+const readOriginalStableReplicas = (original: Json | undefined): number =>
+  countOf(fieldsOf(original)['stableReplicas']) ?? 0;
 
 /**
- * The share as the plan counts it. Where stable has grown since the start, the plan's step that asks for just so many
- * pods now: whole pods beside more stable ones give another share than the one that was planned.
+ * Returns the number of stable replicas that canary shares are measured against. It is never lower than at the start of
+ * the rollout.
  */
-const plannedShare = (canary: number, stable: number, original: Json | undefined): BasisPoints => {
-  const start = startOf(original);
-  if (start > 0 && stable > start) {
-    const near = Math.floor((canary * start) / stable);
-    for (const pods of [near, near + 1]) {
-      const share = podShare(pods, start);
-      if (podsFor(share, stable) === canary) return share;
+const computeBaselineReplicas = (cache: ObjectCache, target: Target, original: Json | undefined): number =>
+  Math.max(
+    readOriginalStableReplicas(original),
+    readDeploymentReplicas(objectIn(cache, buildStableDeploymentRef(target))) ?? 0,
+  );
+
+/**
+ * Converts pod counts to the canary share as the plan states it. If stable has scaled up since the start, whole pods
+ * give a slightly different share, so this returns the planned share that needs this many canary pods now.
+ */
+const computePlannedCanaryShare = (
+  canaryReplicas: number,
+  stableReplicas: number,
+  original: Json | undefined,
+): BasisPoints => {
+  const originalReplicas = readOriginalStableReplicas(original);
+  if (originalReplicas > 0 && stableReplicas > originalReplicas) {
+    const estimatedPods = Math.floor((canaryReplicas * originalReplicas) / stableReplicas);
+    for (const pods of [estimatedPods, estimatedPods + 1]) {
+      const share = podShare(pods, originalReplicas);
+      if (podsFor(share, stableReplicas) === canaryReplicas) return share;
     }
   }
-  return podShare(canary, stable);
+  return podShare(canaryReplicas, stableReplicas);
 };
 
-const current: TrafficRouter['current'] = (cache, target, original) => {
-  const stable = replicasOf(objectIn(cache, stableRef(target)));
-  if (stable === null) return problem(`${refText(stableRef(target))} does not exist`);
-  return ok(weightOnly(plannedShare(canaryPods(target, objectIn(cache, canaryRef(target))), stable, original)));
+const readCurrentReplicaShare: TrafficRouter['current'] = (cache, target, original) => {
+  const stableReplicas = readDeploymentReplicas(objectIn(cache, buildStableDeploymentRef(target)));
+  if (stableReplicas === null) return problem(`${refText(buildStableDeploymentRef(target))} does not exist`);
+  return ok(
+    weightOnly(
+      computePlannedCanaryShare(
+        countDesiredCanaryPods(target, objectIn(cache, buildCanaryDeploymentRef(target))),
+        stableReplicas,
+        original,
+      ),
+    ),
+  );
 };
 
-const unsupported = ({ cohort, mirror }: Traffic): string | null =>
+const describeUnsupportedTraffic = ({ cohort, mirror }: Traffic): string | null =>
   cohort === null && mirror === 0
     ? null
     : '`route: replicas` does not support header routing, cookie routing or mirroring';
 
-const scale = (canary: KubeObject, target: Target, replicas: number, token: FencingToken): readonly Operation[] => [
+const buildScaleCanaryOperations = (
+  canary: KubeObject,
+  target: Target,
+  replicas: number,
+  token: FencingToken,
+): readonly Operation[] => [
   testOf(markPath('Deployment', token), token.value),
   ...(canary.metadata.uid === undefined ? [] : [testOf('/metadata/uid', canary.metadata.uid)]),
   testOf('/metadata/name', target.canaryDeployment),
   addAt('/spec/replicas', replicas),
 ];
 
-const plan: TrafficRouter['plan'] = (cache, target, want, guard, original) => {
-  const wrong = unsupported(want);
-  if (wrong !== null) return problem(wrong);
-  const stable = baseOf(cache, target, original);
-  if (stable === 0) return problem(`${refText(stableRef(target))} has no replicas to share traffic with`);
-  const replicas = podsFor(want.canary, stable);
+const planCanaryReplicas: TrafficRouter['plan'] = (cache, target, desiredTraffic, guard, original) => {
+  const unsupportedReason = describeUnsupportedTraffic(desiredTraffic);
+  if (unsupportedReason !== null) return problem(unsupportedReason);
+  const stableReplicas = computeBaselineReplicas(cache, target, original);
+  if (stableReplicas === 0)
+    return problem(`${refText(buildStableDeploymentRef(target))} has no replicas to share traffic with`);
+  const replicas = podsFor(desiredTraffic.canary, stableReplicas);
   if (replicas === null)
-    return problem(`\`route: replicas\` cannot reach ${formatWeight(want.canary)} because stable keeps all its pods`);
-  const canary = objectIn(cache, canaryRef(target));
-  if (canary === null) return replicas === 0 ? ok([]) : problem(`${refText(canaryRef(target))} does not exist`);
-  return canaryPods(target, canary) === replicas
+    return problem(
+      `\`route: replicas\` cannot reach ${formatWeight(desiredTraffic.canary)} because stable keeps all its pods`,
+    );
+  const canary = objectIn(cache, buildCanaryDeploymentRef(target));
+  if (canary === null)
+    return replicas === 0 ? ok([]) : problem(`${refText(buildCanaryDeploymentRef(target))} does not exist`);
+  return countDesiredCanaryPods(target, canary) === replicas
     ? ok([])
-    : ok([jsonPatch(canaryRef(target), scale(canary, target, replicas, guard.holder))]);
+    : ok([
+        jsonPatch(buildCanaryDeploymentRef(target), buildScaleCanaryOperations(canary, target, replicas, guard.holder)),
+      ]);
 };
 
-/** The name prefix of a Deployment's pods. The API server truncates `generateName` to 58 characters. */
-const podPrefix = (deployment: string): string => `${deployment}-`.slice(0, 58);
+/** Returns the name prefix of a Deployment's pods. The API server truncates `generateName` to 58 characters. */
+const toPodNamePrefix = (deployment: string): string => `${deployment}-`.slice(0, 58);
 
-/** Ready pods in the Service's slices; a pod with two address families is in two of them. */
+/**
+ * Counts the ready canary pods and other pods in a Service's EndpointSlices. A dual-stack pod appears in two slices,
+ * and is counted once.
+ */
 export const readyEndpoints = (
   slices: readonly KubeObject[],
   target: Target,
 ): { readonly canary: number; readonly others: number } => {
-  const [canary, stable] = [podPrefix(target.canaryDeployment), podPrefix(target.deployment)];
-  // A pair may be called `checkout` beside a stable `checkout-primary`.
-  const isStables = (pod: string): boolean => stable.length > canary.length && pod.startsWith(stable);
-  const ready = slices.flatMap((slice) =>
+  const [canaryPrefix, stablePrefix] = [toPodNamePrefix(target.canaryDeployment), toPodNamePrefix(target.deployment)];
+  // An existing canary Deployment may be named `checkout` while stable is `checkout-primary`, so the longer prefix
+  // decides.
+  const isStablePod = (pod: string): boolean =>
+    stablePrefix.length > canaryPrefix.length && pod.startsWith(stablePrefix);
+  const readyPodNames = slices.flatMap((slice) =>
     (asKind('EndpointSlice', slice).endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready !== false && conditions?.terminating !== true)
       .map(({ targetRef }) => targetRef?.name ?? ''),
   );
-  const pods = [...new Set(ready)];
-  const ofCanary = pods.filter((pod) => pod.startsWith(canary) && !isStables(pod)).length;
-  return { canary: ofCanary, others: pods.length - ofCanary };
+  const pods = [...new Set(readyPodNames)];
+  const canaryCount = pods.filter((pod) => pod.startsWith(canaryPrefix) && !isStablePod(pod)).length;
+  return { canary: canaryCount, others: pods.length - canaryCount };
 };
 
-const readiness = (cache: ObjectCache, target: Target, canary: KubeObject | null, wanted: number): Verification => {
-  const pending = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
+const verifyCanaryPodsReady = (
+  cache: ObjectCache,
+  target: Target,
+  canary: KubeObject | null,
+  desiredReplicas: number,
+): Verification => {
+  const createPendingVerification = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
   const status = canary === null ? undefined : asKind('Deployment', canary).status;
   if (canary !== null && (status?.observedGeneration ?? 0) < (canary.metadata.generation ?? 0))
-    return pending(`the Deployment controller to observe the update of ${refText(canaryRef(target))}`);
-  const ready = status?.readyReplicas ?? 0;
-  if (ready !== wanted) return pending(`${wanted} ready canary pods (currently ${ready})`);
-  const slices = slicesRef(target);
-  // A poll that left the slices out has only the Deployment's word.
-  if (slices !== null && !cache.lists.has(refKey(slices))) return { kind: 'reached', rung: 'V1' };
-  const endpoints = slices === null ? wanted : readyEndpoints(listIn(cache, slices), target).canary;
-  return endpoints === wanted
+    return createPendingVerification(
+      `the Deployment controller to observe the update of ${refText(buildCanaryDeploymentRef(target))}`,
+    );
+  const readyReplicas = status?.readyReplicas ?? 0;
+  if (readyReplicas !== desiredReplicas)
+    return createPendingVerification(`${desiredReplicas} ready canary pods (currently ${readyReplicas})`);
+  const slicesRef = buildEndpointSlicesRef(target);
+  // If the poll did not read the EndpointSlices, only the Deployment's status confirms the change.
+  if (slicesRef !== null && !cache.lists.has(refKey(slicesRef))) return { kind: 'reached', rung: 'V1' };
+  const endpoints = slicesRef === null ? desiredReplicas : readyEndpoints(listIn(cache, slicesRef), target).canary;
+  return endpoints === desiredReplicas
     ? { kind: 'reached', rung: 'V2' }
-    : pending(`${wanted} canary endpoints in Service ${target.service} (currently ${endpoints})`);
+    : createPendingVerification(
+        `${desiredReplicas} canary endpoints in Service ${target.service} (currently ${endpoints})`,
+      );
 };
 
-const verify: TrafficRouter['verify'] = (cache, target, want, original) => {
-  const canary = objectIn(cache, canaryRef(target));
-  const wanted = podsFor(want.canary, baseOf(cache, target, original));
-  const replicas = canaryPods(target, canary);
-  if (wanted === 0 && canary !== null && isUntouched(target, canary)) return { kind: 'reached', rung: 'V2' };
-  return wanted === null || replicas !== wanted
+const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTraffic, original) => {
+  const canary = objectIn(cache, buildCanaryDeploymentRef(target));
+  const desiredReplicas = podsFor(desiredTraffic.canary, computeBaselineReplicas(cache, target, original));
+  const replicas = countDesiredCanaryPods(target, canary);
+  if (desiredReplicas === 0 && canary !== null && isUntouched(target, canary)) return { kind: 'reached', rung: 'V2' };
+  return desiredReplicas === null || replicas !== desiredReplicas
     ? {
         kind: 'pending',
-        waitingFor: `${refText(canaryRef(target))} to have ${wanted} replicas (currently ${replicas})`,
+        waitingFor: `${refText(buildCanaryDeploymentRef(target))} to have ${desiredReplicas} replicas (currently ${replicas})`,
       }
-    : readiness(cache, target, canary, wanted);
+    : verifyCanaryPodsReady(cache, target, canary, desiredReplicas);
 };
 
-/** Service settings that make the traffic share differ from the pod share. */
-const serviceWarnings = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const ref = serviceRef(target);
+/** Warns about Service settings that make the canary's share of traffic differ from its share of pods. */
+const checkServiceRoutingSettings = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const ref = buildServiceRef(target);
   const service = ref === null ? null : objectIn(cache, ref);
   if (ref === null || service === null) return [];
   const spec = asKind('Service', service).spec ?? {};
-  const near = (field: string): Finding =>
+  const buildTopologyFinding = (field: string): Finding =>
     routeFinding(
       'replicas-topology',
       { ref },
@@ -176,8 +229,8 @@ const serviceWarnings = (cache: ObjectCache, target: Target): readonly Finding[]
           ),
         ]
       : []),
-    ...(spec.internalTrafficPolicy === 'Local' ? [near('internalTrafficPolicy: Local')] : []),
-    ...(typeof spec.trafficDistribution === 'string' ? [near('trafficDistribution')] : []),
+    ...(spec.internalTrafficPolicy === 'Local' ? [buildTopologyFinding('internalTrafficPolicy: Local')] : []),
+    ...(typeof spec.trafficDistribution === 'string' ? [buildTopologyFinding('trafficDistribution')] : []),
     ...(spec.publishNotReadyAddresses === true && spec.clusterIP !== 'None'
       ? [
           routeFinding(
@@ -191,18 +244,21 @@ const serviceWarnings = (cache: ObjectCache, target: Target): readonly Finding[]
   ];
 };
 
-const check: TrafficRouter['check'] = (cache, target) => {
-  const ref = stableRef(target);
+const checkReplicaSplit: TrafficRouter['check'] = (cache, target) => {
+  const ref = buildStableDeploymentRef(target);
   const stable = objectIn(cache, ref);
-  const replicas = replicasOf(stable);
+  const replicas = readDeploymentReplicas(stable);
   if (stable === null) return [routeFinding('replicas-stable-missing', { ref }, ' does not exist')];
   if (replicas === null)
     return [routeFinding('route-unreadable', { ref }, ': spec.replicas is not a valid replica count')];
   if (replicas === 0) return [routeFinding('replicas-stable-empty', { ref }, ' has no replicas to share traffic with')];
-  return serviceWarnings(cache, target);
+  return checkServiceRoutingSettings(cache, target);
 };
 
-/** The ratio of pods behind one Service, or behind none: what is split is connections, or what workers take from a queue. */
+/**
+ * The router that splits by the ratio of canary pods to stable pods. It divides the connections to a shared Service, or
+ * the work that workers without a Service take from a queue.
+ */
 export const replicas: TrafficRouter = {
   name: 'replicas',
   title: 'Pod count: plain Services, and workers without a Service',
@@ -211,7 +267,7 @@ export const replicas: TrafficRouter = {
     unit: 'pods',
     granularity: 1,
     rung: 'V2',
-    // kube-proxy follows EndpointSlices within a second; its default minimum between two syncs is 1 s.
+    // Kube-proxy applies EndpointSlice changes within a second, which is its default minimum sync period.
     settleMs: 2000,
     zeroWeightEntry: false,
     allTraffic: false,
@@ -238,27 +294,37 @@ export const replicas: TrafficRouter = {
   candidates: () => [],
   leadsTo: () => null,
   reads: (target) =>
-    [stableRef(target), canaryRef(target), serviceRef(target), slicesRef(target)].filter((ref) => ref !== null),
-  check,
-  original: (cache, target) => ({ stableReplicas: replicasOf(objectIn(cache, stableRef(target))) ?? 0 }),
-  current,
-  plan,
+    [
+      buildStableDeploymentRef(target),
+      buildCanaryDeploymentRef(target),
+      buildServiceRef(target),
+      buildEndpointSlicesRef(target),
+    ].filter((ref) => ref !== null),
+  check: checkReplicaSplit,
+  original: (cache, target) => ({
+    stableReplicas: readDeploymentReplicas(objectIn(cache, buildStableDeploymentRef(target))) ?? 0,
+  }),
+  current: readCurrentReplicaShare,
+  plan: planCanaryReplicas,
   wayBack: (cache, target, guard) => {
-    const canary = objectIn(cache, canaryRef(target));
-    return canaryPods(target, canary) === 0 || canary === null
+    const canary = objectIn(cache, buildCanaryDeploymentRef(target));
+    return countDesiredCanaryPods(target, canary) === 0 || canary === null
       ? []
-      : [jsonPatch(canaryRef(target), scale(canary, target, 0, guard.wayBack))];
+      : [jsonPatch(buildCanaryDeploymentRef(target), buildScaleCanaryOperations(canary, target, 0, guard.wayBack))];
   },
   returns: (cache, target, guard) => {
-    const canary = objectIn(cache, canaryRef(target));
-    return canary === null ? [] : [jsonPatch(canaryRef(target), scale(canary, target, 0, guard.wayBack))];
+    const canary = objectIn(cache, buildCanaryDeploymentRef(target));
+    return canary === null
+      ? []
+      : [jsonPatch(buildCanaryDeploymentRef(target), buildScaleCanaryOperations(canary, target, 0, guard.wayBack))];
   },
   restore: () => [],
-  verify,
+  verify: verifyCanaryReplicas,
   fields: (_cache, target) => ({
-    [refKey(canaryRef(target))]: [
+    [refKey(buildCanaryDeploymentRef(target))]: [
       'spec.replicas',
-      // The user's own gets the new version by the patch that takes its pods out of the Service.
+      // The user's existing canary Deployment gets the new image in the same patch that takes its old pods out of the
+      // Service.
       ...(kindOf(target).canary !== 'borrowed' ? [] : ['spec.template.spec.containers[].image']),
     ],
   }),

@@ -1,7 +1,7 @@
-// Blue-green without a router: the Service's own selector points at one version or the other.
+// Implements blue-green releases without a router, by pointing the Service's own selector at one version or the other.
 //
-// The Service is never without endpoints. One patch changes all keys, and the EndpointSlice controller replaces the old
-// endpoints by the new ones in one update of the slice (kubernetes/endpointslice@daa4d01, reconciler.go, `finalize`).
+// The Service is never without endpoints. One patch changes all selector keys, and the EndpointSlice controller swaps
+// the old endpoints for the new ones in one update (kubernetes/endpointslice@daa4d01, reconciler.go, `finalize`).
 import type { Finding } from '../findings/finding.ts';
 import { asKind } from '../kube/objects/built-in.ts';
 import type { FencingToken } from '../kube/objects/fencing-tokens.ts';
@@ -31,118 +31,147 @@ import { objectFindings, routeFinding } from './base/findings.ts';
 import { tokenTest } from './base/patches.ts';
 import { readyEndpoints } from './replicas.ts';
 
-const serviceRef = ({ namespace, service }: Target): ObjectRef => objectRef(SERVICE, namespace, service ?? '');
-const slicesRef = ({ namespace, service }: Target): ListRef =>
+const buildServiceRef = ({ namespace, service }: Target): ObjectRef => objectRef(SERVICE, namespace, service ?? '');
+const buildEndpointSlicesRef = ({ namespace, service }: Target): ListRef =>
   listRef(ENDPOINT_SLICE, namespace, `kubernetes.io/service-name=${service ?? ''}`);
 
-const selectorFor = ({ selectors }: Target, arm: Arm): Labels => selectors?.[arm] ?? {};
+const getVersionSelector = ({ selectors }: Target, version: Arm): Labels => selectors?.[version] ?? {};
 
-const selectorIn = (cache: ObjectCache, target: Target): Labels | null => {
-  const service = objectIn(cache, serviceRef(target));
+const readServiceSelector = (cache: ObjectCache, target: Target): Labels | null => {
+  const service = objectIn(cache, buildServiceRef(target));
   return service && (serviceSelector(service)?.matchLabels ?? null);
 };
 
-/** The keys in which the two selectors differ. No other key is ever written. */
-const ownedKeys = (target: Target): readonly string[] => {
-  const [stable, canary] = [selectorFor(target, 'stable'), selectorFor(target, 'canary')];
+/** Lists the label keys in which stable's and the canary's selectors differ. No other selector key is ever written. */
+const listDifferingSelectorKeys = (target: Target): readonly string[] => {
+  const [stable, canary] = [getVersionSelector(target, 'stable'), getVersionSelector(target, 'canary')];
   return Object.keys({ ...stable, ...canary }).filter((key) => stable[key] !== canary[key]);
 };
 
-/** `add` before `remove` makes the patch repeatable: removing an absent key is an error. */
-const pointAt = (target: Target, arm: Arm): readonly Operation[] =>
-  ownedKeys(target).flatMap((key) => {
-    const [path, value] = [`/spec/selector/${pointerPart(key)}`, selectorFor(target, arm)[key]];
+/**
+ * A selector key is added before it is removed, which makes the JSON Patch repeatable. Removing an absent key would be
+ * an error.
+ */
+const buildSelectorSwitchOperations = (target: Target, version: Arm): readonly Operation[] =>
+  listDifferingSelectorKeys(target).flatMap((key) => {
+    const [path, value] = [`/spec/selector/${pointerPart(key)}`, getVersionSelector(target, version)[key]];
     return value === undefined ? [addAt(path, ''), removeAt(path)] : [addAt(path, value)];
   });
 
-const selectedArm = (cache: ObjectCache, target: Target): Result<Arm, string> => {
-  const [ref, found] = [serviceRef(target), selectorIn(cache, target)];
+const readSelectedVersion = (cache: ObjectCache, target: Target): Result<Arm, string> => {
+  const [ref, currentSelector] = [buildServiceRef(target), readServiceSelector(cache, target)];
   if (objectIn(cache, ref) === null) return problem(`${refText(ref)} does not exist`);
-  if (found === null) return problem(`${refText(ref)} has no selector`);
-  if (canonical(found) === canonical(selectorFor(target, 'canary'))) return ok('canary');
-  // Keys that others have changed are theirs, and a rollback must not wait for them.
-  return ownedKeys(target).every((key) => found[key] === selectorFor(target, 'stable')[key])
+  if (currentSelector === null) return problem(`${refText(ref)} has no selector`);
+  if (canonical(currentSelector) === canonical(getVersionSelector(target, 'canary'))) return ok('canary');
+  // Only the keys that differ between the versions are compared, so that an outside edit to another key does not block
+  // a rollback.
+  return listDifferingSelectorKeys(target).every(
+    (key) => currentSelector[key] === getVersionSelector(target, 'stable')[key],
+  )
     ? ok('stable')
     : problem(`the selector of ${refText(ref)} is neither stable's nor the canary's`);
 };
 
-const plan: TrafficRouter['plan'] = (cache, target, want, guard) => {
-  if (want.cohort !== null || want.mirror > 0)
+const planSelectorSwitch: TrafficRouter['plan'] = (cache, target, desiredTraffic, guard) => {
+  if (desiredTraffic.cohort !== null || desiredTraffic.mirror > 0)
     return problem('`route: selector` does not support header routing, cookie routing or mirroring');
-  if (want.canary !== 0 && want.canary !== ALL_TRAFFIC) return problem('`route: selector` only has weights 0 and 100');
-  const [ref, wanted, now] = [
-    serviceRef(target),
-    want.canary === 0 ? 'stable' : 'canary',
-    selectedArm(cache, target),
+  if (desiredTraffic.canary !== 0 && desiredTraffic.canary !== ALL_TRAFFIC)
+    return problem('`route: selector` only has weights 0 and 100');
+  const [ref, desiredVersion, selectedVersion] = [
+    buildServiceRef(target),
+    desiredTraffic.canary === 0 ? 'stable' : 'canary',
+    readSelectedVersion(cache, target),
   ] as const;
-  if (!now.ok) return now;
-  if (now.value === wanted) return ok([]);
-  const from = selectorFor(target, now.value);
-  // With a key that somebody added or changed, the switched selector might match no pod.
-  if (canonical(selectorIn(cache, target)) !== canonical(from))
+  if (!selectedVersion.ok) return selectedVersion;
+  if (selectedVersion.value === desiredVersion) return ok([]);
+  const expectedSelector = getVersionSelector(target, selectedVersion.value);
+  // If a selector key was added or changed outside the rollout, the switched selector might match no pod.
+  if (canonical(readServiceSelector(cache, target)) !== canonical(expectedSelector))
     return problem(`the selector of ${refText(ref)} was changed after the pre-flight checks`);
   // A Service has no generation, so the selector itself is tested.
   const guards = [
     tokenTest(ref, guard.holder),
     testOf('/metadata/uid', objectIn(cache, ref)?.metadata.uid ?? ''),
-    testOf('/spec/selector', from),
+    testOf('/spec/selector', expectedSelector),
   ];
-  return ok([jsonPatch(ref, [...guards, ...pointAt(target, wanted)])]);
+  return ok([jsonPatch(ref, [...guards, ...buildSelectorSwitchOperations(target, desiredVersion)])]);
 };
 
-const backToStable = (target: Target, token: FencingToken): Request =>
-  jsonPatch(serviceRef(target), [tokenTest(serviceRef(target), token), ...pointAt(target, 'stable')]);
+const buildSwitchToStablePatch = (target: Target, token: FencingToken): Request =>
+  jsonPatch(buildServiceRef(target), [
+    tokenTest(buildServiceRef(target), token),
+    ...buildSelectorSwitchOperations(target, 'stable'),
+  ]);
 
-/** Whether a key still has the canary's value. A selector that somebody pointed elsewhere is left alone. */
-const isSwitched = (cache: ObjectCache, target: Target): boolean => {
-  const found = selectorIn(cache, target);
-  return found !== null && ownedKeys(target).some((key) => found[key] === selectorFor(target, 'canary')[key]);
+/**
+ * Returns true if any selector key still has the canary's value. A selector that an outside edit pointed at other pods
+ * is left alone.
+ */
+const isSelectorSwitchedToCanary = (cache: ObjectCache, target: Target): boolean => {
+  const currentSelector = readServiceSelector(cache, target);
+  return (
+    currentSelector !== null &&
+    listDifferingSelectorKeys(target).some((key) => currentSelector[key] === getVersionSelector(target, 'canary')[key])
+  );
 };
 
-const verify: TrafficRouter['verify'] = (cache, target, want) => {
-  const pending = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
-  const [wanted, now] = [want.canary === 0 ? 'stable' : 'canary', selectedArm(cache, target)];
-  if (!now.ok || now.value !== wanted) return pending(`Service ${target.service} to select the ${wanted} pods`);
-  const { canary, others } = readyEndpoints(listIn(cache, slicesRef(target)), target);
-  const isDone = wanted === 'stable' ? canary === 0 : canary > 0 && others === 0;
+const verifySelectorSwitch: TrafficRouter['verify'] = (cache, target, desiredTraffic) => {
+  const createPendingVerification = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
+  const [desiredVersion, selectedVersion] = [
+    desiredTraffic.canary === 0 ? 'stable' : 'canary',
+    readSelectedVersion(cache, target),
+  ];
+  if (!selectedVersion.ok || selectedVersion.value !== desiredVersion)
+    return createPendingVerification(`Service ${target.service} to select the ${desiredVersion} pods`);
+  const { canary, others } = readyEndpoints(listIn(cache, buildEndpointSlicesRef(target)), target);
+  const isDone = desiredVersion === 'stable' ? canary === 0 : canary > 0 && others === 0;
   return isDone
     ? { kind: 'reached', rung: 'V1' }
-    : pending(`the endpoints of Service ${target.service} to switch (${canary} canary, ${others} stable)`);
+    : createPendingVerification(
+        `the endpoints of Service ${target.service} to switch (${canary} canary, ${others} stable)`,
+      );
 };
 
-/** Annotations that make a cloud load balancer send to pod IPs. Its new targets get traffic only after a health check. */
-const POD_TARGETS: readonly (readonly [annotation: string, value: RegExp])[] = [
+/**
+ * Service annotations that make a cloud load balancer send traffic to pod IPs. Its new targets get traffic only after a
+ * health check.
+ */
+const POD_IP_TARGET_ANNOTATIONS: readonly (readonly [annotation: string, value: RegExp])[] = [
   ['service.beta.kubernetes.io/aws-load-balancer-nlb-target-type', /^ip$/],
   ['service.beta.kubernetes.io/aws-load-balancer-type', /^nlb-ip$/],
   ['alb.ingress.kubernetes.io/target-type', /^ip$/],
   ['cloud.google.com/neg-status', /./],
 ];
 
-/** Service settings with which clients do not follow the endpoints at once. */
-const delayWarnings = (ref: ObjectRef, service: KubeObject): readonly Finding[] => {
+/** Warns about Service settings that keep clients from following a selector switch immediately. */
+const checkDelayedSwitchSettings = (ref: ObjectRef, service: KubeObject): readonly Finding[] => {
   const spec = asKind('Service', service).spec ?? {};
-  const warning = (text: string, advice: string): Finding =>
+  const buildDelayedSwitchFinding = (text: string, advice: string): Finding =>
     routeFinding('selector-switch-delayed', { ref }, text, advice);
-  const local = (['externalTrafficPolicy', 'internalTrafficPolicy'] as const).filter((key) => spec[key] === 'Local');
-  const targets = POD_TARGETS.filter(([key, value]) => value.test(service.metadata.annotations?.[key] ?? ''));
+  const localPolicies = (['externalTrafficPolicy', 'internalTrafficPolicy'] as const).filter(
+    (key) => spec[key] === 'Local',
+  );
+  const podIpAnnotations = POD_IP_TARGET_ANNOTATIONS.filter(([key, value]) =>
+    value.test(service.metadata.annotations?.[key] ?? ''),
+  );
   return [
-    ...local.map((key) =>
-      warning(
+    ...localPolicies.map((key) =>
+      buildDelayedSwitchFinding(
         ` has \`${key}: Local\`, so requests fail on nodes that have no pod of the selected version`,
         `Set \`${key}: Cluster\`, or use a router that splits by weight.`,
       ),
     ),
-    ...targets
+    ...podIpAnnotations
       .slice(0, 1)
       .map(([key]) =>
-        warning(
+        buildDelayedSwitchFinding(
           ` is behind a load balancer that sends to pod IPs (${key}). After a switch, requests can fail until the new targets pass their health checks`,
           'Use node targets, or a router that splits by weight.',
         ),
       ),
     ...(spec.clusterIP === 'None'
       ? [
-          warning(
+          buildDelayedSwitchFinding(
             ' is headless, so clients stay on their version until they resolve its name again',
             "Set `drain` to at least the clients' DNS cache time.",
           ),
@@ -151,12 +180,12 @@ const delayWarnings = (ref: ObjectRef, service: KubeObject): readonly Finding[] 
   ];
 };
 
-const check: TrafficRouter['check'] = (cache, target) => {
-  const ref = serviceRef(target);
+const checkServiceSelector: TrafficRouter['check'] = (cache, target) => {
+  const ref = buildServiceRef(target);
   const object = objectIn(cache, ref);
   if (object === null) return [routeFinding('route-missing', { ref }, ' does not exist')];
   if (serviceSelector(object) === null) return [routeFinding('route-unreadable', { ref }, ' has no spec.selector')];
-  const overlap = routeFinding(
+  const overlapFinding = routeFinding(
     'selector-overlap',
     { ref },
     ' selects the pods of both versions, so its selector cannot switch between them',
@@ -164,12 +193,15 @@ const check: TrafficRouter['check'] = (cache, target) => {
   );
   return [
     ...objectFindings({ ref, object }),
-    ...(ownedKeys(target).length === 0 ? [overlap] : []),
-    ...delayWarnings(ref, object),
+    ...(listDifferingSelectorKeys(target).length === 0 ? [overlapFinding] : []),
+    ...checkDelayedSwitchSettings(ref, object),
   ];
 };
 
-/** Its only route is the Service. Both selectors are in the target, so the watchdog's patch can be made at any weight. */
+/**
+ * The blue-green router, whose only route is the Service itself. The target holds both selectors, so the watchdog's
+ * patch can be built at any weight.
+ */
 export const selector: TrafficRouter = {
   name: 'selector',
   title: "Blue-green: the Service's selector",
@@ -178,7 +210,7 @@ export const selector: TrafficRouter = {
     unit: 'requests',
     granularity: ALL_TRAFFIC,
     rung: 'V1',
-    // As for `replicas`: kube-proxy follows EndpointSlices within a second.
+    // Kube-proxy applies EndpointSlice changes within a second.
     settleMs: 2000,
     zeroWeightEntry: false,
     allTraffic: true,
@@ -198,18 +230,21 @@ export const selector: TrafficRouter = {
   ],
   candidates: () => [],
   leadsTo: () => null,
-  reads: (target) => [serviceRef(target), slicesRef(target)],
-  check,
+  reads: (target) => [buildServiceRef(target), buildEndpointSlicesRef(target)],
+  check: checkServiceSelector,
   original: () => null,
   current: (cache, target) => {
-    const now = selectedArm(cache, target);
-    return now.ok ? ok(weightOnly(now.value === 'canary' ? ALL_TRAFFIC : 0)) : now;
+    const selectedVersion = readSelectedVersion(cache, target);
+    return selectedVersion.ok ? ok(weightOnly(selectedVersion.value === 'canary' ? ALL_TRAFFIC : 0)) : selectedVersion;
   },
-  plan,
-  wayBack: (cache, target, guard) => (isSwitched(cache, target) ? [backToStable(target, guard.wayBack)] : []),
-  returns: (cache, target, guard) => (selectorIn(cache, target) === null ? [] : [backToStable(target, guard.wayBack)]),
-  restore: (cache, target, _original, guard) => (isSwitched(cache, target) ? [backToStable(target, guard.holder)] : []),
-  verify,
-  // The map is atomic: field managers and GitOps tools own all of it or nothing.
-  fields: (_cache, target) => ({ [refKey(serviceRef(target))]: ['spec.selector'] }),
+  plan: planSelectorSwitch,
+  wayBack: (cache, target, guard) =>
+    isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.wayBack)] : [],
+  returns: (cache, target, guard) =>
+    readServiceSelector(cache, target) === null ? [] : [buildSwitchToStablePatch(target, guard.wayBack)],
+  restore: (cache, target, _original, guard) =>
+    isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.holder)] : [],
+  verify: verifySelectorSwitch,
+  // `spec.selector` is an atomic map, so field managers and GitOps tools own either all of it or none.
+  fields: (_cache, target) => ({ [refKey(buildServiceRef(target))]: ['spec.selector'] }),
 };

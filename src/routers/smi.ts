@@ -6,8 +6,8 @@ import type { Dialect, Rule, Sides } from './base/weighted/dialect.ts';
 import { type Described, NONE_IF_ABSENT, namedEntries, readEntries, roleOf } from './base/weighted/entries.ts';
 import { weightedRouter } from './base/weighted/router.ts';
 
-/** v1alpha1 writes weights as quantities (`500m`) and is left out. */
-const KIND: RouteKind = {
+/** TrafficSplit v1alpha1 is not supported, because it writes weights as quantities such as `500m`. */
+const TRAFFIC_SPLIT: RouteKind = {
   apiVersion: 'split.smi-spec.io/v1alpha4',
   kind: 'TrafficSplit',
   plural: 'trafficsplits',
@@ -15,29 +15,34 @@ const KIND: RouteKind = {
   versions: ['v1alpha4', 'v1alpha3', 'v1alpha2'],
 };
 
-/** Backends are names of Services in the split's own namespace. */
-const describe =
-  (namespace: string, sides: Sides) =>
+/** A TrafficSplit's backends are Services in its own namespace. */
+const createTrafficSplitBackendParser =
+  (namespace: string, serviceNames: Sides) =>
   (entry: Fields): Described | null => {
     const name = textOf(entry['service']);
     if (name === null) return null;
-    return { role: roleOf({ name, namespace }, sides), name, pair: '', key: name, identity: ['/service'] };
+    return { role: roleOf({ name, namespace }, serviceNames), name, pair: '', key: name, identity: ['/service'] };
   };
 
-const rules: Dialect['rules'] = (object, sides) => {
+const parseTrafficSplitRules: Dialect['rules'] = (object, serviceNames) => {
   const { service, matches, backends: list } = fieldsOf(object['spec']);
-  const namespace = object.metadata.namespace ?? sides.namespace;
-  const backends = readEntries(list ?? [], '/spec/backends', describe(namespace, sides), NONE_IF_ABSENT);
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
+  const backends = readEntries(
+    list ?? [],
+    '/spec/backends',
+    createTrafficSplitBackendParser(namespace, serviceNames),
+    NONE_IF_ABSENT,
+  );
   if (backends === null) return problem('spec.backends is not a list of Services with integer weights');
   if (backends.filter(({ role }) => role === 'stable').length > 1)
-    return problem(`spec.backends lists Service ${sides.service} more than once`);
+    return problem(`spec.backends lists Service ${serviceNames.service} more than once`);
   const rule: Rule = { index: 0, text: 'spec', signature: canonical([service, matches]), backends, form: null };
   return ok([rule]);
 };
 
-const check: NonNullable<Dialect['check']> = (route, { service }, claimed) => {
-  const { service: apex, matches } = fieldsOf(route.object['spec']);
-  if (claimed) return [];
+const checkTrafficSplit: NonNullable<Dialect['check']> = (route, { service }, isRolloutStarted) => {
+  const { service: rootService, matches } = fieldsOf(route.object['spec']);
+  if (isRolloutStarted) return [];
   return [
     routeFinding(
       'router-end-of-life',
@@ -45,7 +50,7 @@ const check: NonNullable<Dialect['check']> = (route, { service }, claimed) => {
       ': SMI was archived in October 2023, and no maintained mesh supports TrafficSplit without an extension',
       'Move to the Gateway API: an HTTPRoute whose parent is the Service (Linkerd, Istio ambient).',
     ),
-    ...(apex === service
+    ...(rootService === service
       ? [
           routeFinding(
             'smi-root-is-backend',
@@ -69,25 +74,28 @@ const check: NonNullable<Dialect['check']> = (route, { service }, claimed) => {
 };
 
 /**
+ * TrafficSplit weights are relative integers. The specification does not define what happens if all of them are 0.
  * https://github.com/servicemeshinterface/smi-spec/blob/main/apis/traffic-split/v1alpha4/traffic-split.md
- * (weights are relative whole numbers; the specification says nothing about all of them being 0)
  */
-const trafficSplit: Dialect = {
-  kind: KIND,
+const trafficSplitAdapter: Dialect = {
+  kind: TRAFFIC_SPLIT,
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
-  rules,
+  rules: parseTrafficSplitRules,
   ...namedEntries('service', () => 'spec.backends'),
-  check,
+  check: checkTrafficSplit,
 };
 
-/** SMI TrafficSplit. The specification and its meshes are archived: it works where one still runs, and says so. */
+/**
+ * The router for SMI TrafficSplits. It works where an SMI mesh still runs, and warns that the specification is
+ * archived.
+ */
 export const smi: TrafficRouter = weightedRouter({
   name: 'smi',
   title: 'SMI TrafficSplit (archived)',
-  dialects: [trafficSplit],
-  // TrafficSplit has no status.
+  dialects: [trafficSplitAdapter],
+  // A TrafficSplit has no status that could confirm a weight.
   rung: 'V0',
   settleMs: 10_000,
   writes: ['`spec.backends[].weight`', 'an entry of `spec.backends` for the canary'],

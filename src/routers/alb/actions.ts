@@ -104,7 +104,7 @@ const normaliseTargetGroupKeys = (entry: unknown): unknown =>
 const parseTargetGroupName = (arn: string): string =>
   arn.split('/')[1]?.slice(0, MAX_QUOTED_LENGTH) ?? 'a target group';
 
-const createTargetGroupDescriber =
+const createTargetGroupParser =
   (namespace: string, serviceNames: Sides) =>
   (entry: Fields): Described | null => {
     const { serviceName, servicePort, targetGroupARN, targetGroupName } = entry;
@@ -184,7 +184,7 @@ export const actionRule = (
   const backends = parseTargetGroups(
     fieldsOf(action[forwardKey]),
     pointer,
-    createTargetGroupDescriber(namespace, serviceNames),
+    createTargetGroupParser(namespace, serviceNames),
   );
   if (backends === null)
     return problem(`${title}: forwardConfig.targetGroups is not a list of target groups with integer weights`);

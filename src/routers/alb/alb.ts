@@ -177,14 +177,14 @@ const buildPreviewAnnotationOperations = (
   ];
 };
 
-const withActionBackend = (path: Fields, name: string): Json =>
+const withUseAnnotationBackend = (path: Fields, name: string): Json =>
   copyOf({ ...path, backend: { service: { name, port: { name: 'use-annotation' } } } });
 
 /**
  * Represents all preview paths of the Ingress as one preview rule. They are removed starting from the last, so that the
  * indexes stay valid.
  */
-const readPreviewPathsAsRule = (object: KubeObject, service: string): readonly PreviewRule[] => {
+const readPreviewIngressPaths = (object: KubeObject, service: string): readonly PreviewRule[] => {
   const previewPaths = pathsOf(object).filter((path) => isPreviewActionName(path.service ?? '', service));
   if (previewPaths.length === 0) return [];
   const identity = previewPaths.map((path) => testOf(`${path.at}/backend/service/name`, path.service ?? ''));
@@ -225,7 +225,7 @@ const previewRules: PreviewRules = {
         headers.map((_header, conditionIndex) =>
           addAt(
             stablePath.path.at,
-            withActionBackend(stablePath.path.fields, buildPreviewActionName(stablePath, conditionIndex)),
+            withUseAnnotationBackend(stablePath.path.fields, buildPreviewActionName(stablePath, conditionIndex)),
           ),
         ),
       );
@@ -243,7 +243,7 @@ const previewRules: PreviewRules = {
       (key) => key.startsWith(ACTIONS) && isPreviewActionName(key.slice(ACTIONS.length), service),
     );
     return [
-      ...readPreviewPathsAsRule(object, service),
+      ...readPreviewIngressPaths(object, service),
       ...actions.map((key): PreviewRule => {
         const name = key.slice(ACTIONS.length);
         const config = fieldsOf(decodedFrom(object, key)?.['forwardConfig']);

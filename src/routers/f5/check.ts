@@ -402,8 +402,8 @@ const checkRouteDelegation = (route: Route): readonly Finding[] => {
 };
 
 /**
- * Rejects any route for which the controller might reject the rollout's write, because that takes the whole host
- * offline.
+ * Checks a VirtualServer or VirtualServerRoute for settings that could make the controller reject the rollout's write.
+ * A rejected write takes the whole host offline.
  */
 export const check: NonNullable<Dialect['check']> = (route, _sides, isRolloutStarted) => {
   const stableRules = route.rules.filter(hasStable);

@@ -107,7 +107,7 @@ const hasCohortCondition = (route: Fields, { kind, name }: Cohort): boolean =>
  * Represents all preview matches of a route as one preview rule, so that cleanup removes the `matches` field if the
  * route did not have one.
  */
-const readPreviewMatchesAsRule = (
+const readPreviewMatches = (
   route: Fields,
   pointer: string,
   previewUpstreamNames: ReadonlySet<string>,
@@ -173,7 +173,7 @@ const previewRules: PreviewRules = {
     const previewUpstreamNames = previewUpstreams(object, serviceNames);
     const matches = listVirtualServerRoutes(object).flatMap(
       (route, index) =>
-        readPreviewMatchesAsRule(route, `/spec/${getRoutesFieldName(object)}/${index}`, previewUpstreamNames) ?? [],
+        readPreviewMatches(route, `/spec/${getRoutesFieldName(object)}/${index}`, previewUpstreamNames) ?? [],
     );
     const upstreams = upstreamsOf(object).flatMap((upstream, index): readonly PreviewRule[] => {
       const name = nameOf(upstream) ?? '';
@@ -209,7 +209,7 @@ const ACTION = 'action';
 const SPLITS = 'splits';
 const TOTAL_WEIGHT = 100;
 
-const createSplitDescriber =
+const createVirtualServerSplitParser =
   (classifyUpstream: (name: string) => Sorted) =>
   (entry: Fields): Described | null => {
     const action = entry['action'];
@@ -232,12 +232,12 @@ const parseSplitsOrAction = (
 ): readonly Backend[] | null => {
   const { splits, action } = routeOrMatch;
   if (Array.isArray(splits) && splits.length > 0)
-    return readEntries(splits, `${pointer}/splits`, createSplitDescriber(classifyUpstream), {
+    return readEntries(splits, `${pointer}/splits`, createVirtualServerSplitParser(classifyUpstream), {
       weight: 'weight',
       absent: () => 0,
     });
   if (!isFields(action)) return action === undefined ? [] : null;
-  const description = createSplitDescriber(classifyUpstream)({ action });
+  const description = createVirtualServerSplitParser(classifyUpstream)({ action });
   if (description === null) return null;
   const { role, name, pair, key } = description;
   const identity = identityTests(routeOrMatch, pointer, description.identity);

@@ -9,10 +9,13 @@ import type { Dialect, Route, Rule } from '../base/weighted/dialect.ts';
 import { hasStable } from '../base/weighted/rules.ts';
 import { profileOf, profilesOf, statusesOf } from './profiles.ts';
 
-/** A parentRef with the API's defaults filled in: a status may name its parent more fully than the spec. */
-const parentKey = (parent: Fields, namespace: string): string =>
+/**
+ * Builds a comparable key for a parentRef, with the API's defaults filled in. A status may name its parent more fully
+ * than the spec does.
+ */
+const toParentRefKey = (parent: Fields, namespace: string): string =>
   canonical([
-    // Linkerd writes `core` where the spec may say ''.
+    // Linkerd writes the group as `core` where the spec may have an empty string.
     textOf(parent['group'])?.replace(/^core$/, '') ?? 'gateway.networking.k8s.io',
     textOf(parent['kind']) ?? 'Gateway',
     textOf(parent['namespace']) ?? namespace,
@@ -21,7 +24,7 @@ const parentKey = (parent: Fields, namespace: string): string =>
     parent['port'] ?? null,
   ]);
 
-const parentText = (parent: Fields, namespace: string): string => {
+const formatParentRef = (parent: Fields, namespace: string): string => {
   const section = textOf(parent['sectionName']);
   const name = `${textOf(parent['namespace']) ?? namespace}/${textOf(parent['name']) ?? '?'}`;
   return `${textOf(parent['kind']) ?? 'Gateway'} ${name}${section === null ? '' : ` (${section})`}`;
@@ -29,126 +32,169 @@ const parentText = (parent: Fields, namespace: string): string => {
 
 export interface Parent {
   readonly text: string;
-  /** A Service in place of a gateway: the mesh of its callers splits. */
+  /** True if the parent is a Service instead of a Gateway, so that the callers' mesh proxies split the traffic. */
   readonly isMesh: boolean;
-  /** One for each controller that has taken the route for this parent. */
+  /** One status for each controller that handles the route for this parent. */
   readonly statuses: readonly Fields[];
 }
 
-/** The status of each current parent. Statuses of removed parents are ignored. */
-const parentsOf = ({ object, ref }: Route): readonly Parent[] =>
+/** Lists the route's current parents with their statuses. Statuses of removed parents are ignored. */
+const listRouteParents = ({ object, ref }: Route): readonly Parent[] =>
   listOf(fieldsOf(object['spec'])['parentRefs'])
     .map(fieldsOf)
     .map((parent) => ({
-      text: parentText(parent, ref.namespace),
+      text: formatParentRef(parent, ref.namespace),
       isMesh: parent['kind'] === 'Service',
       statuses: statusesOf(object).filter(
-        ({ parentRef }) => parentKey(fieldsOf(parentRef), ref.namespace) === parentKey(parent, ref.namespace),
+        ({ parentRef }) => toParentRefKey(fieldsOf(parentRef), ref.namespace) === toParentRefKey(parent, ref.namespace),
       ),
     }));
 
-/** Not every implementation sets `observedGeneration`: an absent one says nothing, a smaller one is about an older spec. */
-const isOld = (condition: Fields, generation: number): boolean => {
-  const observed = condition['observedGeneration'];
-  return typeof observed === 'number' && observed > 0 && observed < generation;
+/**
+ * Returns true if a condition refers to an older generation. Not every implementation sets `observedGeneration`, so a
+ * condition without it does not count as stale.
+ */
+const isConditionStale = (condition: Fields, generation: number): boolean => {
+  const observedGeneration = condition['observedGeneration'];
+  return typeof observedGeneration === 'number' && observedGeneration > 0 && observedGeneration < generation;
 };
 
-/** The controller says of itself that it has worked on this very spec. */
-const isTaken = (condition: Fields, generation: number): boolean => {
-  const observed = condition['observedGeneration'];
-  return typeof observed === 'number' && observed >= generation && observed > 0;
+/** Returns true if the condition's `observedGeneration` shows that the controller has processed the current spec. */
+const isConditionForCurrentGeneration = (condition: Fields, generation: number): boolean => {
+  const observedGeneration = condition['observedGeneration'];
+  return typeof observedGeneration === 'number' && observedGeneration >= generation && observedGeneration > 0;
 };
 
-const verdictOf = (route: Route, parent: string, status: Fields): Verification | null => {
+const verifyParentStatus = (route: Route, parent: string, status: Fields): Verification | null => {
   const generation = route.object.metadata.generation ?? 0;
-  const accepted = conditionOf(status, 'Accepted');
-  const resolved = conditionOf(status, 'ResolvedRefs');
-  const partial = conditionOf(status, 'PartiallyInvalid');
-  const pending = (waitingFor: string) => ({ kind: 'pending', waitingFor }) as const;
-  if (accepted === null || isOld(accepted, generation)) return pending(`${parent} to accept ${refText(route.ref)}`);
-  if (accepted['status'] === 'False')
+  const acceptedCondition = conditionOf(status, 'Accepted');
+  const resolvedCondition = conditionOf(status, 'ResolvedRefs');
+  const partialCondition = conditionOf(status, 'PartiallyInvalid');
+  const createPendingVerification = (waitingFor: string) => ({ kind: 'pending', waitingFor }) as const;
+  if (acceptedCondition === null || isConditionStale(acceptedCondition, generation))
+    return createPendingVerification(`${parent} to accept ${refText(route.ref)}`);
+  if (acceptedCondition['status'] === 'False')
     return {
       kind: 'refused',
       code: 'route-not-accepted',
-      reason: `${parent} rejected ${refText(route.ref)}: ${complaint(accepted)}`,
+      reason: `${parent} rejected ${refText(route.ref)}: ${complaint(acceptedCondition)}`,
     };
-  if (accepted['status'] !== 'True') return pending(`${parent} to accept ${refText(route.ref)}`);
-  if (resolved === null || isOld(resolved, generation) || resolved['status'] !== 'True') {
-    const why = resolved === null || resolved['status'] === 'True' ? '' : ` (${complaint(resolved)})`;
-    const missing = pending(`${parent} to resolve the backends of ${refText(route.ref)}${why}`);
-    const taken = resolved?.['status'] === 'False' && isTaken(resolved, generation) && isTaken(accepted, generation);
-    return taken ? { ...missing, taken } : missing;
+  if (acceptedCondition['status'] !== 'True')
+    return createPendingVerification(`${parent} to accept ${refText(route.ref)}`);
+  if (
+    resolvedCondition === null ||
+    isConditionStale(resolvedCondition, generation) ||
+    resolvedCondition['status'] !== 'True'
+  ) {
+    const detail =
+      resolvedCondition === null || resolvedCondition['status'] === 'True' ? '' : ` (${complaint(resolvedCondition)})`;
+    const pendingVerification = createPendingVerification(
+      `${parent} to resolve the backends of ${refText(route.ref)}${detail}`,
+    );
+    const isRouteApplied =
+      resolvedCondition?.['status'] === 'False' &&
+      isConditionForCurrentGeneration(resolvedCondition, generation) &&
+      isConditionForCurrentGeneration(acceptedCondition, generation);
+    return isRouteApplied ? { ...pendingVerification, taken: isRouteApplied } : pendingVerification;
   }
-  if (partial?.['status'] === 'True')
-    return pending(`${parent} to accept all rules of ${refText(route.ref)} (${complaint(partial)})`);
-  return appliedVerdict(route, parent, status, accepted);
+  if (partialCondition?.['status'] === 'True')
+    return createPendingVerification(
+      `${parent} to accept all rules of ${refText(route.ref)} (${complaint(partialCondition)})`,
+    );
+  return verifyDataPlaneConditions(route, parent, status, acceptedCondition);
 };
 
-/** The verification level of an accepted route, by implementation. null: the router's default. */
-const appliedVerdict = (route: Route, parent: string, status: Fields, accepted: Fields): Verification | null => {
+/**
+ * Determines the verification level of an accepted route, which depends on the implementation. Returns null if the
+ * router's default level applies.
+ */
+const verifyDataPlaneConditions = (
+  route: Route,
+  parent: string,
+  status: Fields,
+  acceptedCondition: Fields,
+): Verification | null => {
   const generation = route.object.metadata.generation ?? 0;
-  const { accepted: rung, applied } = profileOf(status['controllerName']);
-  const reported = applied.map((type) => conditionOf(status, type)).filter((one) => one !== null);
-  const missing = reported.find((condition) => condition['status'] !== 'True' || isOld(condition, generation));
-  if (missing !== undefined)
-    return { kind: 'pending', waitingFor: `${parent} to apply ${refText(route.ref)} (${complaint(missing)})` };
-  const isProven = rung === 'V1' && isTaken(accepted, generation) && reported.length === applied.length;
+  const { accepted: acceptanceLevel, applied } = profileOf(status['controllerName']);
+  const reportedConditions = applied.map((type) => conditionOf(status, type)).filter((condition) => condition !== null);
+  const unmetCondition = reportedConditions.find(
+    (condition) => condition['status'] !== 'True' || isConditionStale(condition, generation),
+  );
+  if (unmetCondition !== undefined)
+    return { kind: 'pending', waitingFor: `${parent} to apply ${refText(route.ref)} (${complaint(unmetCondition)})` };
+  const isProven =
+    acceptanceLevel === 'V1' &&
+    isConditionForCurrentGeneration(acceptedCondition, generation) &&
+    reportedConditions.length === applied.length;
   return isProven ? null : { kind: 'reached', rung: 'V0' };
 };
 
-/** Whether every parent has accepted the route as it is now. null: all have, and say so of this generation. */
+/**
+ * Verifies that every parent has accepted the current route. Returns null if all of them confirm that for this
+ * generation.
+ */
 export const acceptance = (route: Route): Verification | null => {
-  const parents = parentsOf(route);
-  const verdicts = parents.flatMap(({ text, statuses }) =>
+  const parents = listRouteParents(route);
+  const verifications = parents.flatMap(({ text, statuses }) =>
     statuses.length === 0
       ? [{ kind: 'pending', waitingFor: `${text} to report a status for ${refText(route.ref)}` } as const]
-      : statuses.flatMap((status) => verdictOf(route, text, status) ?? []),
+      : statuses.flatMap((status) => verifyParentStatus(route, text, status) ?? []),
   );
-  return leastSure(verdicts) ?? null;
+  return leastSure(verifications) ?? null;
 };
 
 /**
- * With one of these in any rule, Linkerd's policy controller leaves the whole route out, and its status says nothing of it:
- * github.com/linkerd/linkerd2 at version-2.16 to version-2.20, policy-controller/k8s/index/src/outbound/index/http.rs and
- * grpc.rs ("is not supported", "unknown filter"). CORS and ExternalAuth are not even read up to 2.20: its types are those of
- * Gateway API 1.2.1 (gateway-api 0.16 for Rust). Fields that it does not know, as a rule's name, it passes over.
+ * Linkerd's policy controller ignores the whole route if any rule has one of these filters, and its status does not
+ * report that. Unknown fields, such as a rule's name, are only skipped.
+ *
+ * Source: github.com/linkerd/linkerd2 at version-2.16 to version-2.20,
+ * policy-controller/k8s/index/src/outbound/index/http.rs and grpc.rs ("is not supported", "unknown filter"). Up to 2.20
+ * it cannot even parse CORS and ExternalAuth, because its types are from Gateway API 1.2.1 (gateway-api 0.16 for Rust).
  */
-const UNREAD = new Set(['RequestMirror', 'URLRewrite', 'ExtensionRef', 'CORS', 'ExternalAuth']);
+const LINKERD_UNSUPPORTED_FILTERS = new Set(['RequestMirror', 'URLRewrite', 'ExtensionRef', 'CORS', 'ExternalAuth']);
 /**
- * Filters that Linkerd cannot parse, even on a backend. There, the others only make that backend return errors, as it
- * already did.
+ * Filters that Linkerd cannot parse, even on a backendRef. Other unsupported filters on a backendRef only make that
+ * backend return errors, as it did before the rollout.
  */
-const UNKNOWN = new Set(['CORS', 'ExternalAuth']);
+const LINKERD_UNPARSABLE_FILTERS = new Set(['CORS', 'ExternalAuth']);
 
-const typesIn = (holder: unknown): readonly string[] =>
-  listOf(fieldsOf(holder)['filters']).flatMap((filter) => textOf(fieldsOf(filter)['type']) ?? []);
+const listFilterTypes = (ruleOrBackend: unknown): readonly string[] =>
+  listOf(fieldsOf(ruleOrBackend)['filters']).flatMap((filter) => textOf(fieldsOf(filter)['type']) ?? []);
 
-const unreadIn = (rule: Fields): readonly string[] => [
+const listFiltersUnsupportedByLinkerd = (rule: Fields): readonly string[] => [
   ...new Set([
-    ...typesIn(rule).filter((type) => UNREAD.has(type)),
+    ...listFilterTypes(rule).filter((type) => LINKERD_UNSUPPORTED_FILTERS.has(type)),
     ...listOf(rule['backendRefs'])
-      .flatMap(typesIn)
-      .filter((type) => UNKNOWN.has(type)),
+      .flatMap(listFilterTypes)
+      .filter((type) => LINKERD_UNPARSABLE_FILTERS.has(type)),
   ]),
 ];
 
-/** If Linkerd is the only parent, nothing would be split. A gateway that also serves the route still splits. */
-const linkerdFindings = (route: Route): readonly Finding[] => {
+/**
+ * An unsupported filter is an error if Linkerd is the route's only implementation, because no traffic would be split.
+ * It is only a warning if a gateway also serves the route.
+ */
+const checkLinkerdFilters = (route: Route): readonly Finding[] => {
   const profiles = profilesOf(route.object).map(({ name }) => name);
   if (!profiles.includes('linkerd')) return [];
-  const isAlone = profiles.every((name) => name === 'linkerd');
+  const isLinkerdOnly = profiles.every((name) => name === 'linkerd');
   return listOf(fieldsOf(route.object['spec'])['rules']).flatMap((rule, index) => {
-    const types = unreadIn(fieldsOf(rule));
+    const types = listFiltersUnsupportedByLinkerd(fieldsOf(rule));
     if (types.length === 0) return [];
     const text = `: spec.rules[${index}] has the filter ${types.join(' and ')}, which Linkerd does not support. It ignores the whole route, so no traffic would be split`;
     const advice = `Remove ${types.join(' and ')}. If the rule is for another Service, move it to a separate route.`;
-    const more = isAlone ? { allow: `${route.ref.kind}/${route.ref.name}` } : ({ severity: 'warning' } as const);
-    return [routeFinding('linkerd-unsupported-filter', route, text, advice, more)];
+    const options = isLinkerdOnly
+      ? { allow: `${route.ref.kind}/${route.ref.name}` }
+      : ({ severity: 'warning' } as const);
+    return [routeFinding('linkerd-unsupported-filter', route, text, advice, options)];
   });
 };
 
-/** A route on a Server has its requests when their pod is chosen: https://linkerd.io/2/reference/httproute/ */
-const inboundFinding = (route: Route): Finding | null => {
+/**
+ * A route whose parent is a Linkerd Server sees requests only after their pod has been chosen, so it cannot split
+ * traffic: https://linkerd.io/2/reference/httproute/
+ */
+const checkLinkerdInboundRoute = (route: Route): Finding | null => {
   const parents = listOf(fieldsOf(route.object['spec'])['parentRefs']).map(fieldsOf);
   const isInbound = parents.every(({ group, kind }) => kind === 'Server' && group === 'policy.linkerd.io');
   if (parents.length === 0 || !isInbound) return null;
@@ -160,48 +206,62 @@ const inboundFinding = (route: Route): Finding | null => {
   );
 };
 
-const acceptanceFindings = (route: Route, claimed: boolean): readonly Finding[] => {
-  const refuse = (message: string, advice?: string): Finding =>
+const checkParentsAcceptRoute = (route: Route, isRolloutStarted: boolean): readonly Finding[] => {
+  const buildNotAcceptedFinding = (message: string, advice?: string): Finding =>
     finding('route-not-accepted', refText(route.ref), message, advice);
-  const parents = parentsOf(route);
-  if (parents.length === 0) return [refuse(`${refText(route.ref)} has no parentRefs, so no Gateway serves it`)];
+  const parents = listRouteParents(route);
+  if (parents.length === 0)
+    return [buildNotAcceptedFinding(`${refText(route.ref)} has no parentRefs, so no Gateway serves it`)];
   return parents.flatMap(({ text, statuses }) => {
     if (statuses.length === 0)
       return [
-        refuse(
+        buildNotAcceptedFinding(
           `${text} has not reported a status for ${refText(route.ref)}`,
           'Check that its controller is running. If the parent no longer exists, remove it from spec.parentRefs, or weight changes cannot be confirmed.',
         ),
       ];
     return statuses.flatMap((status) => {
-      const accepted = conditionOf(status, 'Accepted');
-      const resolved = conditionOf(status, 'ResolvedRefs');
-      if (accepted?.['status'] !== 'True')
-        return [refuse(`${text} has not accepted ${refText(route.ref)}${accepted ? `: ${complaint(accepted)}` : ''}`)];
-      // A new backend may be unknown for a moment; before the first write nothing is new.
-      if (claimed) return [];
-      if (resolved?.['status'] === 'False')
-        return [refuse(`${text} cannot resolve all backends of ${refText(route.ref)}: ${complaint(resolved)}`)];
-      const partial = conditionOf(status, 'PartiallyInvalid');
-      return partial?.['status'] === 'True'
-        ? [refuse(`${text} has not accepted all rules of ${refText(route.ref)}: ${complaint(partial)}`)]
+      const acceptedCondition = conditionOf(status, 'Accepted');
+      const resolvedCondition = conditionOf(status, 'ResolvedRefs');
+      if (acceptedCondition?.['status'] !== 'True')
+        return [
+          buildNotAcceptedFinding(
+            `${text} has not accepted ${refText(route.ref)}${acceptedCondition ? `: ${complaint(acceptedCondition)}` : ''}`,
+          ),
+        ];
+      // `ResolvedRefs` is only checked before the first write, because the new canary backend may be unresolved for a
+      // moment.
+      if (isRolloutStarted) return [];
+      if (resolvedCondition?.['status'] === 'False')
+        return [
+          buildNotAcceptedFinding(
+            `${text} cannot resolve all backends of ${refText(route.ref)}: ${complaint(resolvedCondition)}`,
+          ),
+        ];
+      const partialCondition = conditionOf(status, 'PartiallyInvalid');
+      return partialCondition?.['status'] === 'True'
+        ? [
+            buildNotAcceptedFinding(
+              `${text} has not accepted all rules of ${refText(route.ref)}: ${complaint(partialCondition)}`,
+            ),
+          ]
         : [];
     });
   });
 };
 
 /**
- * Istio in ambient mode says in the message whether a waypoint will split: the condition itself is always True
- * (pilot/pkg/config/kube/gateway/conditions.go).
+ * In ambient mode, Istio reports a missing waypoint only in the message of `ResolvedWaypoints`. The condition's status
+ * is always True (pilot/pkg/config/kube/gateway/conditions.go).
  */
-const missesWaypoint = (statuses: readonly Fields[]): boolean =>
+const isIstioWaypointMissing = (statuses: readonly Fields[]): boolean =>
   statuses.some((status) =>
     (textOf(conditionOf(status, 'ResolvedWaypoints')?.['message']) ?? '').includes('istio.io/use-waypoint'),
   );
 
-/** A Service as parent: only callers that are in the mesh are split. */
-const meshFindings = (route: Route): readonly Finding[] => {
-  return parentsOf(route)
+/** Warns about a route whose parent is a Service, because only the traffic of callers in the mesh is split. */
+const checkMeshParents = (route: Route): readonly Finding[] => {
+  return listRouteParents(route)
     .filter(({ isMesh }) => isMesh)
     .flatMap(({ text, statuses }) => [
       routeFinding(
@@ -209,7 +269,7 @@ const meshFindings = (route: Route): readonly Finding[] => {
         route,
         `: its parent is ${text}, so only in-mesh callers are split. Other callers stay on stable`,
       ),
-      ...(missesWaypoint(statuses)
+      ...(isIstioWaypointMissing(statuses)
         ? [
             routeFinding(
               'istio-no-waypoint',
@@ -222,7 +282,7 @@ const meshFindings = (route: Route): readonly Finding[] => {
     ]);
 };
 
-const sessionWarning = (route: Route, rule: Rule): Finding =>
+const buildSessionPersistenceFinding = (route: Route, rule: Rule): Finding =>
   profilesOf(route.object).some(({ holdsPodOnly }) => holdsPodOnly === true)
     ? routeFinding(
         'route-pod-affinity',
@@ -237,21 +297,24 @@ const sessionWarning = (route: Route, rule: Rule): Finding =>
         'After a rollback, they return to stable when the canary backend is removed.',
       );
 
-const ruleFindings = (route: Route, rule: Rule): readonly Finding[] => {
+const checkSessionPersistence = (route: Route, rule: Rule): readonly Finding[] => {
   const fields = fieldsOf(listOf(fieldsOf(route.object['spec'])['rules'])[rule.index]);
-  return fields['sessionPersistence'] === undefined ? [] : [sessionWarning(route, rule)];
+  return fields['sessionPersistence'] === undefined ? [] : [buildSessionPersistenceFinding(route, rule)];
 };
 
-/** Checks the route's status and the side effects of its rules. */
-export const checkRoute: NonNullable<Dialect['check']> = (route, _sides, claimed) => {
-  const inbound = claimed ? null : inboundFinding(route);
-  if (inbound !== null) return [inbound];
-  return [...acceptanceFindings(route, claimed), ...(claimed ? [] : startFindings(route))];
+/** Checks a Gateway API route's status, and the settings in its rules that affect a traffic split. */
+export const checkRoute: NonNullable<Dialect['check']> = (route, _sides, isRolloutStarted) => {
+  const inboundFinding = isRolloutStarted ? null : checkLinkerdInboundRoute(route);
+  if (inboundFinding !== null) return [inboundFinding];
+  return [
+    ...checkParentsAcceptRoute(route, isRolloutStarted),
+    ...(isRolloutStarted ? [] : checkRouteBeforeRollout(route)),
+  ];
 };
 
-const startFindings = (route: Route): readonly Finding[] => [
-  ...meshFindings(route),
+const checkRouteBeforeRollout = (route: Route): readonly Finding[] => [
+  ...checkMeshParents(route),
   ...(['TLSRoute', 'TCPRoute'].includes(route.ref.kind) ? [splitsConnections(route)] : []),
-  ...linkerdFindings(route),
-  ...route.rules.filter(hasStable).flatMap((rule) => ruleFindings(route, rule)),
+  ...checkLinkerdFilters(route),
+  ...route.rules.filter(hasStable).flatMap((rule) => checkSessionPersistence(route, rule)),
 ];

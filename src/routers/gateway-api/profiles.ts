@@ -3,45 +3,51 @@ import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import type { RelativeLimits } from '../base/weighted/dialect.ts';
 
-/** How one implementation of the Gateway API behaves where the specification leaves it open. */
+/** Describes how one Gateway API implementation behaves where the specification leaves room. */
 export interface Profile {
   readonly name: string;
   readonly title: string;
-  /** Its `status.parents[].controllerName`, whole or up to the slash. */
+  /** The implementation's values of `status.parents[].controllerName`, either complete or up to the slash. */
   readonly controllers: readonly string[];
-  /** The time for a write to reach the last proxy. */
+  /** The time that a route change takes to reach the last proxy. */
   readonly settleMs: Ms;
   /**
-   * V1: an accepted route of this generation is on its way to the proxies. V0: the acceptance says nothing about when, so
-   * that the settle time is waited.
+   * The verification level that the `Accepted` condition proves. V1 means that this generation is on its way to the
+   * proxies. V0 means that acceptance gives no timing, so the rollout waits for the settle time.
    */
   readonly accepted: 'V0' | 'V1';
-  /** When it reports `Accepted`, for the table in the docs. */
+  /** A description of when the implementation reports `Accepted`, for the table in the docs. */
   readonly acceptance: string;
   /**
-   * Conditions that confirm the data plane has the route. They are awaited if present. Without them, acceptance counts
-   * as V0.
+   * The condition types which confirm that the data plane has the route. The rollout waits for those that are present.
+   * If one is not reported, acceptance only counts as V0.
    */
   readonly applied: readonly string[];
   readonly limits: RelativeLimits;
   /**
-   * How sticky sessions are configured. Sessions on the canary outlive weight 0:
-   * https://gateway-api.sigs.k8s.io/geps/gep-1619/
+   * A description of how sticky sessions are configured in this implementation. Sessions on the canary outlive weight
+   * 0: https://gateway-api.sigs.k8s.io/geps/gep-1619/
    */
   readonly stickiness: string;
-  /** Whether `sessionPersistence` chooses among the pods of one backend only, after the weights have chosen that. */
+  /** Set if `sessionPersistence` only pins a pod within the backend that the weights have chosen. */
   readonly holdsPodOnly?: true;
-  /** Whether `RequestMirror` with `percent` is in its conformance reports (github.com/kubernetes-sigs/gateway-api, conformance/reports v1.5). */
+  /**
+   * Set if the implementation's conformance reports include `RequestMirror` with `percent`
+   * (github.com/kubernetes-sigs/gateway-api, conformance/reports v1.5).
+   */
   readonly mirrors?: true;
-  /** The preset that distinguishes canary from stable; null if there is none. */
+  /** The metrics preset that distinguishes the canary from stable, or null if there is none. */
   readonly preset: string | null;
   readonly metrics: string;
 }
 
-/** https://gateway-api.sigs.k8s.io/reference/spec/#backendref (weight: 0 to 1000000, relative; at most 16 backends) */
+/**
+ * The Gateway API allows relative weights from 0 to 1,000,000, and at most 16 backends in a rule:
+ * https://gateway-api.sigs.k8s.io/reference/spec/#backendref
+ */
 export const API_LIMITS: RelativeLimits = { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: 16 };
 
-const BASE = {
+const PROFILE_DEFAULTS = {
   settleMs: 5000,
   accepted: 'V1',
   acceptance: 'for this generation',
@@ -52,19 +58,20 @@ const BASE = {
   metrics: 'use application metrics',
 } as const satisfies Partial<Profile>;
 
-/** The fallback for unknown implementations. */
-export const GENERIC: Profile = { ...BASE, name: 'generic', title: 'Any other', controllers: [] };
+/** The fallback profile for unknown Gateway API implementations. */
+export const GENERIC: Profile = { ...PROFILE_DEFAULTS, name: 'generic', title: 'Any other', controllers: [] };
 
 /**
- * Settle times of Traefik, Istio and Contour are measured on a local cluster (below 0.8 s); those of the clouds are what
- * their load balancers take. https://gateway-api.sigs.k8s.io/implementations/
+ * The known Gateway API implementations. The settle times of Traefik, Istio and Contour were measured on a local
+ * cluster (under 0.8s). Those of cloud providers reflect their load balancers.
+ * https://gateway-api.sigs.k8s.io/implementations/
  *
- * We never write a rule whose weights are all 0. According to their source, Istio and NGINX Gateway Fabric then return 500,
- * Traefik returns 503, and Contour drops the rule.
+ * The rollout never writes a rule whose weights are all 0. According to their source code, Istio and NGINX Gateway
+ * Fabric then return 500, Traefik returns 503, and Contour drops the rule.
  */
 export const PROFILES: readonly Profile[] = [
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'envoy-gateway',
     mirrors: true,
     title: 'Envoy Gateway',
@@ -75,11 +82,12 @@ export const PROFILES: readonly Profile[] = [
     metrics: 'needs `mergeBackends` in EnvoyProxy, from 1.9',
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'istio',
     mirrors: true,
     title: 'Istio: gateways, sidecars and waypoints',
-    // OpenShift's own Gateway API is Istio: https://docs.openshift.com/container-platform/4.19/networking/
+    // OpenShift's built-in Gateway API implementation is Istio:
+    // https://docs.openshift.com/container-platform/4.19/networking/
     controllers: ['istio.io', 'openshift.io'],
     settleMs: 1000,
     stickiness: 'DestinationRule hashing only',
@@ -87,20 +95,21 @@ export const PROFILES: readonly Profile[] = [
     metrics: 'by destination Service, from the waypoint in ambient mode',
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'linkerd',
     title: 'Linkerd',
     controllers: ['linkerd.io'],
-    // A push takes 1 to 2s, and nothing reports when the last caller has it.
+    // Linkerd takes 1 to 2s to push a route, and nothing reports when the last caller has it.
     settleMs: 10_000,
-    // https://github.com/linkerd/linkerd2/blob/main/policy-controller/k8s/status/src/index.rs: observed_generation is None.
+    // Linkerd does not set `observedGeneration`:
+    // https://github.com/linkerd/linkerd2/blob/main/policy-controller/k8s/status/src/index.rs
     accepted: 'V0',
     acceptance: 'for any generation (no `observedGeneration`)',
     preset: 'linkerd',
     metrics: "by backend, from the callers' proxies",
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'cilium',
     mirrors: true,
     title: 'Cilium',
@@ -111,7 +120,7 @@ export const PROFILES: readonly Profile[] = [
     metrics: 'metrics: `envoy_cluster_upstream_rq`, Hubble',
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'gke',
     title: 'GKE Gateway',
     controllers: ['networking.gke.io'],
@@ -119,38 +128,42 @@ export const PROFILES: readonly Profile[] = [
     accepted: 'V0',
     acceptance: 'about a minute before the load balancer adds the backends',
     applied: ['Reconciled'],
-    // https://cloud.google.com/load-balancing/docs/url-map-concepts (weights of backends: 0 to 1000)
+    // Google Cloud load balancers accept backend weights from 0 to 1000:
+    // https://cloud.google.com/load-balancing/docs/url-map-concepts
     limits: { ...API_LIMITS, relative: { largest: 1000, parts: 1000, coarser: 100 } },
     stickiness: 'a GCPBackendPolicy or GCPSessionAffinityFilter',
     metrics: 'metrics: Cloud Monitoring by backend service',
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'aws',
     title: 'AWS Load Balancer Controller',
     controllers: ['gateway.k8s.aws'],
     settleMs: 60_000,
     accepted: 'V0',
     acceptance: 'before it calls AWS',
-    // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_TargetGroupTuple.html (0 to 999), quota: 5 an action
+    // An ALB accepts weights from 0 to 999, and has a quota of 5 target groups for each action:
+    // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_TargetGroupTuple.html
     limits: { relative: { largest: 999, parts: 1000, coarser: 100 }, maxBackends: 5 },
     stickiness: 'target group stickiness (up to 7 days)',
     metrics: 'metrics: CloudWatch by target group',
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'aws-vpc-lattice',
     title: 'AWS Gateway API Controller (VPC Lattice)',
     controllers: ['application-networking.k8s.aws'],
     settleMs: 60_000,
     accepted: 'V0',
     acceptance: 'before VPC Lattice has propagated it',
-    // https://docs.aws.amazon.com/vpc-lattice/latest/APIReference/API_WeightedTargetGroup.html (0 to 999), API_ForwardAction (10)
+    // VPC Lattice accepts weights from 0 to 999
+    // (https://docs.aws.amazon.com/vpc-lattice/latest/APIReference/API_WeightedTargetGroup.html) and 10 target groups
+    // (API_ForwardAction).
     limits: { relative: { largest: 999, parts: 1000, coarser: 100 }, maxBackends: 10 },
     metrics: 'metrics: CloudWatch by target group',
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'traefik',
     title: 'Traefik',
     controllers: ['traefik.io'],
@@ -159,7 +172,7 @@ export const PROFILES: readonly Profile[] = [
     metrics: 'by backend',
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'kong',
     title: 'Kong',
     controllers: ['konghq.com'],
@@ -168,7 +181,7 @@ export const PROFILES: readonly Profile[] = [
     metrics: 'its metrics count both backends as one service',
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'nginx-gateway-fabric',
     mirrors: true,
     title: 'NGINX Gateway Fabric',
@@ -177,7 +190,7 @@ export const PROFILES: readonly Profile[] = [
     metrics: 'per-upstream metrics need NGINX Plus',
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'azure',
     title: 'Azure Application Gateway for Containers',
     controllers: ['alb.networking.azure.io'],
@@ -188,10 +201,12 @@ export const PROFILES: readonly Profile[] = [
     metrics: 'metrics: Azure Monitor',
   },
   {
-    // github.com/haproxytech/haproxy-unified-gateway: k8s/gate/config (defaultSyncPeriod, 5 s), k8s/gate/handler/batch.go at
-    // 116aac6 (the status is sent before HAProxy has the batch), fs/usr/local/hug/route.lua at 2c0904b (weights, chosen for
-    // each request), k8s/gate/haproxy/backends.go at 0e45de5 (the cookie is one backend's).
-    ...BASE,
+    // HAProxy Unified Gateway batches changes for 5s, and reports the status before HAProxy has them. It applies
+    // weights to each request, and a session cookie belongs to one backend.
+    // Sources in github.com/haproxytech/haproxy-unified-gateway: k8s/gate/config (defaultSyncPeriod),
+    // k8s/gate/handler/batch.go at 116aac6, fs/usr/local/hug/route.lua at 2c0904b, k8s/gate/haproxy/backends.go at
+    // 0e45de5.
+    ...PROFILE_DEFAULTS,
     name: 'haproxy-unified-gateway',
     title: 'HAProxy Unified Gateway',
     controllers: ['gate.haproxy.org'],
@@ -203,7 +218,7 @@ export const PROFILES: readonly Profile[] = [
     metrics: 'metrics: `haproxy_backend_http_responses_total`',
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'contour',
     title: 'Contour',
     controllers: ['projectcontour.io'],
@@ -212,16 +227,16 @@ export const PROFILES: readonly Profile[] = [
     metrics: 'by Service and port',
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'agentgateway',
     mirrors: true,
     title: 'agentgateway',
-    // kgateway 2.1 gave it a name under its own domain.
+    // In kgateway 2.1, agentgateway's controller name is under kgateway's domain.
     controllers: ['agentgateway.dev', 'kgateway.dev/agentgateway'],
     settleMs: 1000,
   },
   {
-    ...BASE,
+    ...PROFILE_DEFAULTS,
     name: 'kgateway',
     mirrors: true,
     title: 'kgateway',
@@ -234,32 +249,38 @@ export const PROFILES: readonly Profile[] = [
 export const statusesOf = (object: KubeObject): readonly Fields[] =>
   listOf(fieldsOf(object['status'])['parents']).map(fieldsOf);
 
-/** Tries the whole name first, because one project may have two implementations. */
+/**
+ * Returns the profile for a controller name, or the generic one. The full name is tried before its domain, because one
+ * project may have two implementations.
+ */
 export const profileOf = (controllerName: unknown): Profile => {
   const name = textOf(controllerName) ?? '';
-  const has = (text: string) => PROFILES.find(({ controllers }) => controllers.includes(text));
-  return has(name) ?? has(name.split('/')[0] ?? '') ?? GENERIC;
+  const findProfileByController = (text: string) => PROFILES.find(({ controllers }) => controllers.includes(text));
+  return findProfileByController(name) ?? findProfileByController(name.split('/')[0] ?? '') ?? GENERIC;
 };
 
-/** The profiles of all implementations that report a status, or the generic one. */
+/**
+ * Lists the profiles of all implementations that report a status for the route. Returns the generic profile if none
+ * does.
+ */
 export const profilesOf = (object: KubeObject): readonly Profile[] => {
-  const known = statusesOf(object).map(({ controllerName }) => profileOf(controllerName));
-  return known.length === 0 ? [GENERIC] : [...new Set(known)];
+  const profiles = statusesOf(object).map(({ controllerName }) => profileOf(controllerName));
+  return profiles.length === 0 ? [GENERIC] : [...new Set(profiles)];
 };
 
-/** The slowest of the implementations that have taken these routes. */
+/** Returns the longest settle time among the implementations that serve these routes. */
 export const settleOf = (objects: readonly KubeObject[]): Ms =>
   objects.length === 0 ? GENERIC.settleMs : Math.max(...objects.flatMap(profilesOf).map(({ settleMs }) => settleMs));
 
-/** The strictest limits of the route's implementations. */
+/** Returns the strictest weight limits among the implementations that serve the route. */
 export const limitsOf = (object: KubeObject): RelativeLimits => {
-  const all = profilesOf(object).map(({ limits }) => limits);
+  const profileLimits = profilesOf(object).map(({ limits }) => limits);
   return {
     relative: {
       ...API_LIMITS.relative,
-      largest: Math.min(...all.map(({ relative }) => relative.largest)),
-      ...(all.some(({ relative }) => relative.coarser !== undefined) ? { coarser: 100 } : {}),
+      largest: Math.min(...profileLimits.map(({ relative }) => relative.largest)),
+      ...(profileLimits.some(({ relative }) => relative.coarser !== undefined) ? { coarser: 100 } : {}),
     },
-    maxBackends: Math.min(...all.map(({ maxBackends }) => maxBackends ?? Number.POSITIVE_INFINITY)),
+    maxBackends: Math.min(...profileLimits.map(({ maxBackends }) => maxBackends ?? Number.POSITIVE_INFINITY)),
   };
 };

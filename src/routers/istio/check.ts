@@ -9,16 +9,16 @@ import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { hasStable, ofRole } from '../base/weighted/rules.ts';
 import { destinationOf, isOfOthers, mirrorsOf, roleOfHost } from './destinations.ts';
 
-/** `observedGeneration` is a number for Kubernetes, and a 64-bit one, which is a string, in Istio's JSON. */
-const observedIn = (status: Fields): number => Number(status['observedGeneration'] ?? Number.NaN);
+/** `observedGeneration` may be a number or a string, because Istio's JSON encodes 64-bit integers as strings. */
+const readObservedGeneration = (status: Fields): number => Number(status['observedGeneration'] ?? Number.NaN);
 
 /**
- * Error codes from istiod's analysis of this generation. Analysis is off by default, reports only problems, and lags
- * slightly. https://istio.io/latest/docs/reference/config/analysis
+ * Lists the error codes from istiod's analysis of the current generation. That analysis is off by default, reports only
+ * problems, and lags slightly. https://istio.io/latest/docs/reference/config/analysis
  */
-const analysisErrors = ({ object }: Pick<Route, 'object'>): readonly string[] => {
+const listIstiodErrorCodes = ({ object }: Pick<Route, 'object'>): readonly string[] => {
   const status = fieldsOf(object['status']);
-  if (observedIn(status) !== object.metadata.generation) return [];
+  if (readObservedGeneration(status) !== object.metadata.generation) return [];
   const codes = listOf(status['validationMessages']).flatMap((message) => {
     const { type, level } = fieldsOf(message);
     const code = textOf(fieldsOf(type)['code']);
@@ -27,56 +27,59 @@ const analysisErrors = ({ object }: Pick<Route, 'object'>): readonly string[] =>
   return [...new Set(codes)];
 };
 
-/** The schema of the object is wrong: istiod does not use it (SchemaValidationError). */
-const UNUSABLE = 'IST0106';
+/** Istio's code for a SchemaValidationError. Istiod ignores an object that has this error. */
+const SCHEMA_VALIDATION_ERROR_CODE = 'IST0106';
 
 /**
- * Only what makes istiod drop the object is a no. IST0101, a host that is not known, may be about another rule, and is said
- * of the canary's Service too until istiod has seen it.
+ * Only an error that makes istiod drop the VirtualService counts as a rejection. IST0101 (unknown host) may concern
+ * another rule, and is also reported for the canary Service until istiod has seen it.
  */
 export const analysis = (route: Route): Verification | null =>
-  analysisErrors(route).includes(UNUSABLE)
+  listIstiodErrorCodes(route).includes(SCHEMA_VALIDATION_ERROR_CODE)
     ? {
         kind: 'refused',
         code: 'route-not-accepted',
-        reason: `istiod rejected ${refText(route.ref)}: ${UNUSABLE}`,
+        reason: `istiod rejected ${refText(route.ref)}: ${SCHEMA_VALIDATION_ERROR_CODE}`,
       }
     : null;
 
-const bounded = (text: string): string => shortened(text, 100);
+const truncateForMessage = (text: string): string => shortened(text, 100);
 
-const fieldsAt = (route: Route, { text }: Rule): Fields => {
+const getRuleFields = (route: Route, { text }: Rule): Fields => {
   const [, section = '', index = ''] = /^spec\.(\w+)\[(\d+)\]$/.exec(text) ?? [];
   return fieldsOf(listOf(fieldsOf(route.object['spec'])[section])[Number(index)]);
 };
 
-// --- what is refused ------------------------------------------------------------
+// The checks in this section can reject a rollout.
 
-/** Rules that another VirtualService of the name has: its weights are there. */
-const delegated = (route: Route, sides: Sides): readonly Finding[] =>
+/** Reports rules that delegate to another VirtualService, because their weights are in that object. */
+const checkDelegatedRules = (route: Route, serviceNames: Sides): readonly Finding[] =>
   route.rules.flatMap((rule) => {
-    const { delegate } = fieldsAt(route, rule);
+    const { delegate } = getRuleFields(route, rule);
     if (!isFields(delegate)) return [];
-    const name = bounded(textOf(delegate['name']) ?? '?');
-    const namespace = bounded(textOf(delegate['namespace']) || route.ref.namespace);
-    const what = `${rule.text} is delegated to VirtualService ${namespace}/${name}`;
-    const word = `virtualservice/${namespace === sides.namespace ? '' : `${namespace}/`}${name}`;
-    const advice = `If it routes to Service ${sides.service}, add \`${word}\` to \`route\`.`;
+    const name = truncateForMessage(textOf(delegate['name']) ?? '?');
+    const namespace = truncateForMessage(textOf(delegate['namespace']) || route.ref.namespace);
+    const clause = `${rule.text} is delegated to VirtualService ${namespace}/${name}`;
+    const routeInput = `virtualservice/${namespace === serviceNames.namespace ? '' : `${namespace}/`}${name}`;
+    const advice = `If it routes to Service ${serviceNames.service}, add \`${routeInput}\` to \`route\`.`;
     return route.rules.some(hasStable)
       ? [
           routeFinding(
             'istio-delegate',
             route,
-            `: ${what}, whose weights are updated only if it is also listed in \`route\``,
+            `: ${clause}, whose weights are updated only if it is also listed in \`route\``,
             advice,
             { severity: 'warning' },
           ),
         ]
-      : [routeFinding('istio-delegate', route, `: ${what}, which has the weights`, advice)];
+      : [routeFinding('istio-delegate', route, `: ${clause}, which has the weights`, advice)];
   });
 
-/** Envoy refuses them, and all other routes of the same push: measured on istiod and Envoy. */
-const frozen = (route: Route): readonly Finding[] =>
+/**
+ * Envoy rejects a rule whose weights are all 0, together with all other routes in the same push. This was measured with
+ * istiod and Envoy.
+ */
+const checkAllZeroWeights = (route: Route): readonly Finding[] =>
   route.rules
     .filter(({ backends }) => backends.length > 1 && backends.every(({ weight }) => weight === 0))
     .map(({ text }) =>
@@ -88,14 +91,14 @@ const frozen = (route: Route): readonly Finding[] =>
       ),
     );
 
-const subsetsOf = (rule: Rule): readonly (string | null)[] => [
+const listRuleStableSubsets = (rule: Rule): readonly (string | null)[] => [
   ...new Set(ofRole(rule, 'stable').map(({ fields }) => destinationOf(fields)?.subset ?? null)),
 ];
 
-const ambiguous = (route: Route, rule: Rule, { service }: Sides): readonly Finding[] => {
-  const subsets = subsetsOf(rule);
+const checkAmbiguousStableSubset = (route: Route, rule: Rule, { service }: Sides): readonly Finding[] => {
+  const subsets = listRuleStableSubsets(rule);
   if (subsets.length < 2) return [];
-  const names = subsets.slice(0, 5).map((subset) => bounded(subset ?? 'none'));
+  const names = subsets.slice(0, 5).map((subset) => truncateForMessage(subset ?? 'none'));
   return [
     routeFinding(
       'istio-several-subsets',
@@ -106,64 +109,77 @@ const ambiguous = (route: Route, rule: Rule, { service }: Sides): readonly Findi
   ];
 };
 
-/** Traffic that also reaches other pods is not stable's. Previews and mirrors match by host and would capture it. */
-const shared = (route: Route, rule: Rule, sides: Sides): readonly Finding[] => {
-  const { subsets, service } = sides;
+/**
+ * Checks a Service that stable shares with other Deployments. Traffic to their pods must not count as stable's, and
+ * previews and mirrors would capture it because they match by host.
+ */
+const checkSharedServiceSubsets = (route: Route, rule: Rule, serviceNames: Sides): readonly Finding[] => {
+  const { subsets, service } = serviceNames;
   if (subsets === undefined) return [];
-  if (subsetsOf(rule).some((subset) => subset === null || !subsets.own.includes(subset)))
+  if (listRuleStableSubsets(rule).some((subset) => subset === null || !subsets.own.includes(subset)))
     return [
       routeFinding(
         'istio-shared-service',
         route,
         `: ${rule.text} routes to pods of Service ${service} that are not all stable's`,
-        `Set \`subset: ${bounded(subsets.own[0] ?? '')}\` on its destination.`,
+        `Set \`subset: ${truncateForMessage(subsets.own[0] ?? '')}\` on its destination.`,
       ),
     ];
-  const other = rule.backends.find(({ fields, weight }) => {
+  const otherBackend = rule.backends.find(({ fields, weight }) => {
     const { host = '', subset = null } = destinationOf(fields) ?? {};
-    return weight > 0 && roleOfHost(host, route.ref.namespace, sides) === 'stable' && isOfOthers(subset, sides);
+    return (
+      weight > 0 && roleOfHost(host, route.ref.namespace, serviceNames) === 'stable' && isOfOthers(subset, serviceNames)
+    );
   });
-  return other === undefined || (sides.preview === undefined && sides.mirrors === undefined)
+  return otherBackend === undefined || (serviceNames.preview === undefined && serviceNames.mirrors === undefined)
     ? []
     : [
         routeFinding(
           'istio-shared-service',
           route,
-          `: ${rule.text} routes to ${other.name}. \`preview\`, \`match\` and \`mirror\` cannot distinguish those requests from stable's`,
+          `: ${rule.text} routes to ${otherBackend.name}. \`preview\`, \`match\` and \`mirror\` cannot distinguish those requests from stable's`,
           'Use weights only, or give these pods their own Service.',
         ),
       ];
 };
 
-/** The Service is named, so that "no rule leads to it" would send people to look for what is there. */
-const passedOver = (route: Route, sides: Sides): readonly Finding[] => {
+/**
+ * Reports a route that references the Service but only other Deployments' subsets. The generic message, that no rule
+ * routes to the Service, would be misleading here.
+ */
+const checkStableSubsetIsRouted = (route: Route, serviceNames: Sides): readonly Finding[] => {
   const backends = route.rules.flatMap((rule) => rule.backends);
-  const others = backends.flatMap(({ fields }) => {
+  const otherSubsets = backends.flatMap(({ fields }) => {
     const { host = '', subset = null } = destinationOf(fields) ?? {};
-    return roleOfHost(host, route.ref.namespace, sides) === 'stable' && isOfOthers(subset, sides) ? [subset ?? ''] : [];
+    return roleOfHost(host, route.ref.namespace, serviceNames) === 'stable' && isOfOthers(subset, serviceNames)
+      ? [subset ?? '']
+      : [];
   });
-  const [own] = sides.subsets?.own ?? [];
-  if (own === undefined || others.length === 0 || backends.some(({ role }) => role !== 'foreign')) return [];
+  const [stableSubset] = serviceNames.subsets?.own ?? [];
+  if (stableSubset === undefined || otherSubsets.length === 0 || backends.some(({ role }) => role !== 'foreign'))
+    return [];
   return [
     routeFinding(
       'istio-subset-unrouted',
       route,
-      ` sends no traffic to stable, the subset ${bounded(own)} of Service ${sides.service}. Its rules route only to ${someOf([...new Set(others)].map(bounded))}`,
-      `Set \`deployment\` to the Deployment that gets the traffic, or route to \`subset: ${bounded(own)}\` first.`,
+      ` sends no traffic to stable, the subset ${truncateForMessage(stableSubset)} of Service ${serviceNames.service}. Its rules route only to ${someOf([...new Set(otherSubsets)].map(truncateForMessage))}`,
+      `Set \`deployment\` to the Deployment that gets the traffic, or route to \`subset: ${truncateForMessage(stableSubset)}\` first.`,
     ),
   ];
 };
 
-/** Copies of requests are counted by the version that gets them. */
-const mirrored = (route: Route, rule: Rule, sides: Sides): readonly Finding[] => {
-  const roles = mirrorsOf(fieldsAt(route, rule)).map(({ host }) => roleOfHost(host, route.ref.namespace, sides));
+/** Reports existing mirrors, because mirrored requests count in the metrics of the version that receives them. */
+const checkExistingMirrors = (route: Route, rule: Rule, serviceNames: Sides): readonly Finding[] => {
+  const roles = mirrorsOf(getRuleFields(route, rule)).map(({ host }) =>
+    roleOfHost(host, route.ref.namespace, serviceNames),
+  );
   return [
     ...(roles.includes('canary')
       ? [
           routeFinding(
             'istio-existing-mirror',
             route,
-            `: ${rule.text} mirrors requests to Service ${sides.canaryService}. They would count in the canary's metrics`,
+            `: ${rule.text} mirrors requests to Service ${serviceNames.canaryService}. They would count in the canary's metrics`,
             'Remove the mirror.',
           ),
         ]
@@ -173,7 +189,7 @@ const mirrored = (route: Route, rule: Rule, sides: Sides): readonly Finding[] =>
           routeFinding(
             'istio-existing-mirror',
             route,
-            `: ${rule.text} mirrors requests to Service ${sides.service}. They stay on stable and count in its metrics`,
+            `: ${rule.text} mirrors requests to Service ${serviceNames.service}. They stay on stable and count in its metrics`,
             null,
             { severity: 'warning' },
           ),
@@ -182,10 +198,13 @@ const mirrored = (route: Route, rule: Rule, sides: Sides): readonly Finding[] =>
   ];
 };
 
-// --- what surprises -------------------------------------------------------------
+// The checks in this section warn about behaviour that users may not expect.
 
-/** A host with a dot is whole for istiod: it completes `checkout` alone (pilot/pkg/model, ResolveShortnameToFQDN). */
-const halfNamed = (route: Route, rule: Rule): readonly Finding[] => {
+/**
+ * Istiod treats any host with a dot as fully qualified. It only expands a short name such as `checkout`
+ * (pilot/pkg/model, ResolveShortnameToFQDN).
+ */
+const checkPartiallyQualifiedHosts = (route: Route, rule: Rule): readonly Finding[] => {
   const hosts = ofRole(rule, 'stable').flatMap(({ fields }) => destinationOf(fields)?.host ?? []);
   return hosts
     .filter((host) => [2, 3].includes(host.split('.').length))
@@ -195,16 +214,16 @@ const halfNamed = (route: Route, rule: Rule): readonly Finding[] => {
       return routeFinding(
         'istio-partial-host',
         route,
-        `: ${rule.text} uses the host ${bounded(host)}, which istiod treats as an FQDN and may not resolve`,
+        `: ${rule.text} uses the host ${truncateForMessage(host)}, which istiod treats as an FQDN and may not resolve`,
         advice,
       );
     });
 };
 
-const surprising = (route: Route, rule: Rule): readonly Finding[] => {
-  const { fault } = fieldsAt(route, rule);
+const collectRouteRuleWarnings = (route: Route, rule: Rule): readonly Finding[] => {
+  const { fault } = getRuleFields(route, rule);
   return [
-    ...halfNamed(route, rule),
+    ...checkPartiallyQualifiedHosts(route, rule),
     ...(fault === undefined
       ? []
       : [
@@ -226,8 +245,8 @@ const surprising = (route: Route, rule: Rule): readonly Finding[] => {
   ];
 };
 
-const analysed = (route: Route): readonly Finding[] => {
-  const codes = analysisErrors(route);
+const checkIstiodValidationErrors = (route: Route): readonly Finding[] => {
+  const codes = listIstiodErrorCodes(route);
   if (codes.length === 0) return [];
   return [
     routeFinding(
@@ -235,20 +254,30 @@ const analysed = (route: Route): readonly Finding[] => {
       route,
       `: istiod reports validation errors: ${codes.slice(0, 5).join(', ')}`,
       'Run `istioctl analyze` for details.',
-      { severity: codes.includes(UNUSABLE) ? 'error' : 'warning' },
+      { severity: codes.includes(SCHEMA_VALIDATION_ERROR_CODE) ? 'error' : 'warning' },
     ),
   ];
 };
 
-/** Checks istiod's analysis and the side effects of the rules. */
-export const checkVirtualService: NonNullable<Dialect['check']> = (route, sides, claimed) => {
-  const always = [...frozen(route), ...analysed(route)];
-  if (claimed) return always;
+/**
+ * Checks a VirtualService for istiod's validation errors, and for settings in its rules that affect a traffic split.
+ */
+export const checkVirtualService: NonNullable<Dialect['check']> = (route, serviceNames, isRolloutStarted) => {
+  const commonFindings = [...checkAllZeroWeights(route), ...checkIstiodValidationErrors(route)];
+  if (isRolloutStarted) return commonFindings;
   return [
-    ...always,
-    ...delegated(route, sides),
-    ...route.rules.flatMap((rule) => [...mirrored(route, rule, sides), ...shared(route, rule, sides)]),
-    ...route.rules.filter(hasStable).flatMap((rule) => [...ambiguous(route, rule, sides), ...surprising(route, rule)]),
-    ...passedOver(route, sides),
+    ...commonFindings,
+    ...checkDelegatedRules(route, serviceNames),
+    ...route.rules.flatMap((rule) => [
+      ...checkExistingMirrors(route, rule, serviceNames),
+      ...checkSharedServiceSubsets(route, rule, serviceNames),
+    ]),
+    ...route.rules
+      .filter(hasStable)
+      .flatMap((rule) => [
+        ...checkAmbiguousStableSubset(route, rule, serviceNames),
+        ...collectRouteRuleWarnings(route, rule),
+      ]),
+    ...checkStableSubsetIsRouted(route, serviceNames),
   ];
 };

@@ -36,158 +36,195 @@ import { analysis, checkVirtualService } from './check.ts';
 import { destinationOf, forCanary, roleOfHost, stableSubsets } from './destinations.ts';
 import { stickyVirtualService } from './sticky.ts';
 
-/** The name prefix of our rules. The Service name follows, because rollouts can share a route. */
-const NAME = 'canary-rollout-preview-';
+/**
+ * The name prefix of preview rules. The Service's name follows it, because several rollouts can share a VirtualService.
+ */
+const PREVIEW_RULE_PREFIX = 'canary-rollout-preview-';
 
-const isPreviewRule = (rule: unknown): boolean => textOf(fieldsOf(rule)['name'])?.startsWith(NAME) === true;
+const isPreviewRule = (rule: unknown): boolean =>
+  textOf(fieldsOf(rule)['name'])?.startsWith(PREVIEW_RULE_PREFIX) === true;
 
-const httpOf = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['http']).map(fieldsOf);
+const listHttpRules = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['http']).map(fieldsOf);
 
-/** Headers are named in lower case: https://istio.io/latest/docs/reference/config/networking/virtual-service/#HTTPMatchRequest */
-const conditionOf = (cohort: Cohort): readonly [name: string, match: Fields] =>
+/**
+ * Istio requires header names in lower case:
+ * https://istio.io/latest/docs/reference/config/networking/virtual-service/#HTTPMatchRequest
+ */
+const buildCohortHeaderMatch = (cohort: Cohort): readonly [name: string, match: Fields] =>
   cohort.kind === 'header'
     ? [cohort.name.toLowerCase(), { exact: cohort.value }]
     : ['cookie', { regex: cookiePattern(cohort) }];
 
-/** A weight of 0 counts as everything where the destination is alone. */
-const stableIn = (rule: Fields, namespace: string, service: string): Fields | null => {
+/**
+ * Finds the rule's destination that sends traffic to stable. A rule's only destination gets all traffic, even at weight
+ * 0.
+ */
+const findActiveStableDestination = (rule: Fields, namespace: string, service: string): Fields | null => {
   const route = listOf(rule['route']).map(fieldsOf);
-  const isStable = (entry: Fields): boolean => {
+  const isStableDestination = (entry: Fields): boolean => {
     const { host } = destinationOf(entry) ?? {};
-    const found = host === undefined ? null : serviceOfHost(host, namespace);
-    return found?.name === service && found.namespace === namespace;
+    const serviceHost = host === undefined ? null : serviceOfHost(host, namespace);
+    return serviceHost?.name === service && serviceHost.namespace === namespace;
   };
-  return route.find((entry) => isStable(entry) && (route.length === 1 || Number(entry['weight'] ?? 0) > 0)) ?? null;
+  return (
+    route.find((entry) => isStableDestination(entry) && (route.length === 1 || Number(entry['weight'] ?? 0) > 0)) ??
+    null
+  );
 };
 
-const ruleFor = (
+const buildPreviewRule = (
   rule: Fields,
   entry: Fields,
   names: { readonly service: string; readonly to: string },
   cohort: Cohort,
 ): Fields => {
-  const [name, match] = conditionOf(cohort);
+  const [name, match] = buildCohortHeaderMatch(cohort);
   const matches = listOf(rule['match']).map(fieldsOf);
   const { weight: _weight, destination, ...rest } = entry;
-  const mirrors = listOf(rule['mirrors']).filter((one) => fieldsOf(fieldsOf(one)['percentage'])['value'] !== 0);
-  // Subsets are those of stable's host.
-  const { subset: _subset, ...where } = fieldsOf(destination);
+  const mirrors = listOf(rule['mirrors']).filter((mirror) => fieldsOf(fieldsOf(mirror)['percentage'])['value'] !== 0);
+  // The subset is dropped, because subsets are defined for stable's host.
+  const { subset: _subset, ...destinationFields } = fieldsOf(destination);
   const { mirrors: _mirrors, ...others } = rule;
   return {
     ...others,
-    // The rollout's mirrors are inactive at this point, and never copy preview requests.
+    // The rollout's own mirror, which is at 0% at this point, is dropped so that preview requests are never mirrored.
     ...(mirrors.length === 0 ? {} : { mirrors }),
-    name: `${NAME}${names.service}`,
-    match: (matches.length === 0 ? [{}] : matches).map((one) => ({
-      ...one,
-      headers: { ...fieldsOf(one['headers']), [name]: match },
+    name: `${PREVIEW_RULE_PREFIX}${names.service}`,
+    match: (matches.length === 0 ? [{}] : matches).map((ruleMatch) => ({
+      ...ruleMatch,
+      headers: { ...fieldsOf(ruleMatch['headers']), [name]: match },
     })),
-    route: [{ ...rest, destination: { ...where, host: hostForService(textOf(where['host']) ?? '', names.to) } }],
+    route: [
+      {
+        ...rest,
+        destination: { ...destinationFields, host: hostForService(textOf(destinationFields['host']) ?? '', names.to) },
+      },
+    ],
   };
 };
 
-/** Matching on presence or absence counts too, because a copy with our condition would match nothing. */
-const alreadyMatches = (rule: Fields, name: string): boolean =>
+/**
+ * Returns true if the rule already matches on this header. `withoutHeaders` counts too, because a copy with the preview
+ * condition would match nothing.
+ */
+const hasHeaderMatch = (rule: Fields, name: string): boolean =>
   listOf(rule['match'])
     .map(fieldsOf)
     .flatMap(({ headers, withoutHeaders }) => Object.keys({ ...fieldsOf(headers), ...fieldsOf(withoutHeaders) }))
     .some((header) => header.toLowerCase() === name);
 
-/** The first matching rule wins, so ours go before the rules that they copy. */
+/** Istio uses the first rule that matches, so each preview rule is inserted ahead of the rule that it copies. */
 const previewRules: PreviewRules = {
-  open: (object, service, to, cohort) => {
+  open: (object, service, targetService, cohort) => {
     const namespace = object.metadata.namespace ?? '';
-    const [name] = conditionOf(cohort);
-    const found = httpOf(object).flatMap((rule, index) => {
-      const entry = isPreviewRule(rule) ? null : stableIn(rule, namespace, service);
+    const [name] = buildCohortHeaderMatch(cohort);
+    const stableRules = listHttpRules(object).flatMap((rule, index) => {
+      const entry = isPreviewRule(rule) ? null : findActiveStableDestination(rule, namespace, service);
       return entry === null ? [] : [{ rule, index, entry }];
     });
-    if (found.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);
-    if (found.some(({ rule }) => alreadyMatches(rule, name)))
+    if (stableRules.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);
+    if (stableRules.some(({ rule }) => hasHeaderMatch(rule, name)))
       return problem(`its rules already match on the header ${name}`);
-    // From the last on, so that no index moves before it is used.
+    // Rules are inserted starting from the last, so that no index moves before it is used.
     return ok(
-      [...found]
+      [...stableRules]
         .reverse()
         .map(({ rule, index, entry }) =>
-          addAt(`/spec/http/${index}`, copyOf(ruleFor(rule, entry, { service, to }, cohort))),
+          addAt(`/spec/http/${index}`, copyOf(buildPreviewRule(rule, entry, { service, to: targetService }, cohort))),
         ),
     );
   },
   address: (object, service) => {
     const host = textOf(listOf(fieldsOf(object['spec'])['hosts'])[0]);
-    const rule = httpOf(object).find((one) => stableIn(one, object.metadata.namespace ?? '', service) !== null);
+    const rule = listHttpRules(object).find(
+      (candidate) => findActiveStableDestination(candidate, object.metadata.namespace ?? '', service) !== null,
+    );
     const uri = fieldsOf(fieldsOf(listOf(rule?.['match'])[0])['uri']);
     return host === null || host.startsWith('*')
       ? null
       : `${host}${textOf(uri['prefix']) ?? textOf(uri['exact']) ?? '/'}`;
   },
   rules: (object, service) =>
-    httpOf(object).flatMap((rule, index) => {
-      if (textOf(rule['name']) !== `${NAME}${service}`) return [];
-      const at = `/spec/http/${index}`;
+    listHttpRules(object).flatMap((rule, index) => {
+      if (textOf(rule['name']) !== `${PREVIEW_RULE_PREFIX}${service}`) return [];
+      const pointer = `/spec/http/${index}`;
       const { host = '' } = destinationOf(listOf(rule['route'])[0]) ?? {};
       return [
         {
           service: host.split('.')[0] ?? '',
-          identity: [testOf(`${at}/name`, `${NAME}${service}`)],
-          point: (to) => [addAt(`${at}/route/0/destination/host`, hostForService(host, to))],
-          remove: [removeAt(at)],
+          identity: [testOf(`${pointer}/name`, `${PREVIEW_RULE_PREFIX}${service}`)],
+          point: (targetService) => [addAt(`${pointer}/route/0/destination/host`, hostForService(host, targetService))],
+          remove: [removeAt(pointer)],
         },
       ];
     }),
-  fields: (_object, service) => [`spec.http[${NAME}${service}]`],
+  fields: (_object, service) => [`spec.http[${PREVIEW_RULE_PREFIX}${service}]`],
 };
 
-const hostOf = (mirror: unknown): string => destinationOf(mirror)?.host ?? '';
+const getMirrorHost = (mirror: unknown): string => destinationOf(mirror)?.host ?? '';
 
 /**
- * `mirrors` beside `route`; an explicit 0 makes no copies, an absent percentage copies everything (istio
- * pilot/pkg/networking/core/route/route.go, MirrorPercentByPolicy).
+ * Mirrors traffic with a rule's `mirrors` list. A percentage of 0 mirrors nothing, and an omitted percentage mirrors
+ * everything (istio pilot/pkg/networking/core/route/route.go, MirrorPercentByPolicy).
  */
-const mirrorRules: MirrorRules = {
+const mirrorAdapter: MirrorRules = {
   cannot: (object, service) => {
-    const rules = httpOf(object).filter((rule) => stableIn(rule, object.metadata.namespace ?? '', service) !== null);
-    if (rules.length === 0) return `no rule in spec.http routes to Service ${service}`;
-    // istio, pkg/config/validation: HTTP route cannot contain both mirror and mirrors.
-    return rules.some((rule) => rule['mirror'] !== undefined)
+    const stableRules = listHttpRules(object).filter(
+      (rule) => findActiveStableDestination(rule, object.metadata.namespace ?? '', service) !== null,
+    );
+    if (stableRules.length === 0) return `no rule in spec.http routes to Service ${service}`;
+    // Istio's validation rejects an HTTP route that has both `mirror` and `mirrors` (pkg/config/validation).
+    return stableRules.some((rule) => rule['mirror'] !== undefined)
       ? 'a rule uses `mirror`, which cannot be combined with `mirrors`. Convert it to `mirrors`'
       : null;
   },
   rules: (object, service, canaryService) =>
-    httpOf(object).flatMap((rule: Fields, index) => {
-      const entry = isPreviewRule(rule) ? null : stableIn(rule, object.metadata.namespace ?? '', service);
+    listHttpRules(object).flatMap((rule: Fields, index) => {
+      const entry = isPreviewRule(rule)
+        ? null
+        : findActiveStableDestination(rule, object.metadata.namespace ?? '', service);
       if (entry === null) return [];
       const host = hostForService(textOf(fieldsOf(entry['destination'])['host']) ?? '', canaryService);
-      const at = `/spec/http/${index}/mirrors`;
+      const pointer = `/spec/http/${index}/mirrors`;
       const mirrors = listOf(rule['mirrors']);
-      const own = mirrors.findIndex((mirror) => hostOf(mirror) === host);
+      const mirrorIndex = mirrors.findIndex((mirror) => getMirrorHost(mirror) === host);
       const { subset: _subset, ...destination } = fieldsOf(entry['destination']);
-      const made = (value: number) => copyOf({ destination: { ...destination, host }, percentage: { value } });
+      const buildMirrorEntry = (value: number) =>
+        copyOf({ destination: { ...destination, host }, percentage: { value } });
       return [
         {
           share:
-            own < 0 ? null : Math.round(Number(fieldsOf(fieldsOf(mirrors[own])['percentage'])['value'] ?? 100) * 100),
-          identity: own < 0 ? [] : [testOf(`${at}/${own}/destination/host`, host)],
+            mirrorIndex < 0
+              ? null
+              : Math.round(Number(fieldsOf(fieldsOf(mirrors[mirrorIndex])['percentage'])['value'] ?? 100) * 100),
+          identity: mirrorIndex < 0 ? [] : [testOf(`${pointer}/${mirrorIndex}/destination/host`, host)],
           put: (share) => {
-            if (own >= 0) return [addAt(`${at}/${own}/percentage`, { value: share / 100 })];
-            return [mirrors.length === 0 ? addAt(at, [made(share / 100)]) : addAt(`${at}/-`, made(share / 100))];
+            if (mirrorIndex >= 0) return [addAt(`${pointer}/${mirrorIndex}/percentage`, { value: share / 100 })];
+            return [
+              mirrors.length === 0
+                ? addAt(pointer, [buildMirrorEntry(share / 100)])
+                : addAt(`${pointer}/-`, buildMirrorEntry(share / 100)),
+            ];
           },
-          remove: [removeAt(mirrors.length === 1 ? at : `${at}/${own}`)],
+          remove: [removeAt(mirrors.length === 1 ? pointer : `${pointer}/${mirrorIndex}`)],
         },
       ];
     }),
 };
 
-const SECTIONS = ['http', 'tls', 'tcp'] as const;
+const RULE_SECTIONS = ['http', 'tls', 'tcp'] as const;
 
-const describe = (list: unknown, namespace: string, sides: Sides): ((entry: Fields) => Described | null) => {
-  const subsets = stableSubsets(list, namespace, sides);
+const createRouteDestinationParser = (
+  list: unknown,
+  namespace: string,
+  serviceNames: Sides,
+): ((entry: Fields) => Described | null) => {
+  const subsets = stableSubsets(list, namespace, serviceNames);
   return (entry) => {
     const destination = destinationOf(entry);
     if (destination === null) return null;
     const { host, port, subset } = destination;
-    const role = roleOfHost(host, namespace, sides);
+    const role = roleOfHost(host, namespace, serviceNames);
     const name = host.slice(0, 100);
     return {
       role: role === 'stable' && !subsets.has(subset) ? 'foreign' : role,
@@ -199,44 +236,58 @@ const describe = (list: unknown, namespace: string, sides: Sides): ((entry: Fiel
   };
 };
 
-/** Larger than any planned weight, so that weight 0 can be distinguished from a written one. */
-const EVERYTHING = 1_000_000;
+/**
+ * The effective weight of a rule's only destination if its weight is 0. It is larger than any planned weight, so that
+ * it cannot be mistaken for a written one.
+ */
+const SOLE_DESTINATION_WEIGHT = 1_000_000;
 
-/** The only destination of a rule gets everything, also with a weight of 0 (pilot/pkg/networking/core/route). */
-const alone = (backends: readonly Backend[]): readonly Backend[] =>
+/** Istio sends all of a rule's traffic to its only destination, even at weight 0 (pilot/pkg/networking/core/route). */
+const withSoleDestinationWeight = (backends: readonly Backend[]): readonly Backend[] =>
   backends.map((backend) =>
-    backends.length === 1 && backend.weight === 0 ? { ...backend, weight: EVERYTHING } : backend,
+    backends.length === 1 && backend.weight === 0 ? { ...backend, weight: SOLE_DESTINATION_WEIGHT } : backend,
   );
 
-const rules: Dialect['rules'] = (object, sides) => {
+const parseVirtualServiceRules: Dialect['rules'] = (object, serviceNames) => {
   const spec = fieldsOf(object['spec']);
-  const namespace = object.metadata.namespace ?? sides.namespace;
-  const found: Rule[] = [];
-  for (const section of SECTIONS) {
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
+  const routeRules: Rule[] = [];
+  for (const section of RULE_SECTIONS) {
     const list = spec[section] ?? [];
     if (!Array.isArray(list)) return problem(`spec.${section} is not a list`);
     for (const [index, fields] of list.entries()) {
       if (isPreviewRule(fields)) continue;
       const text = `spec.${section}[${index}]`;
-      // A rule that redirects, answers itself or delegates has none.
+      // A rule that redirects, responds directly or delegates has no `route` field.
       const route = isFields(fields) ? (fields['route'] ?? []) : null;
-      const at = `/spec/${section}/${index}/route`;
-      const backends = readEntries(route, at, describe(route, namespace, sides), NONE_IF_ABSENT);
+      const pointer = `/spec/${section}/${index}/route`;
+      const backends = readEntries(
+        route,
+        pointer,
+        createRouteDestinationParser(route, namespace, serviceNames),
+        NONE_IF_ABSENT,
+      );
       if (backends === null)
         return problem(`${text}.route is not a list of destinations with non-negative integer weights`);
       const { name, match } = fieldsOf(fields);
-      found.push({ index, text, signature: canonical([section, name, match]), backends: alone(backends), form: null });
+      routeRules.push({
+        index,
+        text,
+        signature: canonical([section, name, match]),
+        backends: withSoleDestinationWeight(backends),
+        form: null,
+      });
     }
   }
-  return ok(found);
+  return ok(routeRules);
 };
 
 /**
- * https://istio.io/latest/docs/reference/config/networking/virtual-service/#HTTPRouteDestination (weight: relative to the
- * sum; 0 when absent, but everything where there is one destination). Old versions took only weights whose sum is 100.
- * The sum has to fit 32 bits in Envoy.
+ * Istio's weights are relative to their sum, which must fit into 32 bits in Envoy. Old Istio versions required a sum of
+ * 100. An omitted weight is 0, but a rule's only destination gets all traffic.
+ * https://istio.io/latest/docs/reference/config/networking/virtual-service/#HTTPRouteDestination
  */
-const virtualService: Dialect = {
+const virtualServiceAdapter: Dialect = {
   kind: {
     apiVersion: 'networking.istio.io/v1',
     kind: 'VirtualService',
@@ -245,42 +296,48 @@ const virtualService: Dialect = {
     versions: ['v1', 'v1beta1', 'v1alpha3'],
   },
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
-  // If one of two destinations has weight 0, Envoy gets only the other.
+  // The canary can stay in the rule at weight 0, because Istio then gives Envoy only the other destination.
   zeroWeightEntry: true,
-  rules,
+  rules: parseVirtualServiceRules,
   noneIfAbsent: true,
-  insert: (_rule, stable, { canary }, sides) => [
-    addAfter(stable, copyOf(stable.fields, { destination: copyOf(forCanary(stable.fields, sides)), weight: canary })),
+  insert: (_rule, stable, { canary }, serviceNames) => [
+    addAfter(
+      stable,
+      copyOf(stable.fields, { destination: copyOf(forCanary(stable.fields, serviceNames)), weight: canary }),
+    ),
   ],
   remove: removeEntry,
   rename: ({ at, fields }, { service, subsets }) => {
     const { host, subset } = destinationOf(fields) ?? {};
-    const own = subset === null ? (subsets?.own.slice(0, 1) ?? []) : [];
+    const subsetsToAdd = subset === null ? (subsets?.own.slice(0, 1) ?? []) : [];
     return service === null || host === undefined
       ? []
       : [
           addAt(`${at}/destination/host`, hostForService(host, service)),
-          ...own.map((name) => addAt(`${at}/destination/subset`, name)),
+          ...subsetsToAdd.map((name) => addAt(`${at}/destination/subset`, name)),
         ];
   },
   check: checkVirtualService,
   status: analysis,
-  fields: (rule, { canaryService }, multiplied) => {
-    const entry = (host: string): string => `${rule.text}.route[destination.host=${host}]`;
+  fields: (rule, { canaryService }, isScaled) => {
+    const formatDestinationPath = (host: string): string => `${rule.text}.route[destination.host=${host}]`;
     const hosts = [...new Set(ofRole(rule, 'stable').flatMap(({ fields }) => destinationOf(fields)?.host ?? []))];
     return [
-      ...hosts.map((host) => entry(hostForService(host, canaryService ?? ''))),
-      ...(multiplied ? [`${rule.text}.route[].weight`] : hosts.map((host) => `${entry(host)}.weight`)),
+      ...hosts.map((host) => formatDestinationPath(hostForService(host, canaryService ?? ''))),
+      ...(isScaled ? [`${rule.text}.route[].weight`] : hosts.map((host) => `${formatDestinationPath(host)}.weight`)),
     ];
   },
 };
 
-const MODE = 'istio.io/dataplane-mode';
-/** Set on each pod that ztunnel has taken over, also where the label is the namespace's (istio.io/api, annotations). */
-const REDIRECTED = 'ambient.istio.io/redirection';
+const DATAPLANE_MODE_LABEL = 'istio.io/dataplane-mode';
+/**
+ * Istio sets this annotation on each pod that ztunnel has captured, even if ambient mode is enabled by a namespace
+ * label (istio.io/api, annotations).
+ */
+const AMBIENT_REDIRECTION_ANNOTATION = 'ambient.istio.io/redirection';
 
-/** Stable's pods, if the poll read any. */
-const podsOf = (cache: ObjectCache, deployment: KubeObject): readonly KubeObject[] => {
+/** Lists the Deployment's pods from the cache. The list is empty if the poll did not read any pods. */
+const listCachedDeploymentPods = (cache: ObjectCache, deployment: KubeObject): readonly KubeObject[] => {
   const selector = Object.entries(asKind('Deployment', deployment).spec?.selector?.matchLabels ?? {});
   return [...cache.lists.values()]
     .flat()
@@ -290,66 +347,74 @@ const podsOf = (cache: ObjectCache, deployment: KubeObject): readonly KubeObject
     );
 };
 
-const isAmbient = (cache: ObjectCache, target: Target): boolean => {
+const isStableInAmbientMode = (cache: ObjectCache, target: Target): boolean => {
   const stable = objectIn(cache, objectRef(DEPLOYMENT, target.namespace, target.deployment));
   if (stable === null) return false;
-  const mode = asKind('Deployment', stable).spec?.template.metadata?.labels?.[MODE];
+  const mode = asKind('Deployment', stable).spec?.template.metadata?.labels?.[DATAPLANE_MODE_LABEL];
   if (mode !== undefined) return mode === 'ambient';
-  return podsOf(cache, stable).some(({ metadata }) => metadata.annotations?.[REDIRECTED] === 'enabled');
+  return listCachedDeploymentPods(cache, stable).some(
+    ({ metadata }) => metadata.annotations?.[AMBIENT_REDIRECTION_ANNOTATION] === 'enabled',
+  );
 };
 
-/** Gateways apply a VirtualService themselves; the proxies of the mesh (`mesh`, the default) do so where there are any. */
-const isForMesh = (object: KubeObject): 'only' | 'too' | 'not' => {
+/**
+ * Reports whether a VirtualService applies only to in-mesh calls (`mesh`, the default gateway), to them and to
+ * gateways, or only to gateways.
+ */
+const classifyMeshOrGatewayUse = (object: KubeObject): 'only' | 'too' | 'not' => {
   const { gateways, hosts } = fieldsOf(object['spec']);
   const names = listOf(gateways);
-  // A delegate has no hosts, and inherits the gateways of its root.
+  // A delegate VirtualService has no hosts, and inherits the gateways of its root.
   if (listOf(hosts).length === 0) return 'too';
   if (names.length === 0 || names.every((name) => name === 'mesh')) return 'only';
   return names.includes('mesh') ? 'too' : 'not';
 };
 
 /**
- * https://istio.io/latest/docs/ambient/usage/waypoint/: without a sidecar, and without a waypoint, nobody reads weights for
- * calls inside the mesh; VirtualService with waypoints is alpha.
+ * In ambient mode there are no sidecars, so in-mesh calls ignore a VirtualService's weights unless there is a waypoint.
+ * VirtualService support in waypoints is alpha: https://istio.io/latest/docs/ambient/usage/waypoint/
  */
-const checkAmbient = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  if (!isAmbient(cache, target)) return [];
+const checkAmbientMode = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  if (!isStableInAmbientMode(cache, target)) return [];
   return existingRoutes(cache, target).flatMap(({ ref, object }) => {
-    const reach = isForMesh(object);
-    if (reach === 'not') return [];
+    const meshScope = classifyMeshOrGatewayUse(object);
+    if (meshScope === 'not') return [];
     const where = refText(ref);
     const fact = `The pods of Deployment ${target.deployment} are in Istio ambient mode, where in-mesh calls ignore a VirtualService unless a waypoint supports it`;
     return [
       finding(
         'istio-ambient',
         where,
-        `${where}: ${fact}${reach === 'only' ? '' : '. Calls through a gateway are split'}`,
+        `${where}: ${fact}${meshScope === 'only' ? '' : '. Calls through a gateway are split'}`,
         `Create an HTTPRoute with \`parentRefs: [{group: "", kind: Service, name: ${target.service}}]\` and a waypoint for the Service (label istio.io/use-waypoint). Then set \`route: httproute/NAME\`.`,
-        reach === 'only' ? { allow: 'ambient' } : { severity: 'warning' },
+        meshScope === 'only' ? { allow: 'ambient' } : { severity: 'warning' },
       ),
     ];
   });
 };
 
-const router = weightedRouter({
+const istioWeightedRouter = weightedRouter({
   name: 'istio',
   title: 'Istio: VirtualService',
-  dialects: [virtualService],
-  // A VirtualService has no status unless istiod analyses, and that says nothing of what proxies have.
+  dialects: [virtualServiceAdapter],
+  // A VirtualService has a status only if istiod's analysis is on, and that status does not cover the proxies.
   rung: 'V0',
-  // istiod waits for 100 ms without any change in the mesh, 10 s at most (PILOT_DEBOUNCE_AFTER, _MAX), then sends it to all
-  // proxies. Measured: 0.1 to 0.7 s with few of them. Large meshes need seconds; `drain` is for what is later than this.
+  // Istiod pushes a change once the mesh has been quiet for 100 ms, or after 10s at most (PILOT_DEBOUNCE_AFTER, _MAX).
+  // With few proxies, 0.1 to 0.7s was measured. Large meshes need seconds, and `drain` covers longer delays.
   settleMs: 5000,
   writes: [
     '`spec.http[].route[].weight`, `spec.tls[].route[].weight`, `spec.tcp[].route[].weight`',
     'an entry of that `route` for the canary',
   ],
   reads: (target) => [objectRef(DEPLOYMENT, target.namespace, target.deployment)],
-  checkRelated: checkAmbient,
+  checkRelated: checkAmbientMode,
 });
 
-/** Istio's own API: the weights of destinations in VirtualServices. */
+/** The router for Istio, which sets destination weights in VirtualServices. */
 export const istio: TrafficRouter = {
-  ...withSticky(withPreviewRules(withMirror(router, mirrorRules), previewRules), stickyVirtualService(rules)),
+  ...withSticky(
+    withPreviewRules(withMirror(istioWeightedRouter, mirrorAdapter), previewRules),
+    stickyVirtualService(parseVirtualServiceRules),
+  ),
   bySubsets: true,
 };

@@ -8,10 +8,13 @@ import { specOf } from '../base/ingress.ts';
 import type { Place, Tie } from '../base/sibling/dialect.ts';
 import { shortened } from '../base/status.ts';
 
-/** Paths and classes come from users, and messages are read by people. */
-const LONGEST_TEXT = 80;
+/** User-supplied paths and class names are cut to this many characters, to keep messages readable. */
+const MAX_QUOTED_LENGTH = 80;
 
-/** The class as the copy has it: an API server refuses a new Ingress that has both. */
+/**
+ * Returns either `ingressClassName` or the class annotation for the canary Ingress, because the API server rejects a
+ * new Ingress that has both.
+ */
 export const classFields = (
   object: KubeObject,
 ): { readonly annotations: Record<string, string>; readonly spec: Json } => {
@@ -22,8 +25,8 @@ export const classFields = (
 };
 
 /**
- * The class of the copy is that of the object, and none where it has none: an API server gives a new Ingress without a class
- * the default one, if there is one, and leaves those that are there as they are.
+ * The canary Ingress must have the same class as the user's, or none if that has none. The API server gives the default
+ * class to a new Ingress without one, but leaves existing Ingresses unchanged.
  * https://kubernetes.io/docs/concepts/services-networking/ingress/#default-ingress-class
  */
 export const classTies = (object: KubeObject): readonly Tie[] => {
@@ -35,13 +38,13 @@ export const classTies = (object: KubeObject): readonly Tie[] => {
   ];
 };
 
-/** One path of a rule. */
+/** One path of an Ingress rule. */
 export interface Path {
   readonly host: string;
   readonly path: string;
-  /** As it was read. */
+  /** The path's raw fields, as they were read from the Ingress. */
   readonly fields: IngressPath;
-  /** The Service that it leads to; null: none. */
+  /** The name of the path's backend Service, or null if the backend is not a Service. */
   readonly service: string | null;
   readonly port: unknown;
 }
@@ -51,14 +54,14 @@ export interface Rule {
   readonly paths: readonly Path[];
 }
 
-const pathOf = (host: string, fields: IngressPath): Path => {
+const parseIngressPath = (host: string, fields: IngressPath): Path => {
   const { name = null, port } = fields.backend?.service ?? {};
   return { host, path: fields.path ?? '', fields, service: name, port };
 };
 
 const isObjectList = (list: unknown): boolean => Array.isArray(list) && list.every(isFields);
 
-/** The rules of an Ingress. https://kubernetes.io/docs/reference/kubernetes-api/service-resources/ingress-v1/ */
+/** Parses the rules of an Ingress: https://kubernetes.io/docs/reference/kubernetes-api/service-resources/ingress-v1/ */
 export const rulesOf = (object: KubeObject): Result<readonly Rule[], string> => {
   const list = specOf(object).rules ?? [];
   if (!isObjectList(list)) return problem('spec.rules is not a list of rules');
@@ -67,26 +70,26 @@ export const rulesOf = (object: KubeObject): Result<readonly Rule[], string> => 
     const paths = fields.http?.paths ?? [];
     if (!isObjectList(paths)) return problem(`spec.rules[${index}].http.paths is not a list of paths`);
 
-    rules.push({ fields, paths: paths.map((path) => pathOf(fields.host ?? '', path)) });
+    rules.push({ fields, paths: paths.map((path) => parseIngressPath(fields.host ?? '', path)) });
   }
   return ok(rules);
 };
 
-/** The default backend's Service, or null. */
+/** Returns the name of the Service in the Ingress's default backend, or null if there is none. */
 export const defaultService = (object: KubeObject): string | null =>
   specOf(object).defaultBackend?.service?.name ?? null;
 
-/** A request is for one host and path; `path` is compared as it is written, with its type. */
+/** Builds a key from a path's host and literal path, ignoring `pathType`. An empty path counts as `/`. */
 export const locationOf = ({ host, path }: Path): string => canonical([host, path === '' ? '/' : path]);
 
-export const quoted = (text: string): string => shortened(text, LONGEST_TEXT);
+export const quoted = (text: string): string => shortened(text, MAX_QUOTED_LENGTH);
 
 export const pathText = ({ host, path }: Path): string => quoted(`${host === '' ? '*' : host}${path}`);
 
 export const servicesOf = (object: KubeObject): readonly string[] => {
   const rules = rulesOf(object);
-  const ofPaths = rules.ok ? rules.value.flatMap(({ paths }) => paths.map(({ service }) => service)) : [];
-  return [...ofPaths, defaultService(object)].filter((name) => name !== null);
+  const pathServices = rules.ok ? rules.value.flatMap(({ paths }) => paths.map(({ service }) => service)) : [];
+  return [...pathServices, defaultService(object)].filter((name) => name !== null);
 };
 
 export const pathsTo = (object: KubeObject, service: string): readonly Path[] => {
@@ -106,21 +109,23 @@ export const placesOf = (object: KubeObject, service: string): Result<readonly P
 };
 
 /**
- * The rules that lead to a Service, with another in its place, and nothing else. A missing path stays missing: ingress-nginx
- * reads it as `/` in both Ingresses (v1.15.0, internal/ingress/controller/store/store.go, syncIngress), and Traefik matches
- * the paths as written (3.7.10, pkg/provider/kubernetes/ingress-nginx/build.go, ingressPathKey).
+ * Copies only the Ingress paths that route to `service`, and points them at another Service.
+ *
+ * An omitted path stays omitted. Ingress-nginx reads it as `/` in both Ingresses (v1.15.0,
+ * internal/ingress/controller/store/store.go, syncIngress), and Traefik compares paths as written (3.7.10,
+ * pkg/provider/kubernetes/ingress-nginx/build.go, ingressPathKey).
  */
-export const rulesFor = (object: KubeObject, service: string, other: string): Json => {
+export const rulesFor = (object: KubeObject, service: string, otherService: string): Json => {
   const rules = rulesOf(object);
   if (!rules.ok) return [];
   const copies = rules.value.flatMap(({ fields, paths }) => {
-    const ours = paths.filter((path) => path.service === service);
-    if (ours.length === 0) return [];
-    const copied = ours.map((path) => ({
+    const servicePaths = paths.filter((path) => path.service === service);
+    if (servicePaths.length === 0) return [];
+    const copiedPaths = servicePaths.map((path) => ({
       ...path.fields,
-      backend: { service: { ...path.fields.backend.service, name: other } },
+      backend: { service: { ...path.fields.backend.service, name: otherService } },
     }));
-    return [{ ...fields, http: { paths: copied } }];
+    return [{ ...fields, http: { paths: copiedPaths } }];
   });
   return JSON.parse(JSON.stringify(copies));
 };

@@ -14,164 +14,186 @@ import { checkIngress, hintedBy, isOfF5, isOfNginx, othersOf } from './check.ts'
 import { classFields, classTies, defaultService, pathsTo, placesOf, quoted, rulesFor, servicesOf } from './ingress.ts';
 import { ingressClasses, isOfTraefik, wholePercents } from './version.ts';
 
-const at = (key: string): string => annotationPath(`${PREFIX}${key}`);
+const toNginxAnnotationPointer = (key: string): string => annotationPath(`${PREFIX}${key}`);
 
-/** The only value of a cookie that sends to the canary; there is no field for another. */
-const ALWAYS = 'always';
-const NOBODY = 'canary-rollout-closed';
+/** The only cookie value that makes ingress-nginx route to the canary. No annotation can change it. */
+const CANARY_COOKIE_VALUE = 'always';
+const DISABLED_PREVIEW_VALUE = 'canary-rollout-closed';
 
 /**
- * https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/#canary: the header comes before the
- * cookie, and both before the weight. Traefik's provider reads the same (pkg/provider/kubernetes/ingress-nginx/build.go).
+ * Previews use the canary Ingress's header or cookie annotations. The header takes precedence over the cookie, and both
+ * over the weight. Traefik's ingress-nginx provider does the same (pkg/provider/kubernetes/ingress-nginx/build.go).
+ * https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/#canary
  */
 const previewFields: PreviewFields = {
   open: ({ kind, name, value }) =>
     kind === 'cookie'
-      ? [[at('canary-by-cookie'), name]]
+      ? [[toNginxAnnotationPointer('canary-by-cookie'), name]]
       : [
-          [at('canary-by-header'), name],
-          [at('canary-by-header-value'), value],
+          [toNginxAnnotationPointer('canary-by-header'), name],
+          [toNginxAnnotationPointer('canary-by-header-value'), value],
         ],
   closed: ({ kind, name }) =>
     kind === 'cookie'
-      ? [[at('canary-by-cookie'), NOBODY]]
+      ? [[toNginxAnnotationPointer('canary-by-cookie'), DISABLED_PREVIEW_VALUE]]
       : [
-          [at('canary-by-header'), name],
-          [at('canary-by-header-value'), NOBODY],
+          [toNginxAnnotationPointer('canary-by-header'), name],
+          [toNginxAnnotationPointer('canary-by-header-value'), DISABLED_PREVIEW_VALUE],
         ],
   address: (object, service) => {
     const [path] = pathsTo(object, service);
     return path === undefined || path.host === '' ? null : `${path.host}${path.path}`;
   },
   cannot: ({ kind, name, value }) =>
-    kind === 'cookie' && value !== ALWAYS
-      ? `cookie routing supports only the value \`${ALWAYS}\`. Use \`cookie ${name}=${ALWAYS}\``
+    kind === 'cookie' && value !== CANARY_COOKIE_VALUE
+      ? `cookie routing supports only the value \`${CANARY_COOKIE_VALUE}\`. Use \`cookie ${name}=${CANARY_COOKIE_VALUE}\``
       : null,
 };
 
-const TENTHS = 1000;
+const WEIGHT_TOTAL_FOR_TENTHS = 1000;
 
 /**
  * The annotations that ingress-nginx reads from the canary Ingress to create the canary's upstream (controller.go,
- * createUpstreams); everything else is the location's, and comes from the user's Ingress. Forks read the protocol, too.
+ * createUpstreams). Forks also read the protocol. All other settings belong to the location, and come from the user's
+ * Ingress.
  */
-const OF_UPSTREAM = ['load-balance', 'upstream-hash-by', 'service-upstream', 'backend-protocol'];
+const UPSTREAM_ANNOTATIONS = ['load-balance', 'upstream-hash-by', 'service-upstream', 'backend-protocol'];
 
 /**
- * Hosts of an Ingress become DNS records, with whatever target it has; an Ingress with another controller's name here is
- * passed over. https://kubernetes-sigs.github.io/external-dns/latest/docs/annotations/annotations/
+ * These annotations make external-dns skip the canary Ingress. Otherwise it would create DNS records for its hosts,
+ * with whatever target it has. https://kubernetes-sigs.github.io/external-dns/latest/docs/annotations/annotations/
  */
-const NO_DNS = {
+const EXTERNAL_DNS_OPT_OUT = {
   'external-dns.alpha.kubernetes.io/controller': 'canary-rollout',
   'external-dns.kubernetes.io/controller': 'canary-rollout',
 };
 
-const annotationsFor = (object: KubeObject): Readonly<Record<string, string>> => ({
+const buildCanaryIngressAnnotations = (object: KubeObject): Readonly<Record<string, string>> => ({
   ...Object.fromEntries(
-    Object.entries(annotationsOf(object)).filter(([key]) => OF_UPSTREAM.some((one) => key === `${PREFIX}${one}`)),
+    Object.entries(annotationsOf(object)).filter(([key]) =>
+      UPSTREAM_ANNOTATIONS.some((name) => key === `${PREFIX}${name}`),
+    ),
   ),
-  ...NO_DNS,
+  ...EXTERNAL_DNS_OPT_OUT,
   ...classFields(object).annotations,
 });
 
 /**
- * What lets go of users when the canary should get nothing any more. Not in the copy but with each weight, so that one which
- * an older action made gets it too.
+ * Annotations which ensure that no user stays on the canary at weight 0. They are written with every weight, so that a
+ * canary Ingress created by an older version of this action gets them too.
  *
- * - A user with a session cookie of the canary would stay there at weight 0. Any Ingress that leads to the Service may set
- *   such cookies, for all of them (controller.go, createUpstreams and mergeAlternativeBackend).
- *   https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/#session-affinity
- * - An upstream that hashes by subsets keeps the weight that it was made with (v1.15.1,
- *   rootfs/etc/nginx/lua/balancer/chashsubset.lua, sync).
+ * - A user with the canary's session cookie would otherwise stay there. Any Ingress for the Service can enable such
+ * cookies for all of them (controller.go, createUpstreams and mergeAlternativeBackend).
+ * https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/#session-affinity
+ * - An upstream that hashes by subsets keeps the weight that it was created with (v1.15.1,
+ * rootfs/etc/nginx/lua/balancer/chashsubset.lua, sync).
  */
-const HOLDS_NOBODY: readonly Held[] = [
-  [at('affinity-canary-behavior'), 'legacy'],
-  [at('upstream-hash-by-subset'), null],
+const NO_CANARY_AFFINITY_FIELDS: readonly Held[] = [
+  [toNginxAnnotationPointer('affinity-canary-behavior'), 'legacy'],
+  [toNginxAnnotationPointer('upstream-hash-by-subset'), null],
 ];
 
 /**
- * ingress-nginx before 1.7.0 does not read the total in rules and takes every weight for whole percents
- * (https://github.com/kubernetes/ingress-nginx/blob/main/changelog/controller-1.7.0.md, #9729): it is written for tenths only.
+ * `canary-weight-total` is written only for tenths of a percent. Before 1.7.0, ingress-nginx ignores it in rules and
+ * reads every weight as a whole percentage
+ * (https://github.com/kubernetes/ingress-nginx/blob/main/changelog/controller-1.7.0.md, #9729).
  */
-const write: SiblingDialect['write'] = (share) => {
-  const isWhole = share % 100 === 0;
+const buildCanaryWeightFields: SiblingDialect['write'] = (share) => {
+  const isWholePercent = share % 100 === 0;
   return [
-    ...HOLDS_NOBODY,
-    [at('canary'), 'true'],
-    [at('canary-weight-total'), isWhole ? null : String(TENTHS)],
-    [at('canary-weight'), String(isWhole ? share / 100 : share / 10)],
+    ...NO_CANARY_AFFINITY_FIELDS,
+    [toNginxAnnotationPointer('canary'), 'true'],
+    [toNginxAnnotationPointer('canary-weight-total'), isWholePercent ? null : String(WEIGHT_TOTAL_FOR_TENTHS)],
+    [toNginxAnnotationPointer('canary-weight'), String(isWholePercent ? share / 100 : share / 10)],
   ];
 };
 
-/** Uses the total, which earlier versions of the action also always wrote. */
-const read: SiblingDialect['read'] = (object) => {
+/**
+ * Reads the canary's share from its Ingress, taking `canary-weight-total` into account. Earlier versions of this action
+ * wrote the total even for whole percentages.
+ */
+const readCanaryIngressWeight: SiblingDialect['read'] = (object) => {
   const [weight, total] = [nginxValue(object, 'canary-weight') ?? '', nginxValue(object, 'canary-weight-total')];
-  const isOurs = isOn(object, 'canary') && [null, '100', String(TENTHS)].includes(total);
-  if (!isOurs || !/^\d{1,4}$/.test(weight)) return null;
-  return Number(weight) * (total === String(TENTHS) ? 10 : 100);
+  const hasSupportedAnnotations =
+    isOn(object, 'canary') && [null, '100', String(WEIGHT_TOTAL_FOR_TENTHS)].includes(total);
+  if (!hasSupportedAnnotations || !/^\d{1,4}$/.test(weight)) return null;
+  return Number(weight) * (total === String(WEIGHT_TOTAL_FOR_TENTHS) ? 10 : 100);
 };
 
 /**
- * Traefik 3.5 and 3.6 read Ingresses of this class and know no canaries: the copy would be a second rule for the same
- * requests, which gets all of them or none. They pass over an Ingress whose certificate does not exist, and those that know
- * canaries do not look at it (pkg/provider/kubernetes/ingress-nginx: 3.6.24, kubernetes.go, loadCertificates; 3.7.9,
- * build.go. ingress-nginx v1.15.1, controller.go, createServers).
+ * The canary Ingress names a TLS Secret that does not exist, which makes Traefik 3.5 and 3.6 skip it. Those versions
+ * serve this class without canary support, so the canary would get all of the traffic or none. Controllers with canary
+ * support ignore its certificate.
+ *
+ * Sources: Traefik's pkg/provider/kubernetes/ingress-nginx (3.6.24: kubernetes.go, loadCertificates; 3.7.9: build.go),
+ * and ingress-nginx v1.15.1 (controller.go, createServers).
  */
-const NO_CERTIFICATE = [{ secretName: 'canary-rollout-none' }];
+const NONEXISTENT_CERTIFICATE = [{ secretName: 'canary-rollout-none' }];
 
-/** A canary Ingress of the user's that takes no request: no weight, and neither header nor cookie. */
-const isIdle = (object: KubeObject): boolean =>
+/**
+ * Returns true for a canary Ingress that gets no requests, because it has weight 0 and neither a header nor a cookie
+ * rule.
+ */
+const isIdleCanaryIngress = (object: KubeObject): boolean =>
   isOn(object, 'canary') &&
   ['canary-by-header', 'canary-by-cookie'].every((key) => nginxValue(object, key) === null) &&
   Number(nginxValue(object, 'canary-weight') ?? 0) === 0;
 
 /**
- * https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/#canary, and Traefik's provider
+ * The adapter for the canary annotations of ingress-nginx, which Traefik's provider also reads
  * (pkg/provider/kubernetes/ingress-nginx/build.go). Certificates come from the user's Ingress.
+ * https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/#canary
  */
-const dialect: SiblingDialect = {
+const nginxIngressAdapter: SiblingDialect = {
   kind: ingressKind('nginx'),
-  parts: TENTHS,
+  parts: WEIGHT_TOTAL_FOR_TENTHS,
   nameLimit: 253,
   isOf: isOfNginx,
   readsSiblings: true,
   places: (object, _namespace, service) => placesOf(object, service),
   backends: servicesOf,
-  leads: (object, { name }) => (isIdle(object) ? false : defaultService(object) === name ? true : null),
+  leads: (object, { name }) => (isIdleCanaryIngress(object) ? false : defaultService(object) === name ? true : null),
   copy: (object, { service, canaryService }) => ({
     labels: copiedLabels(object),
-    annotations: annotationsFor(object),
+    annotations: buildCanaryIngressAnnotations(object),
     fields: {
       spec: {
         ...(classFields(object).spec as object),
-        tls: NO_CERTIFICATE,
+        tls: NONEXISTENT_CERTIFICATE,
         rules: rulesFor(object, service, canaryService),
       },
     },
   }),
   ties: classTies,
-  weightAt: at('canary-weight'),
+  weightAt: toNginxAnnotationPointer('canary-weight'),
   none: '0',
-  write,
-  read,
+  write: buildCanaryWeightFields,
+  read: readCanaryIngressWeight,
   field: `metadata.annotations[${PREFIX}canary-weight]`,
   check: checkIngress,
 };
 
-const portsTo = (object: KubeObject, service: string): readonly string[] =>
+const listIngressPortsForService = (object: KubeObject, service: string): readonly string[] =>
   pathsTo(object, service).map(({ port }) => canonical(port));
 
 /**
- * A canary is one of the upstream, which all rules to one port of a Service have in common (ingress-nginx, controller.go,
- * `mergeAlternativeBackends`; Traefik, pkg/provider/kubernetes/ingress-nginx/build.go).
+ * A canary attaches to the upstream, which all Ingress rules for the same Service port share (ingress-nginx,
+ * controller.go, `mergeAlternativeBackends`; Traefik, pkg/provider/kubernetes/ingress-nginx/build.go).
  */
-const joined: NonNullable<TrafficRouter['joined']> = (object, other, { name }) => {
-  const [ours, theirs] = [portsTo(object, name), portsTo(other, name)];
-  // An Ingress for another Service with the same pods shares no port with this one.
-  return classOf(object) === classOf(other) && theirs.length > 0 && theirs.every((port) => ours.includes(port));
+const sharesNginxUpstream: NonNullable<TrafficRouter['joined']> = (object, otherIngress, { name }) => {
+  const [ports, otherPorts] = [
+    listIngressPortsForService(object, name),
+    listIngressPortsForService(otherIngress, name),
+  ];
+  // An Ingress that reaches the same pods through another Service has no ports here, and does not share the split.
+  return (
+    classOf(object) === classOf(otherIngress) &&
+    otherPorts.length > 0 &&
+    otherPorts.every((port) => ports.includes(port))
+  );
 };
 
-const others: NonNullable<TrafficRouter['others']> = (object) => {
+const describeUnsupportedIngress: NonNullable<TrafficRouter['others']> = (object) => {
   if (isOfF5(object))
     return {
       whose: 'has annotations of the F5 NGINX Ingress Controller, which does not support canary Ingresses',
@@ -182,9 +204,12 @@ const others: NonNullable<TrafficRouter['others']> = (object) => {
       whose: `is itself a canary Ingress (annotation ${PREFIX}canary)`,
       wayOut: "route the host's main Ingress to the Service, and delete this one",
     };
-  const known = othersOf(object);
-  if (known !== null)
-    return { whose: `${known.whose} does not support ingress-nginx canary annotations`, wayOut: known.instead };
+  const otherController = othersOf(object);
+  if (otherController !== null)
+    return {
+      whose: `${otherController.whose} does not support ingress-nginx canary annotations`,
+      wayOut: otherController.instead,
+    };
   const hint = hintedBy(object);
   if (hint !== null)
     return {
@@ -200,11 +225,12 @@ const others: NonNullable<TrafficRouter['others']> = (object) => {
       };
 };
 
-const router = siblingRouter({
+const nginxSiblingRouter = siblingRouter({
   name: 'nginx',
   title: 'Ingress with the canary annotations of ingress-nginx',
-  dialect,
-  // 3.3 s between two syncs of the controller (--sync-rate-limit 0.3) and 1 s until a worker reads its backends (balancer.lua).
+  dialect: nginxIngressAdapter,
+  // Ingress-nginx syncs at most every 3.3s (--sync-rate-limit 0.3), and a worker reads its backends up to 1s later
+  // (balancer.lua).
   settleMs: 10_000,
   writes: [
     'a canary Ingress (`checkout-canary`) with the rules that route to the Service',
@@ -213,26 +239,32 @@ const router = siblingRouter({
 });
 
 /**
- * The controller looks up stable's upstream first, and answers 503 before it considers the canary if that has no endpoints
- * (rootfs/etc/nginx/lua/balancer.lua, `get_balancer`; https://github.com/kubernetes/ingress-nginx/issues/9635).
+ * Ingress-nginx looks up stable's upstream first. If that has no endpoints, it returns 503 without considering the
+ * canary (rootfs/etc/nginx/lua/balancer.lua, `get_balancer`; https://github.com/kubernetes/ingress-nginx/issues/9635).
  */
 const NEEDS_READY_STABLE: StableRequirement = { controller: 'ingress-nginx', status: 503 };
 
-/** Traefik's provider makes a weighted service of both backends (3.7: pkg/provider/kubernetes/ingress-nginx/translator.go). */
-const narrowAbilities: NonNullable<TrafficRouter['narrowAbilities']> = (abilities, cache, target) => {
+/**
+ * Traefik's ingress-nginx provider does not need a ready stable pod, because it builds one weighted service from both
+ * backends (3.7: pkg/provider/kubernetes/ingress-nginx/translator.go).
+ */
+const adjustCapabilitiesForTraefik: NonNullable<TrafficRouter['narrowAbilities']> = (abilities, cache, target) => {
   const isTraefik = existingRoutes(cache, target).every(({ object }) => isOfTraefik(object));
   return isTraefik ? { ...abilities, needsReadyStable: null } : abilities;
 };
 
-const routerWithPreview = withPreviewFields(router, previewFields);
+const routerWithPreview = withPreviewFields(nginxSiblingRouter, previewFields);
 
-/** Ingresses with the canary annotations of ingress-nginx: its own, Traefik's provider for them, and forks. */
+/**
+ * The router for Ingresses with ingress-nginx's canary annotations. It works with ingress-nginx, its forks, and
+ * Traefik's ingress-nginx provider.
+ */
 export const nginx: TrafficRouter = {
   ...routerWithPreview,
   abilities: { ...routerWithPreview.abilities, needsReadyStable: NEEDS_READY_STABLE },
-  narrowAbilities,
+  narrowAbilities: adjustCapabilitiesForTraefik,
   hints: ingressClasses,
   coarser: wholePercents,
-  joined,
-  others,
+  joined: sharesNginxUpstream,
+  others: describeUnsupportedIngress,
 };

@@ -19,61 +19,81 @@ const INGRESS_CLASS: ResourceKind = {
   plural: 'ingressclasses',
 };
 
-const classRef = (ingress: KubeObject): ObjectRef | null => {
+const buildIngressClassRef = (ingress: KubeObject): ObjectRef | null => {
   const name = classOf(ingress);
   return name === null ? null : objectRef(INGRESS_CLASS, '', name);
 };
 
-/** The IngressClasses of the routes: the chart and the manifests of ingress-nginx label theirs with its version. */
+/**
+ * Lists the routes' IngressClasses, because ingress-nginx's chart and manifests label its IngressClass with the
+ * controller version.
+ */
 export const ingressClasses: NonNullable<TrafficRouter['hints']> = (cache, target) =>
-  existingRoutes(cache, target).flatMap(({ object }) => classRef(object) ?? []);
+  existingRoutes(cache, target).flatMap(({ object }) => buildIngressClassRef(object) ?? []);
 
-/** Ignores the version label of a class that does not belong to ingress-nginx. */
-const versionOf = (ingressClass: KubeObject | null): string | null =>
+/**
+ * Reads the controller version from an IngressClass's label. Returns null if the class does not belong to
+ * ingress-nginx.
+ */
+const readIngressNginxVersion = (ingressClass: KubeObject | null): string | null =>
   ingressClass !== null && asKind('IngressClass', ingressClass).spec?.controller?.includes('ingress-nginx')
     ? (ingressClass.metadata.labels?.['app.kubernetes.io/version'] ?? null)
     : null;
 
-/** https://github.com/kubernetes/ingress-nginx/blob/main/changelog/controller-1.7.0.md (#9729) */
-const readsTotal = (version: string): boolean => {
+/**
+ * Ingress-nginx supports `canary-weight-total` from version 1.7.0:
+ * https://github.com/kubernetes/ingress-nginx/blob/main/changelog/controller-1.7.0.md (#9729)
+ */
+const supportsCanaryWeightTotal = (version: string): boolean => {
   const [, major = 0, minor = 0] = (/^v?(\d+)\.(\d+)/.exec(version) ?? []).map(Number);
   return major > 1 || (major === 1 && minor >= 7);
 };
 
-/** Whoever serves an Ingress writes its address, under the name of its program. */
-const isServedBy =
-  (program: string) =>
+/**
+ * Identifies an Ingress's controller by the field manager of `status.loadBalancer`. A controller writes that field
+ * under the name of its executable.
+ */
+const createServedByPredicate =
+  (managerName: string) =>
   (ingress: KubeObject): boolean => {
     const writers = entriesOf(ingress).filter(({ owns }) => owns(['f:status', 'f:loadBalancer']));
-    return writers.length > 0 && writers.every(({ manager }) => manager === program);
+    return writers.length > 0 && writers.every(({ manager }) => manager === managerName);
   };
 
-/** It reads the total in every version that reads canary Ingresses (3.7: pkg/provider/kubernetes/ingress-nginx/build.go). */
-export const isOfTraefik = isServedBy('traefik');
+/**
+ * Traefik supports `canary-weight-total` in every version that supports canary Ingresses (3.7:
+ * pkg/provider/kubernetes/ingress-nginx/build.go).
+ */
+export const isOfTraefik = createServedByPredicate('traefik');
 
-/** The name of its program (kubernetes/ingress-nginx, rootfs/Dockerfile). */
-export const isOfIngressNginx = isServedBy('nginx-ingress-controller');
+/** The field manager of ingress-nginx is the name of its executable (kubernetes/ingress-nginx, rootfs/Dockerfile). */
+export const isOfIngressNginx = createServedByPredicate('nginx-ingress-controller');
 
-const ADVICE =
+const WHOLE_PERCENT_ADVICE =
   'use whole percentages, or set `allow: canary-weight-total` if the controller is Traefik or ingress-nginx 1.7.0 or newer';
 
-const coarse = (known: string): Coarser => ({
+const createWholePercentLimit = (versionClause: string): Coarser => ({
   granularity: 100,
-  why: `ingress-nginx before 1.7.0 reads tenths of a percent as whole percents, and ${known}`,
-  advice: ADVICE,
+  why: `ingress-nginx before 1.7.0 reads tenths of a percent as whole percents, and ${versionClause}`,
+  advice: WHOLE_PERCENT_ADVICE,
   allow: 'canary-weight-total',
 });
 
-/** Tenths are ten times as much to a controller that does not read the total: they need one that is known to. */
+/**
+ * Limits weights to whole percentages unless the controller is known to support `canary-weight-total`. One that ignores
+ * it would send the canary ten times the intended traffic.
+ */
 export const wholePercents: NonNullable<TrafficRouter['coarser']> = (cache, { routes }) => {
   for (const ref of routes) {
     const ingress = objectIn(cache, ref);
     if (ingress === null || isOfTraefik(ingress)) continue;
-    const at = classRef(ingress);
-    const version = versionOf(at === null ? null : objectIn(cache, at));
-    if (version === null) return coarse(`the controller version for ${refText(ref)} is unknown`);
-    if (!readsTotal(version))
-      return coarse(`IngressClass ${quoted(at?.name ?? '')} is labelled with version ${quoted(version)}`);
+    const ingressClassRef = buildIngressClassRef(ingress);
+    const version = readIngressNginxVersion(ingressClassRef === null ? null : objectIn(cache, ingressClassRef));
+    if (version === null) return createWholePercentLimit(`the controller version for ${refText(ref)} is unknown`);
+    if (!supportsCanaryWeightTotal(version))
+      return createWholePercentLimit(
+        `IngressClass ${quoted(ingressClassRef?.name ?? '')} is labelled with version ${quoted(version)}`,
+      );
   }
   return null;
 };

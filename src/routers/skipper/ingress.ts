@@ -12,197 +12,235 @@ import { ofRole } from '../base/weighted/rules.ts';
 import { CONSISTENT_HASH, hasTraffic } from './predicates.ts';
 import { outrankedByExtra } from './route-priority.ts';
 
-/** One path of a rule, with every backend that is written for it. */
-interface Group {
-  /** `spec.rules[0].http.paths[/]` */
+/** One path of an Ingress rule, with all backends that are listed for it. */
+interface PathGroup {
+  /** The path's location for messages, such as `spec.rules[0].http.paths[/]`. */
   readonly text: string;
   readonly signature: string;
   readonly entries: readonly { readonly service: string; readonly at: string; readonly fields: Fields }[];
-  /** A Service that is there more than once: only one of them would get its weight. */
+  /** A Service that is listed more than once for this path, or null. Only one of its entries would get the weight. */
   readonly twice: string | null;
 }
 
-const QUOTED_LIMIT = 100;
+const MAX_QUOTED_LENGTH = 100;
 
 /**
- * Paths of the same text in one rule are a split, whatever their types are.
+ * Skipper treats identical paths within one Ingress rule as a traffic split, whatever their `pathType` is.
  * https://github.com/zalando/skipper/blob/master/dataclients/kubernetes/ingressv1.go (computeBackendWeightsV1)
  */
-export const groupsOf = (object: KubeObject): readonly Group[] => {
-  const groups = new Map<string, Omit<Group, 'twice'>>();
+export const groupsOf = (object: KubeObject): readonly PathGroup[] => {
+  const groups = new Map<string, Omit<PathGroup, 'twice'>>();
   for (const { rule, host, service, at, fields } of pathsOf(object)) {
     if (service === undefined) continue;
     const { path = '' } = fields;
     const entries = [...(groups.get(`${rule} ${path}`)?.entries ?? []), { service, at, fields }];
-    const text = `spec.rules[${rule}].http.paths[${path.slice(0, QUOTED_LIMIT)}]`;
+    const text = `spec.rules[${rule}].http.paths[${path.slice(0, MAX_QUOTED_LENGTH)}]`;
     groups.set(`${rule} ${path}`, { text, signature: canonical([host, path]), entries });
   }
   return [...groups.values()].map((group) => {
     const names = group.entries.map(({ service }) => service);
-    return { ...group, twice: names.find((name, at) => names.indexOf(name) !== at) ?? null };
+    return { ...group, twice: names.find((name, index) => names.indexOf(name) !== index) ?? null };
   });
 };
 
-/** Stable, the canary and each Service that shares a path with stable, or with one that does: one weight counts for all. */
-const sharing = (groups: readonly Group[], stable: string, canary: string | null): ReadonlySet<string> => {
-  const found = new Set([stable, ...(canary === null ? [] : [canary])]);
-  for (let before = 0; before < found.size; ) {
-    before = found.size;
+/**
+ * Finds stable, the canary and every Service that shares a path with them, directly or transitively. Their weights are
+ * linked, because one weight for each Service applies to all paths.
+ */
+const findServicesSharingWeights = (
+  groups: readonly PathGroup[],
+  stable: string,
+  canary: string | null,
+): ReadonlySet<string> => {
+  const services = new Set([stable, ...(canary === null ? [] : [canary])]);
+  for (let previousSize = 0; previousSize < services.size; ) {
+    previousSize = services.size;
     for (const { entries } of groups)
-      if (entries.some(({ service }) => found.has(service))) for (const { service } of entries) found.add(service);
+      if (entries.some(({ service }) => services.has(service)))
+        for (const { service } of entries) services.add(service);
   }
-  return found;
+  return services;
 };
 
-const ENTRY = /^\/spec\/rules\/(\d+)\/http\/paths\/(\d+)$/;
+const PATH_ENTRY_POINTER = /^\/spec\/rules\/(\d+)\/http\/paths\/(\d+)$/;
 
-/** From the end of each list on, so that places are still those that were read; what goes goes before what comes. */
-const lastFirst = (operations: readonly Operation[]): readonly Operation[] => {
-  const rank = ({ path, op }: Operation): readonly [number, number, number] => {
-    const [, rule, entry] = ENTRY.exec(path) ?? [];
+/**
+ * Sorts path operations from the end of each list, so that their indexes stay valid. At the same index, a removal comes
+ * before an insertion.
+ */
+const sortOperationsLastIndexFirst = (operations: readonly Operation[]): readonly Operation[] => {
+  const toOperationSortKey = ({ path, op }: Operation): readonly [number, number, number] => {
+    const [, rule, entry] = PATH_ENTRY_POINTER.exec(path) ?? [];
     return [Number(rule), Number(entry), op === 'remove' ? 1 : 0];
   };
-  return [...operations].sort((one, other) => {
-    const [a, b] = [rank(one), rank(other)];
+  return [...operations].sort((operation, otherOperation) => {
+    const [a, b] = [toOperationSortKey(operation), toOperationSortKey(otherOperation)];
     return b[0] - a[0] || b[1] - a[1] || b[2] - a[2];
   });
 };
 
-const distinct = (operations: readonly Operation[]): readonly Operation[] => [
+const dedupeOperations = (operations: readonly Operation[]): readonly Operation[] => [
   ...new Map(operations.map((operation) => [canonical(operation), operation])).values(),
 ];
 
 /**
- * The changes of all paths as one patch: paths of one list share its places, and all share the annotation. A text that is
- * put back outranks changes of single weights.
+ * Merges the changes of all paths into one patch, because the paths share their list indexes and one weights
+ * annotation. Restoring the annotation's whole text overrides changes to single weights.
  */
-const encodeWeights = (
+const mergeSkipperIngressOperations = (
   object: KubeObject,
   key: string,
   operations: readonly Operation[],
-  exact: boolean,
+  shouldTestOldText: boolean,
 ): readonly Operation[] => {
-  const isMove = ({ path, op }: Operation): boolean => op !== 'test' && ENTRY.test(path);
-  const isText = ({ path, op }: Operation): boolean => op !== 'test' && path === annotationPath(key);
-  const isWeight = ({ path }: Operation): boolean => path.startsWith(`${DECODED}/`);
-  const moves = lastFirst(distinct(operations.filter(isMove)));
-  const texts = distinct(operations.filter(isText));
-  const weights = texts.length > 0 ? [] : operations.filter(isWeight);
-  const others = distinct(operations.filter((one) => !isMove(one) && !isText(one) && !isWeight(one)));
-  return [...encodeAnnotation(object, key, [...others, ...weights], exact), ...moves, ...texts];
+  const changesPathList = ({ path, op }: Operation): boolean => op !== 'test' && PATH_ENTRY_POINTER.test(path);
+  const replacesAnnotation = ({ path, op }: Operation): boolean => op !== 'test' && path === annotationPath(key);
+  const changesWeight = ({ path }: Operation): boolean => path.startsWith(`${DECODED}/`);
+  const pathOperations = sortOperationsLastIndexFirst(dedupeOperations(operations.filter(changesPathList)));
+  const annotationOperations = dedupeOperations(operations.filter(replacesAnnotation));
+  const weightOperations = annotationOperations.length > 0 ? [] : operations.filter(changesWeight);
+  const otherOperations = dedupeOperations(
+    operations.filter(
+      (operation) => !changesPathList(operation) && !replacesAnnotation(operation) && !changesWeight(operation),
+    ),
+  );
+  return [
+    ...encodeAnnotation(object, key, [...otherOperations, ...weightOperations], shouldTestOldText),
+    ...pathOperations,
+    ...annotationOperations,
+  ];
 };
 
-/** https://opensource.zalando.com/skipper/kubernetes/ingress-usage/#blue-green-deployments */
+/**
+ * The annotation that holds Skipper's weight for each Service of an Ingress:
+ * https://opensource.zalando.com/skipper/kubernetes/ingress-usage/#blue-green-deployments
+ */
 export const WEIGHTS = 'zalando.org/backend-weights';
-const ALGORITHM = 'zalando.org/skipper-loadbalancer';
-const PREDICATE = 'zalando.org/skipper-predicate';
-/** The text is saved with each path in the state of the rollout. */
-const TEXT_LIMIT = 4000;
+const LOAD_BALANCER_ANNOTATION = 'zalando.org/skipper-loadbalancer';
+const PREDICATE_ANNOTATION = 'zalando.org/skipper-predicate';
+/** Limits the size of the weights annotation, because its text is saved in the rollout state once for each path. */
+const MAX_ANNOTATION_LENGTH = 4000;
 
-const weightAtOf = (service: string): string => `${DECODED}/${pointerPart(service)}`;
+const buildServiceWeightPointer = (service: string): string => `${DECODED}/${pointerPart(service)}`;
 
-/** The weights of the annotation by Service; one for the whole Ingress. */
-type Weights = ReadonlyMap<string, number>;
+/** The weight of each Service, according to the annotation. It applies to the whole Ingress. */
+type ServiceWeights = ReadonlyMap<string, number>;
 
-const weightsOf = (object: KubeObject, names: ReadonlySet<string>): Result<Weights, string> => {
+const parseBackendWeightsAnnotation = (
+  object: KubeObject,
+  names: ReadonlySet<string>,
+): Result<ServiceWeights, string> => {
   const text = object.metadata.annotations?.[WEIGHTS];
   if (text === undefined) return ok(new Map());
-  if (text.length > TEXT_LIMIT) return problem(`annotation ${WEIGHTS} is longer than ${TEXT_LIMIT} characters`);
-  const decoded = decodedFrom(object, WEIGHTS);
-  if (decoded === null) return problem(`annotation ${WEIGHTS} is not a JSON object`);
-  const found = new Map<string, number>();
+  if (text.length > MAX_ANNOTATION_LENGTH)
+    return problem(`annotation ${WEIGHTS} is longer than ${MAX_ANNOTATION_LENGTH} characters`);
+  const parsedWeights = decodedFrom(object, WEIGHTS);
+  if (parsedWeights === null) return problem(`annotation ${WEIGHTS} is not a JSON object`);
+  const weights = new Map<string, number>();
   for (const name of names) {
-    if (!Object.hasOwn(decoded, name)) continue;
-    const weight = countOf(decoded[name]);
+    if (!Object.hasOwn(parsedWeights, name)) continue;
+    const weight = countOf(parsedWeights[name]);
     if (weight === null) return problem(`annotation ${WEIGHTS}: the weight of ${name} is not an integer`);
-    found.set(name, weight);
+    weights.set(name, weight);
   }
-  return ok(found);
+  return ok(weights);
 };
 
-/** An absent weight is 0, and where all of a path are 0 each gets the same. */
-const countsIn = (weights: Weights) => {
-  const isEven = [...weights.values()].every((weight) => weight === 0);
-  return (service: string): number => (isEven ? 1 : (weights.get(service) ?? 0));
+/** Skipper treats an omitted weight as 0. If all weights of a path are 0, it splits traffic evenly. */
+const createEffectiveWeightLookup = (weights: ServiceWeights) => {
+  const isEvenSplit = [...weights.values()].every((weight) => weight === 0);
+  return (service: string): number => (isEvenSplit ? 1 : (weights.get(service) ?? 0));
 };
 
-const backendOf = (service: string, role: Role, weights: Weights) => ({
+const buildWeightedBackend = (service: string, role: Role, weights: ServiceWeights) => ({
   role,
   name: service,
-  weightAt: weightAtOf(service),
-  weight: countsIn(weights)(service),
+  weightAt: buildServiceWeightPointer(service),
+  weight: createEffectiveWeightLookup(weights)(service),
   written: weights.get(service) ?? null,
   key: service,
   pair: '',
 });
 
-/** A path's backends, and all backends whose weights are proportional to theirs. */
-const backendsOf = (group: Group, shared: ReadonlySet<string>, weights: Weights, sides: Sides): readonly Backend[] => {
-  const own = group.entries
-    .filter(({ service }) => service === sides.service || service === sides.canaryService)
+/** Lists a path's stable and canary backends, and all other backends whose weights are proportional to theirs. */
+const listPathGroupBackends = (
+  group: PathGroup,
+  sharingServices: ReadonlySet<string>,
+  weights: ServiceWeights,
+  serviceNames: Sides,
+): readonly Backend[] => {
+  const rolloutBackends = group.entries
+    .filter(({ service }) => service === serviceNames.service || service === serviceNames.canaryService)
     .map(({ service, at, fields }) => ({
-      ...backendOf(service, service === sides.service ? 'stable' : 'canary', weights),
+      ...buildWeightedBackend(service, service === serviceNames.service ? 'stable' : 'canary', weights),
       at,
       identity: [testOf(`${at}/backend/service/name`, service)],
       fields,
     }));
-  const others = [...shared].filter((service) => service !== sides.service && service !== sides.canaryService);
+  const otherServices = [...sharingServices].filter(
+    (service) => service !== serviceNames.service && service !== serviceNames.canaryService,
+  );
   return [
-    ...own,
-    ...others.map((service) => ({
-      ...backendOf(service, 'foreign', weights),
-      at: weightAtOf(service),
+    ...rolloutBackends,
+    ...otherServices.map((service) => ({
+      ...buildWeightedBackend(service, 'foreign', weights),
+      at: buildServiceWeightPointer(service),
       identity: [],
       fields: {},
     })),
   ];
 };
 
-const rules = (object: KubeObject, sides: Sides): Result<readonly Rule[], string> => {
-  const inNamespace = (object.metadata.namespace ?? sides.namespace) === sides.namespace;
-  if (!inNamespace || sides.service === null) return ok([]);
+const parseSkipperIngressRules = (object: KubeObject, serviceNames: Sides): Result<readonly Rule[], string> => {
+  const inNamespace = (object.metadata.namespace ?? serviceNames.namespace) === serviceNames.namespace;
+  if (!inNamespace || serviceNames.service === null) return ok([]);
   const groups = groupsOf(object);
-  const shared = sharing(groups, sides.service, sides.canaryService);
-  const weights = weightsOf(object, shared);
+  const sharingServices = findServicesSharingWeights(groups, serviceNames.service, serviceNames.canaryService);
+  const weights = parseBackendWeightsAnnotation(object, sharingServices);
   if (!weights.ok) return weights;
-  const twice = groups.find(({ twice: service }) => service !== null && shared.has(service));
-  if (twice !== undefined) return problem(`${twice.text} lists Service ${twice.twice} more than once`);
-  const ours = groups.filter(({ entries }) =>
-    entries.some(({ service }) => service === sides.service || service === sides.canaryService),
+  const duplicateGroup = groups.find(({ twice: service }) => service !== null && sharingServices.has(service));
+  if (duplicateGroup !== undefined)
+    return problem(`${duplicateGroup.text} lists Service ${duplicateGroup.twice} more than once`);
+  const rolloutGroups = groups.filter(({ entries }) =>
+    entries.some(({ service }) => service === serviceNames.service || service === serviceNames.canaryService),
   );
   const text = object.metadata.annotations?.[WEIGHTS] ?? null;
   return ok(
-    ours.map((group, index) => ({
+    rolloutGroups.map((group, index) => ({
       index,
       text: group.text,
       signature: group.signature,
-      backends: backendsOf(group, shared, weights.value, sides),
+      backends: listPathGroupBackends(group, sharingServices, weights.value, serviceNames),
       form: { text },
     })),
   );
 };
 
-const removeOf = ({ at, weightAt }: Backend): readonly Operation[] => [removeAt(at), removeAt(weightAt)];
+const removePathAndWeight = ({ at, weightAt }: Backend): readonly Operation[] => [removeAt(at), removeAt(weightAt)];
 
-/** The annotation as it was, absent or in the same text, if it is that but for the weights of the rollout. */
-const close: NonNullable<Dialect['close']> = (rule, record, object) => {
+/**
+ * Restores the weights annotation to its exact original text, or removes it if it was absent. Returns null if it was
+ * also edited outside the rollout.
+ */
+const restoreWeightsAnnotation: NonNullable<Dialect['close']> = (rule, record, object) => {
   const canaries = ofRole(rule, 'canary');
-  const weights = rule.backends.flatMap((backend) => {
+  const weightOperations = rule.backends.flatMap((backend) => {
     if (backend.role === 'canary') return [removeAt(backend.weightAt)];
-    const known = backend.role === 'stable' ? record.stable[0] : record.foreign.find(({ key }) => key === backend.key);
-    return known === undefined ? [] : weightBack(backend, known);
+    const originalWeight =
+      backend.role === 'stable' ? record.stable[0] : record.foreign.find(({ key }) => key === backend.key);
+    return originalWeight === undefined ? [] : weightBack(backend, originalWeight);
   });
-  const before = textOf(fieldsOf(record.form)['text']);
-  const text = textBack(object, { key: WEIGHTS, root: DECODED, before }, weights);
-  return text === null ? null : [...canaries.map(({ at }) => removeAt(at)), ...text];
+  const originalText = textOf(fieldsOf(record.form)['text']);
+  const restoreOperations = textBack(object, { key: WEIGHTS, root: DECODED, before: originalText }, weightOperations);
+  return restoreOperations === null ? null : [...canaries.map(({ at }) => removeAt(at)), ...restoreOperations];
 };
 
-const isDefault = (object: KubeObject, { service }: Sides): boolean =>
+const isStableDefaultBackend = (object: KubeObject, { service }: Sides): boolean =>
   specOf(object).defaultBackend?.service?.name === service;
 
-const defaultFindings = (route: Route, sides: Sides): readonly Finding[] => {
-  const { service } = sides;
-  if (!isDefault(route.object, sides)) return [];
+const checkDefaultBackend = (route: Route, serviceNames: Sides): readonly Finding[] => {
+  const { service } = serviceNames;
+  if (!isStableDefaultBackend(route.object, serviceNames)) return [];
   return [
     routeFinding(
       'route-default-backend',
@@ -213,69 +251,74 @@ const defaultFindings = (route: Route, sides: Sides): readonly Finding[] => {
   ];
 };
 
-const predicateFindings = (route: Route): readonly Finding[] =>
-  hasTraffic(route.object.metadata.annotations?.[PREDICATE] ?? '')
+const checkTrafficPredicateAnnotation = (route: Route): readonly Finding[] =>
+  hasTraffic(route.object.metadata.annotations?.[PREDICATE_ANNOTATION] ?? '')
     ? [
         routeFinding(
           'skipper-traffic-predicate',
           route,
-          `: annotation ${PREDICATE} has a Traffic() predicate, which cannot be combined with weights`,
+          `: annotation ${PREDICATE_ANNOTATION} has a Traffic() predicate, which cannot be combined with weights`,
           `Use weights in ${WEIGHTS} instead.`,
         ),
       ]
     : [];
 
-const stickyFindings = (route: Route): readonly Finding[] =>
-  route.object.metadata.annotations?.[ALGORITHM] === CONSISTENT_HASH
-    ? [stickyFinding(route, `${CONSISTENT_HASH} in annotation ${ALGORITHM}`)]
+const checkConsistentHashAnnotation = (route: Route): readonly Finding[] =>
+  route.object.metadata.annotations?.[LOAD_BALANCER_ANNOTATION] === CONSISTENT_HASH
+    ? [stickyFinding(route, `${CONSISTENT_HASH} in annotation ${LOAD_BALANCER_ANNOTATION}`)]
     : [];
 
-/** How many backends share the path of a rule. */
-const countOfPath = (object: KubeObject) => {
+/** Creates a function that counts the backends which share a rule's Ingress path. */
+const createPathBackendCounter = (object: KubeObject) => {
   const groups = groupsOf(object);
-  return ({ signature }: Rule): number => groups.find((one) => one.signature === signature)?.entries.length ?? 1;
+  return ({ signature }: Rule): number => groups.find((group) => group.signature === signature)?.entries.length ?? 1;
 };
 
-const isOf = (object: KubeObject): boolean =>
+const isSkipperIngress = (object: KubeObject): boolean =>
   hasClass(object, 'skipper') || object.metadata.annotations?.[WEIGHTS] !== undefined;
 
-/** Skipper's Ingress: weights by Service in an annotation, for all paths that have several of them. */
+/**
+ * The adapter for Skipper Ingresses. An annotation gives each Service a weight, which applies to every path that has
+ * several Services.
+ */
 export const skipperIngress: Dialect = {
   kind: ingressKind('skipper'),
-  // Weights are relative numbers; whole ones are exact.
+  // Skipper's weights are relative numbers. The rollout writes integers, because they are exact.
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
-  rules,
-  isOf,
-  leads: (object, sides) => isDefault(object, sides) || null,
+  rules: parseSkipperIngressRules,
+  isOf: isSkipperIngress,
+  leads: (object, serviceNames) => isStableDefaultBackend(object, serviceNames) || null,
   insert: (_rule, stable, { canary }, { canaryService }, object) => {
     if (canaryService === null) return [];
-    const first = groupsOf(object).find(({ entries }) => entries.some(({ at }) => at === stable.at))?.entries[0];
+    const firstEntry = groupsOf(object).find(({ entries }) => entries.some(({ at }) => at === stable.at))?.entries[0];
     const backend = fieldsOf(stable.fields['backend']);
     const service = copyOf(fieldsOf(backend['service']), { name: canaryService });
     return [
-      // As `addFirst`, among the entries of its path.
-      addAt(first?.at ?? stable.at, copyOf(stable.fields, { backend: copyOf(backend, { service }) })),
-      addAt(weightAtOf(canaryService), canary),
+      // The canary is inserted ahead of its path's other entries, so that only its route gains Skipper predicates (see
+      // `buildInsertFirstOperation`).
+      addAt(firstEntry?.at ?? stable.at, copyOf(stable.fields, { backend: copyOf(backend, { service }) })),
+      addAt(buildServiceWeightPointer(canaryService), canary),
     ];
   },
-  remove: (_rule, backend) => removeOf(backend),
-  close,
+  remove: (_rule, backend) => removePathAndWeight(backend),
+  close: restoreWeightsAnnotation,
   rename: ({ at }, { service }) => (service === null ? [] : [addAt(`${at}/backend/service/name`, service)]),
   undefine: ({ object }, { canaryService }) =>
     canaryService !== null && Object.hasOwn(decodedFrom(object, WEIGHTS) ?? {}, canaryService)
-      ? [removeAt(weightAtOf(canaryService))]
+      ? [removeAt(buildServiceWeightPointer(canaryService))]
       : [],
-  encode: ({ object }, operations, exact) => encodeWeights(object, WEIGHTS, operations, exact),
-  check: (route, sides, claimed) =>
-    claimed
+  encode: ({ object }, operations, shouldTestOldText) =>
+    mergeSkipperIngressOperations(object, WEIGHTS, operations, shouldTestOldText),
+  check: (route, serviceNames, isRolloutStarted) =>
+    isRolloutStarted
       ? []
       : [
-          ...defaultFindings(route, sides),
-          ...predicateFindings(route),
-          ...outrankedByExtra(route, countOfPath(route.object)),
-          ...stickyFindings(route),
+          ...checkDefaultBackend(route, serviceNames),
+          ...checkTrafficPredicateAnnotation(route),
+          ...outrankedByExtra(route, createPathBackendCounter(route.object)),
+          ...checkConsistentHashAnnotation(route),
         ],
   fields: ({ text }, { canaryService }) => [`${text}[${canaryService}]`, `metadata.annotations[${WEIGHTS}]`],
 };

@@ -4,49 +4,59 @@ import type { Json } from '../../util/units.ts';
 import type { Backend } from '../base/weighted/dialect.ts';
 
 /**
- * Whether requests are split by a predicate. Each route of a split by weights is tried with it on its own, so that both
- * together would take more than its part. https://opensource.zalando.com/skipper/reference/predicates/#traffic
+ * Detects a `Traffic()` predicate, which cannot be combined with weights. Skipper evaluates it separately for each
+ * weighted route, so together they would get more than the intended share.
+ * https://opensource.zalando.com/skipper/reference/predicates/#traffic
  */
 export const hasTraffic = (predicates: string): boolean => /(^|&&)\s*Traffic(Segment)?\s*\(/.test(predicates);
 
-/** Texts come from the cluster, and an expression may need the square of their length. */
-const LONGEST = 10_000;
-const TEXTS = /"(?:\\.|[^"\\])*"|`[^`]*`/g;
-/** They choose by themselves before predicates count, or count for nothing. */
-const WEIGHTLESS = ['Path', 'PathSubtree', 'TrafficSegment'];
+/** Limits the text that is scanned, because it comes from the cluster and the regexes may take quadratic time. */
+const MAX_ESKIP_LENGTH = 10_000;
+const STRING_LITERALS = /"(?:\\.|[^"\\])*"|`[^`]*`/g;
+/**
+ * Skipper predicates that do not count towards a route's priority. They are matched before priorities apply, or have no
+ * weight.
+ */
+const UNCOUNTED_PREDICATES = ['Path', 'PathSubtree', 'TrafficSegment'];
 
-/** Predicates or routes without the texts in them, which may hold any sign. */
-export const withoutTexts = (eskip: string): string => eskip.slice(0, LONGEST).replaceAll(TEXTS, '');
+/** Removes the string literals from Skipper predicates or routes, because they may contain any character. */
+export const withoutTexts = (eskip: string): string => eskip.slice(0, MAX_ESKIP_LENGTH).replaceAll(STRING_LITERALS, '');
 
-/** The predicate count that ranks routes with the same path (routing/datasource.go, processPredicates). */
+/**
+ * Counts the predicates by which Skipper ranks routes with the same path (routing/datasource.go, processPredicates).
+ */
 export const countPredicates = (predicates: string): number =>
   [...withoutTexts(predicates).matchAll(/([A-Za-z]\w*)\s*\(([^()]*)\)/g)]
-    .filter(([, name = '']) => !WEIGHTLESS.includes(name))
+    .filter(([, name = '']) => !UNCOUNTED_PREDICATES.includes(name))
     .reduce((sum, [, name, value]) => sum + (name === 'Weight' ? Number(value) || 0 : 1), 0);
 
 /**
- * The one algorithm that picks a pod by client.
+ * The only Skipper load balancing algorithm that picks a pod based on the client:
  * https://opensource.zalando.com/skipper/reference/backends/#load-balancer-backend
  */
 export const CONSISTENT_HASH = 'consistentHash';
 
 /**
- * Predicates for a preview route. It must outrank the stable and canary routes, which have one predicate more for each
- * further backend (`addFirst`). https://opensource.zalando.com/skipper/reference/predicates/#cookie (an expression for
- * the value)
+ * Builds the predicates of a preview route. `Weight()` makes it outrank the stable and canary routes, which get one
+ * more predicate for each additional backend. A cookie's value is matched as a regex:
+ * https://opensource.zalando.com/skipper/reference/predicates/#cookie
  */
-export const predicatesFor = ({ kind, name, value }: Cohort, backends: number): readonly string[] => [
+export const predicatesFor = ({ kind, name, value }: Cohort, backendCount: number): readonly string[] => [
   kind === 'header' ? `Header("${name}", "${value}")` : `Cookie("${name}", "^${value}$")`,
-  `Weight(${backends})`,
+  `Weight(${backendCount})`,
 ];
 
-/** Skipper keeps one value for each header, so that a route's own would be lost (eskip, Canonical). */
+/**
+ * Skipper keeps only one `Header()` value for each header name, so the preview's predicate would replace the route's
+ * own (eskip, Canonical).
+ */
 export const alreadyMatches = (predicates: string, { kind, name }: Cohort): boolean =>
   kind === 'header' && new RegExp(`Header\\s*\\(\\s*["\`]${name}["\`]`, 'i').test(predicates);
 
 /**
- * Puts a value at the begin of the list that an entry is in. Skipper gives a route more predicates the more backends come after
- * it, and where several routes have the path of a request, the one with most gets it: so only the canary's may have new ones.
+ * Inserts a value at the start of the list that contains this backend. Skipper gives a backend's route more predicates
+ * the more backends follow it, and the route with the most predicates wins. Putting the canary first leaves the other
+ * routes' priorities unchanged.
  * https://github.com/zalando/skipper at v0.27.65: dataclients/kubernetes/traffic.go (trafficPredicateCalculator),
  * routing/matcher.go (leafWeight)
  */

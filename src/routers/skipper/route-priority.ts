@@ -1,4 +1,4 @@
-// Routes that the canary's route would outrank by its number of predicates.
+// Finds Skipper routes that would lose requests to the canary's route, because it has more predicates.
 import type { Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
@@ -10,83 +10,104 @@ import { countPredicates, withoutTexts } from './predicates.ts';
 export const EXTRA = 'zalando.org/skipper-routes';
 export const OWN = 'zalando.org/skipper-predicate';
 
-/** A route that has the path of another. */
-interface Rival {
+/** A Skipper route, reduced to the properties that rank it against other routes with the same path. */
+interface RankedRoute {
   readonly text: string;
   readonly predicates: number;
   readonly methods: readonly string[];
 }
 
 /**
- * Of several routes with the path of a request, the one with most predicates gets it, and of equal ones any. The canary's has
- * one more than stable's, and one for each further backend (see `addFirst`).
+ * Among Skipper routes with the same path, the one with the most predicates wins, and ties are arbitrary. The canary's
+ * route has one more predicate than stable's, plus one for each additional backend.
  */
-export const isOutranked = (own: Rival, other: Rival, backends: number): boolean => {
-  const isApart =
-    own.methods.length > 0 && other.methods.length > 0 && !own.methods.some((one) => other.methods.includes(one));
-  return !isApart && other.predicates > own.predicates && other.predicates <= own.predicates + backends;
+export const isOutranked = (stableRoute: RankedRoute, otherRoute: RankedRoute, backendCount: number): boolean => {
+  const haveDisjointMethods =
+    stableRoute.methods.length > 0 &&
+    otherRoute.methods.length > 0 &&
+    !stableRoute.methods.some((method) => otherRoute.methods.includes(method));
+  return (
+    !haveDisjointMethods &&
+    otherRoute.predicates > stableRoute.predicates &&
+    otherRoute.predicates <= stableRoute.predicates + backendCount
+  );
 };
 
-const findingOf = (route: Route, own: string, other: string, backends: number): Finding => ({
+const buildRoutePriorityFinding = (
+  route: Route,
+  stableLabel: string,
+  otherLabel: string,
+  backendCount: number,
+): Finding => ({
   ...routeFinding(
     'skipper-route-priority',
     route,
-    `: ${other} has the same path as ${own} and too few extra predicates to keep its priority. Its requests could go to the canary`,
-    `Add the predicate \`Weight(${backends})\` to ${other} to keep its priority.`,
+    `: ${otherLabel} has the same path as ${stableLabel} and too few extra predicates to keep its priority. Its requests could go to the canary`,
+    `Add the predicate \`Weight(${backendCount})\` to ${otherLabel} to keep its priority.`,
   ),
-  // This algorithm adds no predicates: -kubernetes-backend-traffic-algorithm=traffic-segment-predicate
+  // The finding can be allowed, because Skipper adds no predicates with
+  // `-kubernetes-backend-traffic-algorithm=traffic-segment-predicate`.
   allow: `${route.ref.kind}/${route.ref.name}`,
 });
 
-/** A route of a RouteGroup; hosts are the same for all of them. */
+/**
+ * Reads the path, methods and predicate count of a RouteGroup's route. Hosts are ignored, because all routes of a group
+ * have the same ones.
+ */
 export const rivalIn = (
   value: unknown,
   index: number,
-): Rival & { readonly path: string; readonly isDefault: boolean } => {
+): RankedRoute & { readonly path: string; readonly isDefault: boolean } => {
   const { path, pathSubtree, pathRegexp, methods, predicates, backends } = fieldsOf(value);
-  const named = listOf(methods).flatMap((method) => textOf(method)?.toUpperCase() ?? []);
-  const written = listOf(predicates).map((one) => countPredicates(textOf(one) ?? ''));
+  const methodNames = listOf(methods).flatMap((method) => textOf(method)?.toUpperCase() ?? []);
+  const predicateCounts = listOf(predicates).map((predicate) => countPredicates(textOf(predicate) ?? ''));
   return {
     text: `spec.routes[${index}]`,
     path: (textOf(path) ?? textOf(pathSubtree) ?? '').replace(/\/$/, ''),
-    methods: named,
-    predicates: written.reduce(
-      (sum, one) => sum + one,
-      (named.length > 0 ? 1 : 0) + (textOf(pathRegexp) === null ? 0 : 1),
+    methods: methodNames,
+    predicates: predicateCounts.reduce(
+      (sum, count) => sum + count,
+      (methodNames.length > 0 ? 1 : 0) + (textOf(pathRegexp) === null ? 0 : 1),
     ),
     isDefault: listOf(backends).length === 0,
   };
 };
 
-/** Routes of the same RouteGroup that the canary's would take requests from. */
+/** Reports the routes in the same RouteGroup that would lose requests to the canary's route. */
 export const outrankedInGroup = (route: Route): readonly Finding[] => {
-  const all = listOf(fieldsOf(route.object['spec'])['routes']).map(rivalIn);
-  const ruleOf = ({ text, isDefault }: (typeof all)[number]): Rule | undefined =>
+  const rankedRoutes = listOf(fieldsOf(route.object['spec'])['routes']).map(rivalIn);
+  const findRuleForRoute = ({ text, isDefault }: (typeof rankedRoutes)[number]): Rule | undefined =>
     route.rules.find((rule) => rule.text === (isDefault ? 'spec.defaultBackends' : `${text}.backends`));
-  return all.flatMap((own) => {
-    const rule = ruleOf(own);
+  return rankedRoutes.flatMap((stableRoute) => {
+    const rule = findRuleForRoute(stableRoute);
     if (rule === undefined || ofRole(rule, 'stable').length === 0) return [];
     const { length } = rule.backends;
-    return all
-      .filter((other) => other.path === own.path && isOutranked(own, other, length))
-      .map((other) => findingOf(route, own.text, other.text, length));
+    return rankedRoutes
+      .filter((otherRoute) => otherRoute.path === stableRoute.path && isOutranked(stableRoute, otherRoute, length))
+      .map((other) => buildRoutePriorityFinding(route, stableRoute.text, other.text, length));
   });
 };
 
-/** Whether a route that an annotation adds to each path of an Ingress comes after one with so many predicates more. */
-export const isExtraOutranked = ({ metadata }: KubeObject, more: number): boolean => {
-  const { [EXTRA]: extra = '', [OWN]: own = '' } = metadata.annotations ?? {};
-  const stable: Rival = { text: 'the paths', predicates: countPredicates(own), methods: [] };
-  return withoutTexts(extra)
+/**
+ * Returns true if a route from the `skipper-routes` annotation would lose its priority once the Ingress's own route has
+ * this many extra predicates.
+ */
+export const isExtraOutranked = ({ metadata }: KubeObject, extraPredicates: number): boolean => {
+  const { [EXTRA]: customRoutes = '', [OWN]: ingressPredicates = '' } = metadata.annotations ?? {};
+  const stable: RankedRoute = { text: 'the paths', predicates: countPredicates(ingressPredicates), methods: [] };
+  return withoutTexts(customRoutes)
     .split(';')
-    .map((text): Rival => ({ text, predicates: countPredicates(text.split('->')[0] ?? ''), methods: [] }))
-    .some((other) => isOutranked(stable, other, more));
+    .map((text): RankedRoute => ({ text, predicates: countPredicates(text.split('->')[0] ?? ''), methods: [] }))
+    .some((otherRoute) => isOutranked(stable, otherRoute, extraPredicates));
 };
 
-/** The routes that an annotation adds to each path of an Ingress. */
-export const outrankedByExtra = (route: Route, backendsOf: (rule: Rule) => number): readonly Finding[] => {
-  const most = Math.max(0, ...route.rules.filter(hasStable).map(backendsOf));
-  return isExtraOutranked(route.object, most)
-    ? [findingOf(route, 'the paths', `a route in annotation ${EXTRA}`, most)]
+/**
+ * Reports routes from the `skipper-routes` annotation that would lose requests to the canary. Skipper adds those routes
+ * to each path of the Ingress.
+ */
+export const outrankedByExtra = (route: Route, countBackends: (rule: Rule) => number): readonly Finding[] => {
+  const maxBackends = Math.max(0, ...route.rules.filter(hasStable).map(countBackends));
+  return isExtraOutranked(route.object, maxBackends)
+    ? [buildRoutePriorityFinding(route, 'the paths', `a route in annotation ${EXTRA}`, maxBackends)]
     : [];
 };

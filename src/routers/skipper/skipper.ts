@@ -36,156 +36,181 @@ import { groupsOf, skipperIngress, WEIGHTS } from './ingress.ts';
 import { addFirst, alreadyMatches, CONSISTENT_HASH, hasTraffic, predicatesFor } from './predicates.ts';
 import { EXTRA, isExtraOutranked, isOutranked, OWN, outrankedInGroup, rivalIn } from './route-priority.ts';
 
-const backendsOf = (object: KubeObject): readonly Fields[] =>
+const listBackendDefinitions = (object: KubeObject): readonly Fields[] =>
   listOf(fieldsOf(object['spec'])['backends']).map(fieldsOf);
 
-/** The preview backend. It routes to stable while the preview is closed. */
-const previewOf = (name: string): string => `${name}-preview`;
+/** Returns the name of the preview backend, which routes to stable while the preview is off. */
+const toPreviewBackendName = (name: string): string => `${name}-preview`;
 
-/** The names of those of this Service; none where there is no preview. */
-const previewNames = (
+/**
+ * Lists the names of the existing preview backends for stable's Service. The set is empty if the rollout has no
+ * preview.
+ */
+const listPreviewBackendNames = (
   object: KubeObject,
   { preview, service }: Pick<Sides, 'preview' | 'service'>,
 ): ReadonlySet<string> => {
-  const all = preview === undefined ? [] : backendsOf(object);
-  const known = new Set(all.map(({ name }) => name));
-  const stable = all.filter(({ serviceName }) => service !== null && serviceName === service);
-  return new Set(stable.map(({ name }) => previewOf(textOf(name) ?? '')).filter((name) => known.has(name)));
+  const definitions = preview === undefined ? [] : listBackendDefinitions(object);
+  const definedNames = new Set(definitions.map(({ name }) => name));
+  const stable = definitions.filter(({ serviceName }) => service !== null && serviceName === service);
+  return new Set(
+    stable.map(({ name }) => toPreviewBackendName(textOf(name) ?? '')).filter((name) => definedNames.has(name)),
+  );
 };
 
-/** Whether a route leads to the preview, open or closed. */
-const isPreviewRoute = (route: unknown, previews: ReadonlySet<string>): boolean =>
-  listOf(fieldsOf(route)['backends']).some((entry) => previews.has(textOf(fieldsOf(entry)['backendName']) ?? ''));
+/** Returns true if the route uses a preview backend, whether the preview is on or off. */
+const isPreviewRoute = (route: unknown, previewNames: ReadonlySet<string>): boolean =>
+  listOf(fieldsOf(route)['backends']).some((entry) => previewNames.has(textOf(fieldsOf(entry)['backendName']) ?? ''));
 
-/** Routes name backends that the group defines; the canary's is a copy of stable's. */
-const canaryOf = (name: string): string => `${name}-canary`;
+/**
+ * Returns the name of the canary's backend definition in a RouteGroup. Routes reference backends by name, and the
+ * canary's is a copy of stable's.
+ */
+const toCanaryBackendName = (name: string): string => `${name}-canary`;
 
-interface Definition {
+interface BackendDefinition {
   readonly name: string;
   readonly at: string;
   readonly role: Role;
   readonly fields: Fields;
 }
 
-const definitionsOf = (object: KubeObject, sides: Sides): readonly Definition[] => {
-  const namespace = object.metadata.namespace ?? sides.namespace;
-  const previews = previewNames(object, sides);
-  return backendsOf(object).flatMap((fields, index) => {
+const classifyBackendDefinitions = (object: KubeObject, serviceNames: Sides): readonly BackendDefinition[] => {
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
+  const previewNames = listPreviewBackendNames(object, serviceNames);
+  return listBackendDefinitions(object).flatMap((fields, index) => {
     const name = textOf(fields['name']);
-    if (name === null || previews.has(name)) return [];
+    if (name === null || previewNames.has(name)) return [];
     const isService = ['service', '', null].includes(textOf(fields['type']));
     const service = textOf(fields['serviceName']);
-    const role = roleOf(isService && service !== null ? { name: service, namespace } : null, sides);
+    const role = roleOf(isService && service !== null ? { name: service, namespace } : null, serviceNames);
     return [{ name, at: `/spec/backends/${index}`, role, fields }];
   });
 };
 
-const KIND = routeKind('zalando.org/v1', 'RouteGroup', 'routegroups');
+const ROUTE_GROUP = routeKind('zalando.org/v1', 'RouteGroup', 'routegroups');
 
 /**
- * An absent weight is 0, and where all are 0 each gets the same.
+ * Skipper treats an omitted weight as 0, and splits traffic evenly if all weights are 0.
  * https://github.com/zalando/skipper/blob/master/dataclients/kubernetes/traffic.go
  */
-const EVEN_IF_ALL_ABSENT: Listing = {
+const BACKEND_LIST_FORMAT: Listing = {
   weight: 'weight',
   absent: (written) => (written.every((weight) => (weight ?? 0) === 0) ? 1 : 0),
 };
 
-const describe = (definitions: readonly Definition[]) => {
-  const stables = definitions.filter(({ role }) => role === 'stable').map(({ name }) => name);
+const createRouteGroupBackendParser = (definitions: readonly BackendDefinition[]) => {
+  const stableNames = definitions.filter(({ role }) => role === 'stable').map(({ name }) => name);
   return (entry: Fields): Described | null => {
     const name = textOf(entry['backendName']);
     if (name === null) return null;
-    const defined = definitions.find((one) => one.name === name);
-    const original = stables.find((stable) => canaryOf(stable) === name) ?? null;
-    // If the definition was removed, the entry is still ours and the definition is restored.
-    const role = defined?.role ?? (original === null ? 'foreign' : 'canary');
-    const pair = role === 'canary' ? (original ?? name) : name;
+    const definition = definitions.find((candidate) => candidate.name === name);
+    const stableName = stableNames.find((stable) => toCanaryBackendName(stable) === name) ?? null;
+    // A reference to the canary backend still counts as the canary's if its definition was removed. The next patch
+    // restores the definition.
+    const role = definition?.role ?? (stableName === null ? 'foreign' : 'canary');
+    const pair = role === 'canary' ? (stableName ?? name) : name;
     return { role, name, pair, key: name, identity: ['/backendName'] };
   };
 };
 
-/** Every list of backends with what it matches, and its text and pointer. */
-const listsOf = (
+/**
+ * Collects each list of backends in a RouteGroup, with its field path and its match conditions. Preview routes are
+ * skipped.
+ */
+const collectBackendLists = (
   object: KubeObject,
-  previews: ReadonlySet<string>,
+  previewNames: ReadonlySet<string>,
 ): readonly (readonly [text: string, list: unknown, matches: unknown])[] => {
   const { defaultBackends, routes } = fieldsOf(object['spec']);
-  const ofRoutes = listOf(routes).flatMap((route, index) => {
+  const routeLists = listOf(routes).flatMap((route, index) => {
     const { backends, path, pathSubtree, pathRegexp, methods, predicates } = fieldsOf(route);
     if (backends === undefined || (Array.isArray(backends) && backends.length === 0)) return [];
-    if (isPreviewRoute(route, previews)) return [];
+    if (isPreviewRoute(route, previewNames)) return [];
     return [
       [`spec.routes[${index}].backends`, backends, [path, pathSubtree, pathRegexp, methods, predicates]] as const,
     ];
   });
   return [
     ...(defaultBackends === undefined ? [] : [['spec.defaultBackends', defaultBackends, null] as const]),
-    ...ofRoutes,
+    ...routeLists,
   ];
 };
 
-const pointerOf = (text: string): string => `/${text.replaceAll('[', '/').replaceAll(']', '').replaceAll('.', '/')}`;
+const fieldPathToJsonPointer = (text: string): string =>
+  `/${text.replaceAll('[', '/').replaceAll(']', '').replaceAll('.', '/')}`;
 
-const rules = (object: KubeObject, sides: Sides): Result<readonly Rule[], string> => {
+const parseRouteGroupRules = (object: KubeObject, serviceNames: Sides): Result<readonly Rule[], string> => {
   const { backends: defined, routes } = fieldsOf(object['spec']);
   if (!Array.isArray(defined) || !defined.every(isFields)) return problem('spec.backends is not a list of backends');
   if (routes !== undefined && !Array.isArray(routes)) return problem('spec.routes is not a list');
-  const describeEntry = describe(definitionsOf(object, sides));
-  return readRules(listsOf(object, previewNames(object, sides)), ([text, list, matches], index) => {
-    const backends = readEntries(list, pointerOf(text), describeEntry, EVEN_IF_ALL_ABSENT);
-    if (backends === null) return `${text} is not a list of backends with integer weights`;
-    return { index, text, signature: canonical(matches), backends, form: null };
-  });
+  const describeEntry = createRouteGroupBackendParser(classifyBackendDefinitions(object, serviceNames));
+  return readRules(
+    collectBackendLists(object, listPreviewBackendNames(object, serviceNames)),
+    ([text, list, matches], index) => {
+      const backends = readEntries(list, fieldPathToJsonPointer(text), describeEntry, BACKEND_LIST_FORMAT);
+      if (backends === null) return `${text} is not a list of backends with integer weights`;
+      return { index, text, signature: canonical(matches), backends, form: null };
+    },
+  );
 };
 
-const define = ({ object, rules: all }: Route, sides: Sides): readonly Operation[] => {
-  const definitions = definitionsOf(object, sides);
-  const used = new Set(all.flatMap((rule) => ofRole(rule, 'stable').map(({ name }) => name)));
+const addCanaryBackendDefinitions = (
+  { object, rules: routeRules }: Route,
+  serviceNames: Sides,
+): readonly Operation[] => {
+  const definitions = classifyBackendDefinitions(object, serviceNames);
+  const usedNames = new Set(routeRules.flatMap((rule) => ofRole(rule, 'stable').map(({ name }) => name)));
   return definitions
-    .filter(({ name, role }) => role === 'stable' && used.has(name))
-    .filter(({ name }) => !definitions.some((one) => one.name === canaryOf(name)))
+    .filter(({ name, role }) => role === 'stable' && usedNames.has(name))
+    .filter(({ name }) => !definitions.some((candidate) => candidate.name === toCanaryBackendName(name)))
     .map(({ name, fields }) =>
-      addAt('/spec/backends/-', copyOf(fields, { name: canaryOf(name), serviceName: sides.canaryService })),
+      addAt(
+        '/spec/backends/-',
+        copyOf(fields, { name: toCanaryBackendName(name), serviceName: serviceNames.canaryService }),
+      ),
     );
 };
 
-const undefine = ({ object }: Route, sides: Sides): readonly Operation[] => {
-  const definitions = definitionsOf(object, sides).filter(({ role }) => role === 'canary');
+const removeCanaryBackendDefinitions = ({ object }: Route, serviceNames: Sides): readonly Operation[] => {
+  const definitions = classifyBackendDefinitions(object, serviceNames).filter(({ role }) => role === 'canary');
   return [
     ...definitions.flatMap(({ at, name }) => [
       testOf(`${at}/name`, name),
-      testOf(`${at}/serviceName`, sides.canaryService),
+      testOf(`${at}/serviceName`, serviceNames.canaryService),
     ]),
     ...[...definitions].reverse().map(({ at }) => removeAt(at)),
   ];
 };
 
-const nameFindings = (route: Route, sides: Sides): readonly Finding[] => {
-  const definitions = definitionsOf(route.object, sides);
-  const taken = definitions.find(
+const checkCanaryBackendNameConflict = (route: Route, serviceNames: Sides): readonly Finding[] => {
+  const definitions = classifyBackendDefinitions(route.object, serviceNames);
+  const conflictingDefinition = definitions.find(
     ({ name, role }) =>
-      role === 'canary' || definitions.some((one) => one.role === 'stable' && canaryOf(one.name) === name),
+      role === 'canary' ||
+      definitions.some((candidate) => candidate.role === 'stable' && toCanaryBackendName(candidate.name) === name),
   );
-  if (taken === undefined) return [];
+  if (conflictingDefinition === undefined) return [];
   return [
     routeFinding(
       'route-name-conflict',
       route,
-      `: spec.backends already defines ${taken.name}, the backend name needed for Service ${sides.canaryService}`,
+      `: spec.backends already defines ${conflictingDefinition.name}, the backend name needed for Service ${serviceNames.canaryService}`,
       'Remove or rename it.',
     ),
   ];
 };
 
-const trafficFindings = (route: Route): readonly Finding[] =>
+const checkTrafficPredicates = (route: Route): readonly Finding[] =>
   listOf(fieldsOf(route.object['spec'])['routes']).flatMap((value, index) => {
     const predicates = listOf(fieldsOf(value)['predicates']).map(textOf);
-    const isOurs = route.rules.some((rule) => hasStable(rule) && rule.text === `spec.routes[${index}].backends`);
-    const isDefault =
+    const routesToStable = route.rules.some(
+      (rule) => hasStable(rule) && rule.text === `spec.routes[${index}].backends`,
+    );
+    const defaultsToStable =
       listOf(fieldsOf(value)['backends']).length === 0 &&
       route.rules.some((rule) => hasStable(rule) && rule.text === 'spec.defaultBackends');
-    if (!(isOurs || isDefault) || !predicates.some((text) => hasTraffic(text ?? ''))) return [];
+    if (!(routesToStable || defaultsToStable) || !predicates.some((text) => hasTraffic(text ?? ''))) return [];
     return [
       routeFinding(
         'skipper-traffic-predicate',
@@ -196,199 +221,242 @@ const trafficFindings = (route: Route): readonly Finding[] =>
     ];
   });
 
-const stickyFindings = (route: Route, sides: Sides): readonly Finding[] =>
-  definitionsOf(route.object, sides)
+const checkConsistentHashBackends = (route: Route, serviceNames: Sides): readonly Finding[] =>
+  classifyBackendDefinitions(route.object, serviceNames)
     .filter(({ role, fields }) => role === 'stable' && fields['algorithm'] === CONSISTENT_HASH)
     .map(({ name }) => stickyFinding(route, `the algorithm ${CONSISTENT_HASH} of backend ${name}`));
 
-/** https://opensource.zalando.com/skipper/kubernetes/routegroups/ */
-const routeGroup: Dialect = {
-  kind: KIND,
+/** The adapter for Skipper's RouteGroups: https://opensource.zalando.com/skipper/kubernetes/routegroups/ */
+const routeGroupAdapter: Dialect = {
+  kind: ROUTE_GROUP,
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
-  rules,
+  rules: parseRouteGroupRules,
   insert: (_rule, stable, { canary }) => [
-    addFirst(stable, copyOf(stable.fields, { backendName: canaryOf(stable.name), weight: canary })),
+    addFirst(stable, copyOf(stable.fields, { backendName: toCanaryBackendName(stable.name), weight: canary })),
   ],
   remove: removeEntry,
   rename: ({ at, pair }) => [addAt(`${at}/backendName`, pair)],
-  define,
-  undefine,
-  check: (route, sides, claimed) =>
-    claimed
+  define: addCanaryBackendDefinitions,
+  undefine: removeCanaryBackendDefinitions,
+  check: (route, serviceNames, isRolloutStarted) =>
+    isRolloutStarted
       ? []
       : [
-          ...nameFindings(route, sides),
-          ...trafficFindings(route),
+          ...checkCanaryBackendNameConflict(route, serviceNames),
+          ...checkTrafficPredicates(route),
           ...outrankedInGroup(route),
-          ...stickyFindings(route, sides),
+          ...checkConsistentHashBackends(route, serviceNames),
         ],
-  fields: (rule, _sides, multiplied) => [
-    ...ofRole(rule, 'stable').map(({ name }) => `spec.backends[${canaryOf(name)}]`),
-    ...ofRole(rule, 'stable').map(({ name }) => `${rule.text}[${canaryOf(name)}]`),
-    multiplied ? `${rule.text}[].weight` : `${rule.text}[${ofRole(rule, 'stable')[0]?.name ?? ''}].weight`,
+  fields: (rule, _sides, isScaled) => [
+    ...ofRole(rule, 'stable').map(({ name }) => `spec.backends[${toCanaryBackendName(name)}]`),
+    ...ofRole(rule, 'stable').map(({ name }) => `${rule.text}[${toCanaryBackendName(name)}]`),
+    isScaled ? `${rule.text}[].weight` : `${rule.text}[${ofRole(rule, 'stable')[0]?.name ?? ''}].weight`,
   ],
 };
 
-const groupSpecOf = (object: KubeObject): Fields => fieldsOf(object['spec']);
-const routesOf = (object: KubeObject): readonly Fields[] => listOf(groupSpecOf(object)['routes']).map(fieldsOf);
+const getRouteGroupSpec = (object: KubeObject): Fields => fieldsOf(object['spec']);
+const listRouteGroupRoutes = (object: KubeObject): readonly Fields[] =>
+  listOf(getRouteGroupSpec(object)['routes']).map(fieldsOf);
 
-/** The implicit route of a group without routes, made explicit once ours are added. The empty lists identify it as ours. */
-const EVERYTHING = { filters: [], methods: [], predicates: [] } as const;
-const isEverything = (route: Fields): boolean => canonical(route) === canonical(EVERYTHING);
+/**
+ * A RouteGroup without routes has an implicit catch-all route, which must be written out when preview routes are added.
+ * The empty lists mark it as added by the rollout.
+ */
+const CATCH_ALL_ROUTE = { filters: [], methods: [], predicates: [] } as const;
+const isAddedCatchAllRoute = (route: Fields): boolean => canonical(route) === canonical(CATCH_ALL_ROUTE);
 
-interface Led {
+interface ResolvedRoute {
   readonly route: Fields;
   readonly index: number;
-  /** The definition of stable that it leads to, and among how many; null: to none. */
+  /**
+   * The name of the stable backend that gets this route's traffic, or null if there is none. `backends` is the route's
+   * number of backends.
+   */
   readonly backend: string | null;
   readonly backends: number;
 }
 
-/** Entries without any weight share alike. */
-const ledIn = (object: KubeObject, stable: ReadonlySet<string>): readonly Led[] => {
-  const routes = routesOf(object);
-  return (routes.length === 0 ? [fieldsOf(EVERYTHING)] : routes).map((route, index) => {
-    const own = listOf(route['backends']);
-    const entries = (own.length === 0 ? listOf(groupSpecOf(object)['defaultBackends']) : own).map(fieldsOf);
-    const isEven = entries.every(({ weight }) => Number(weight ?? 0) === 0);
-    const found = entries.find(
-      ({ backendName, weight }) => stable.has(textOf(backendName) ?? '') && (isEven || Number(weight ?? 0) > 0),
+/**
+ * Finds the stable backend that each route of a RouteGroup sends traffic to. If no backend has a weight, Skipper splits
+ * traffic evenly.
+ */
+const resolveStableBackendPerRoute = (object: KubeObject, stable: ReadonlySet<string>): readonly ResolvedRoute[] => {
+  const routes = listRouteGroupRoutes(object);
+  return (routes.length === 0 ? [fieldsOf(CATCH_ALL_ROUTE)] : routes).map((route, index) => {
+    const routeBackends = listOf(route['backends']);
+    const entries = (
+      routeBackends.length === 0 ? listOf(getRouteGroupSpec(object)['defaultBackends']) : routeBackends
+    ).map(fieldsOf);
+    const isEvenSplit = entries.every(({ weight }) => Number(weight ?? 0) === 0);
+    const stableEntry = entries.find(
+      ({ backendName, weight }) => stable.has(textOf(backendName) ?? '') && (isEvenSplit || Number(weight ?? 0) > 0),
     );
-    return { route, index, backend: textOf(found?.['backendName']), backends: entries.length };
+    return { route, index, backend: textOf(stableEntry?.['backendName']), backends: entries.length };
   });
 };
 
-const predicatesIn = (route: Fields): readonly string[] =>
-  listOf(route['predicates']).flatMap((one) => textOf(one) ?? []);
+const listRoutePredicates = (route: Fields): readonly string[] =>
+  listOf(route['predicates']).flatMap((predicate) => textOf(predicate) ?? []);
 
-const routeFor = ({ route, backend, backends }: Led, cohort: Cohort): Fields => ({
+const buildPreviewRoute = ({ route, backend, backends }: ResolvedRoute, cohort: Cohort): Fields => ({
   ...route,
-  predicates: [...predicatesIn(route), ...predicatesFor(cohort, backends)],
-  backends: [{ backendName: previewOf(backend ?? '') }],
+  predicates: [...listRoutePredicates(route), ...predicatesFor(cohort, backends)],
+  backends: [{ backendName: toPreviewBackendName(backend ?? '') }],
 });
 
-/** A route for another Service that comes before this one, and would not before ours. */
-const passedBy = (all: readonly Led[], { route, index, backends }: Led): Led | undefined => {
-  const own = rivalIn(route, index);
-  return all.find((other) => {
-    const rival = rivalIn(other.route, other.index);
-    return other.backend === null && rival.path === own.path && isOutranked(own, rival, backends + 1);
+/** Finds a route to another Service that takes precedence over this route, but not over its preview copy. */
+const findRouteOutrankedByPreview = (
+  resolvedRoutes: readonly ResolvedRoute[],
+  { route, index, backends }: ResolvedRoute,
+): ResolvedRoute | undefined => {
+  const stableRank = rivalIn(route, index);
+  return resolvedRoutes.find((otherRoute) => {
+    const otherRank = rivalIn(otherRoute.route, otherRoute.index);
+    return (
+      otherRoute.backend === null &&
+      otherRank.path === stableRank.path &&
+      isOutranked(stableRank, otherRank, backends + 1)
+    );
   });
 };
 
-/** All routes of ours in one piece: what had none has none again. */
-const routesRule = (object: KubeObject, previews: ReadonlySet<string>): readonly PreviewRule[] => {
-  const routes = routesOf(object);
-  const ours = routes.flatMap((route, index) =>
-    isPreviewRoute(route, previews) || isEverything(route) ? [{ route, at: `/spec/routes/${index}` }] : [],
+/**
+ * Represents all routes added for the preview as one preview rule, so that cleanup removes `spec.routes` if the
+ * RouteGroup did not have it.
+ */
+const readPreviewRoutes = (object: KubeObject, previewNames: ReadonlySet<string>): readonly PreviewRule[] => {
+  const routes = listRouteGroupRoutes(object);
+  const addedRoutes = routes.flatMap((route, index) =>
+    isPreviewRoute(route, previewNames) || isAddedCatchAllRoute(route) ? [{ route, at: `/spec/routes/${index}` }] : [],
   );
-  if (ours.length === 0) return [];
-  const identity = ours.flatMap(({ route, at }) =>
-    isEverything(route)
-      ? [testOf(at, EVERYTHING)]
+  if (addedRoutes.length === 0) return [];
+  const identity = addedRoutes.flatMap(({ route, at }) =>
+    isAddedCatchAllRoute(route)
+      ? [testOf(at, CATCH_ALL_ROUTE)]
       : listOf(route['backends']).map((entry, index) =>
           testOf(`${at}/backends/${index}/backendName`, textOf(fieldsOf(entry)['backendName'])),
         ),
   );
   const remove =
-    ours.length === routes.length ? [removeAt('/spec/routes')] : [...ours].reverse().map(({ at }) => removeAt(at));
+    addedRoutes.length === routes.length
+      ? [removeAt('/spec/routes')]
+      : [...addedRoutes].reverse().map(({ at }) => removeAt(at));
   return [{ service: null, identity, point: () => [], remove }];
 };
 
 /**
- * The route with most predicates is taken, wherever it stands. A second RouteGroup for the host would get a route of its own
- * that answers 404, and could come before a user's that has no more than the host: https://github.com/zalando/skipper at
- * v0.27.65 (dataclients/kubernetes/hosts.go, hostCatchAllRoutes).
+ * Preview routes are appended to the user's RouteGroup, since Skipper picks the route with the most predicates in any
+ * position. A second RouteGroup for the host would get a catch-all 404 route, which could outrank a user's route that
+ * matches only the host: https://github.com/zalando/skipper at v0.27.65 (dataclients/kubernetes/hosts.go,
+ * hostCatchAllRoutes).
  */
-const previewGroup: PreviewRules = {
-  open: (object, service, to, cohort) => {
-    const sides = previewSides(object, service, to);
-    const [taken] = previewNames(object, sides);
-    const stable = definitionsOf(object, sides).filter(({ role }) => role === 'stable');
-    const all = ledIn(object, new Set(stable.map(({ name }) => name)));
-    const led = all.filter(({ backend }) => backend !== null);
-    if (taken !== undefined) return problem(`spec.backends already defines ${taken}`);
-    if (led.length === 0) return problem(`no rule routes to Service ${service}`);
-    if (led.some(({ route }) => predicatesIn(route).some((text) => alreadyMatches(text, cohort))))
+const routeGroupPreviewAdapter: PreviewRules = {
+  open: (object, service, targetService, cohort) => {
+    const serviceNames = previewSides(object, service, targetService);
+    const [conflictingName] = listPreviewBackendNames(object, serviceNames);
+    const stable = classifyBackendDefinitions(object, serviceNames).filter(({ role }) => role === 'stable');
+    const resolvedRoutes = resolveStableBackendPerRoute(object, new Set(stable.map(({ name }) => name)));
+    const stableRoutes = resolvedRoutes.filter(({ backend }) => backend !== null);
+    if (conflictingName !== undefined) return problem(`spec.backends already defines ${conflictingName}`);
+    if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
+    if (stableRoutes.some(({ route }) => listRoutePredicates(route).some((text) => alreadyMatches(text, cohort))))
       return problem(`its rules already match on the header ${cohort.name}`);
-    const passed = led.flatMap((one) => passedBy(all, one) ?? []).at(0);
-    if (passed !== undefined)
+    const outrankedRoute = stableRoutes
+      .flatMap((stableRoute) => findRouteOutrankedByPreview(resolvedRoutes, stableRoute) ?? [])
+      .at(0);
+    if (outrankedRoute !== undefined)
       return problem(
-        `spec.routes[${passed.index}] has an overlapping path and would lose requests that match both rules. Add \`Weight(${passed.backends + 1})\` to it`,
+        `spec.routes[${outrankedRoute.index}] has an overlapping path and would lose requests that match both rules. Add \`Weight(${outrankedRoute.backends + 1})\` to it`,
       );
-    const used = new Set(led.map(({ backend }) => backend));
+    const usedNames = new Set(stableRoutes.map(({ backend }) => backend));
     const definitions = stable
-      .filter(({ name }) => used.has(name))
-      .map(({ name, fields }) => addAt('/spec/backends/-', copyOf(fields, { name: previewOf(name), serviceName: to })));
-    const routes = led.map((one) => copyOf(routeFor(one, cohort)));
-    const added: readonly Operation[] =
-      routesOf(object).length === 0
-        ? [addAt('/spec/routes', [copyOf(EVERYTHING), ...routes])]
+      .filter(({ name }) => usedNames.has(name))
+      .map(({ name, fields }) =>
+        addAt('/spec/backends/-', copyOf(fields, { name: toPreviewBackendName(name), serviceName: targetService })),
+      );
+    const routes = stableRoutes.map((stableRoute) => copyOf(buildPreviewRoute(stableRoute, cohort)));
+    const routeOperations: readonly Operation[] =
+      listRouteGroupRoutes(object).length === 0
+        ? [addAt('/spec/routes', [copyOf(CATCH_ALL_ROUTE), ...routes])]
         : routes.map((route) => addAt('/spec/routes/-', route));
-    return ok([...definitions, ...added]);
+    return ok([...definitions, ...routeOperations]);
   },
   address: (object, service) => {
-    const stable = definitionsOf(object, previewSides(object, service, '')).filter(({ role }) => role === 'stable');
-    const led = ledIn(object, new Set(stable.map(({ name }) => name))).find(({ backend }) => backend !== null);
-    return publicAddress(listOf(groupSpecOf(object)['hosts'])[0], firstText(led?.route ?? {}, 'path', 'pathSubtree'));
+    const stable = classifyBackendDefinitions(object, previewSides(object, service, '')).filter(
+      ({ role }) => role === 'stable',
+    );
+    const stableRoute = resolveStableBackendPerRoute(object, new Set(stable.map(({ name }) => name))).find(
+      ({ backend }) => backend !== null,
+    );
+    return publicAddress(
+      listOf(getRouteGroupSpec(object)['hosts'])[0],
+      firstText(stableRoute?.route ?? {}, 'path', 'pathSubtree'),
+    );
   },
   rules: (object, service, preview) => {
-    const previews = previewNames(object, previewSides(object, service, preview));
-    const definitions = backendsOf(object).flatMap((fields, index): readonly PreviewRule[] => {
+    const previewNames = listPreviewBackendNames(object, previewSides(object, service, preview));
+    const definitions = listBackendDefinitions(object).flatMap((fields, index): readonly PreviewRule[] => {
       const name = textOf(fields['name']) ?? '';
-      const at = `/spec/backends/${index}`;
-      if (!previews.has(name)) return [];
+      const pointer = `/spec/backends/${index}`;
+      if (!previewNames.has(name)) return [];
       return [
         {
           service: textOf(fields['serviceName']) ?? '',
-          identity: [testOf(`${at}/name`, name)],
-          point: (to) => [addAt(`${at}/serviceName`, to)],
-          remove: [removeAt(at)],
+          identity: [testOf(`${pointer}/name`, name)],
+          point: (targetService) => [addAt(`${pointer}/serviceName`, targetService)],
+          remove: [removeAt(pointer)],
         },
       ];
     });
-    return [...routesRule(object, previews), ...definitions];
+    return [...readPreviewRoutes(object, previewNames), ...definitions];
   },
   fields: (object, service) => [
     'spec.routes[]',
-    ...definitionsOf(object, previewSides(object, service, ''))
+    ...classifyBackendDefinitions(object, previewSides(object, service, ''))
       .filter(({ role }) => role === 'stable')
-      .map(({ name }) => `spec.backends[${previewOf(name)}]`),
+      .map(({ name }) => `spec.backends[${toPreviewBackendName(name)}]`),
   ],
 };
 
-/** Routes of the Ingress itself, its weights, and what makes certificates of its own for each Ingress. */
-const NOT_COPIED = /^(acme\.)?cert-manager\.io\/|^kubernetes\.io\/tls-acme$/;
+/**
+ * Matches the annotations that request a certificate for each Ingress. The preview Ingress does not copy them, nor the
+ * weights and custom routes.
+ */
+const CERT_MANAGER_ANNOTATIONS = /^(acme\.)?cert-manager\.io\/|^kubernetes\.io\/tls-acme$/;
 
 /**
- * Predicates in the annotation are for all paths of an Ingress, and Skipper takes the route with most of them, whichever
- * object it is from: https://github.com/zalando/skipper at v0.27.65 (dataclients/kubernetes/ingress.go,
- * applyAnnotationPredicates; routing/matcher.go, leafWeight).
+ * The preview is a separate Ingress, because the predicate annotation applies to all paths of an Ingress. Skipper picks
+ * the route with the most predicates across all objects: https://github.com/zalando/skipper at v0.27.65
+ * (dataclients/kubernetes/ingress.go, applyAnnotationPredicates; routing/matcher.go, leafWeight).
  */
-const previewIngress: PreviewRoute = {
+const ingressPreviewAdapter: PreviewRoute = {
   isOf: ({ kind }) => kind === 'Ingress',
   boundBy: OWN,
   copy: (object, service, cohort) => {
     const { tls: _tls, defaultBackend: _default, ...spec } = specOf(object);
     const groups = groupsOf(object).filter(({ entries }) => entries.some((entry) => entry.service === service));
-    const own = object.metadata.annotations?.[OWN] ?? '';
-    const most = Math.max(0, ...groups.map(({ entries }) => entries.length));
+    const ingressPredicates = object.metadata.annotations?.[OWN] ?? '';
+    const maxBackends = Math.max(0, ...groups.map(({ entries }) => entries.length));
     if (groups.length === 0) return problem(`no path routes to Service ${service}`);
-    if (alreadyMatches(own, cohort)) return problem(`annotation ${OWN} already matches on the header ${cohort.name}`);
-    if (isExtraOutranked(object, most + 1))
+    if (alreadyMatches(ingressPredicates, cohort))
+      return problem(`annotation ${OWN} already matches on the header ${cohort.name}`);
+    if (isExtraOutranked(object, maxBackends + 1))
       return problem(
-        `a route in annotation ${EXTRA} would lose requests that match both routes. Add \`Weight(${most + 1})\` to it`,
+        `a route in annotation ${EXTRA} would lose requests that match both routes. Add \`Weight(${maxBackends + 1})\` to it`,
       );
     const annotations = Object.entries(copiedAnnotations(object)).filter(
-      ([key]) => ![WEIGHTS, EXTRA].includes(key) && !NOT_COPIED.test(key),
+      ([key]) => ![WEIGHTS, EXTRA].includes(key) && !CERT_MANAGER_ANNOTATIONS.test(key),
     );
     const rules = (spec.rules ?? []).flatMap((rule) => {
       const paths = (rule.http?.paths ?? []).filter(({ backend }) => backend.service?.name === service);
       return paths.length === 0 ? [] : [{ ...rule, http: { ...rule.http, paths } }];
     });
-    const predicates = [...(own === '' ? [] : [own]), ...predicatesFor(cohort, most)].join(' && ');
+    const predicates = [
+      ...(ingressPredicates === '' ? [] : [ingressPredicates]),
+      ...predicatesFor(cohort, maxBackends),
+    ].join(' && ');
     return ok({
       labels: copiedLabels(object),
       annotations: { ...Object.fromEntries(annotations), [OWN]: predicates },
@@ -396,19 +464,19 @@ const previewIngress: PreviewRoute = {
     });
   },
   address: (object, service) => {
-    const path = pathsOf(object).find((one) => one.service === service);
+    const path = pathsOf(object).find((candidate) => candidate.service === service);
     return publicAddress(path?.host, path?.fields.path);
   },
   names: (copy) => pathsOf(copy).map(({ at, service = '' }) => [`${at}/backend/service/name`, service] as const),
 };
 
-const router = weightedRouter({
+const skipperWeightedRouter = weightedRouter({
   name: 'skipper',
   title: 'Skipper: Ingress with backend weights, and RouteGroup',
-  dialects: [skipperIngress, routeGroup],
-  // Neither an Ingress nor a RouteGroup has a status of what Skipper made of it.
+  dialects: [skipperIngress, routeGroupAdapter],
+  // Skipper does not report in the status of an Ingress or a RouteGroup which weights it has applied.
   rung: 'V0',
-  // Each instance asks the API server every 3 s (source-poll-timeout) and then builds its routes.
+  // Each Skipper instance polls the API server every 3s (source-poll-timeout), and then rebuilds its routes.
   settleMs: 10_000,
   writes: [
     'Ingress: the annotation `zalando.org/backend-weights`, and a canary path for each stable path',
@@ -416,45 +484,45 @@ const router = weightedRouter({
   ],
 });
 
-const byIngress = withPreview(router, [previewIngress]);
-const byGroup = withPreviewRules(router, previewGroup);
+const ingressRouter = withPreview(skipperWeightedRouter, [ingressPreviewAdapter]);
+const routeGroupRouter = withPreviewRules(skipperWeightedRouter, routeGroupPreviewAdapter);
 
-/** No preview is led by both at once. */
-const byBoth: TrafficRouter = {
-  ...router,
+/** The router for a rollout that uses both an Ingress and a RouteGroup. Previews are not supported in that case. */
+const mixedKindsRouter: TrafficRouter = {
+  ...skipperWeightedRouter,
   check: (cache, target, original) => {
     const cohort = original === undefined ? target.preview?.cohort : undefined;
-    const why = 'the rollout uses both an Ingress and a RouteGroup';
-    const refused = cohort === undefined ? [] : target.routes.map((ref) => cannotPreview(ref, why, cohort));
-    return [...router.check(cache, target, original), ...refused];
+    const reason = 'the rollout uses both an Ingress and a RouteGroup';
+    const previewFindings = cohort === undefined ? [] : target.routes.map((ref) => cannotPreview(ref, reason, cohort));
+    return [...skipperWeightedRouter.check(cache, target, original), ...previewFindings];
   },
 };
 
-const of = ({ routes }: Pick<Target, 'routes'>): TrafficRouter => {
-  if (routes.every(({ kind }) => kind === 'Ingress')) return byIngress;
-  return routes.every(({ kind }) => kind === 'RouteGroup') ? byGroup : byBoth;
+const selectRouterForTarget = ({ routes }: Pick<Target, 'routes'>): TrafficRouter => {
+  if (routes.every(({ kind }) => kind === 'Ingress')) return ingressRouter;
+  return routes.every(({ kind }) => kind === 'RouteGroup') ? routeGroupRouter : mixedKindsRouter;
 };
 
-/** Skipper, by its Ingress annotation or its own RouteGroup. */
+/** The router for Skipper, which sets weights in an Ingress annotation or in a RouteGroup. */
 export const skipper: TrafficRouter = {
-  ...byIngress,
-  ...(byIngress.preview === undefined
+  ...ingressRouter,
+  ...(ingressRouter.preview === undefined
     ? {}
     : {
         preview: {
-          ...byIngress.preview,
+          ...ingressRouter.preview,
           address: (object, service) =>
-            (object.kind === 'Ingress' ? byIngress : byGroup).preview?.address(object, service) ?? null,
+            (object.kind === 'Ingress' ? ingressRouter : routeGroupRouter).preview?.address(object, service) ?? null,
         },
       }),
-  creates: (target) => of(target).creates?.(target) ?? [],
-  reads: (target) => of(target).reads(target),
-  check: (cache, target, ...more) => of(target).check(cache, target, ...more),
-  current: (cache, target, ...more) => of(target).current(cache, target, ...more),
-  plan: (cache, target, ...more) => of(target).plan(cache, target, ...more),
-  wayBack: (cache, target, ...more) => of(target).wayBack(cache, target, ...more),
-  returns: (cache, target, ...more) => of(target).returns(cache, target, ...more),
-  restore: (cache, target, ...more) => of(target).restore(cache, target, ...more),
-  verify: (cache, target, ...more) => of(target).verify(cache, target, ...more),
-  fields: (cache, target) => of(target).fields(cache, target),
+  creates: (target) => selectRouterForTarget(target).creates?.(target) ?? [],
+  reads: (target) => selectRouterForTarget(target).reads(target),
+  check: (cache, target, ...rest) => selectRouterForTarget(target).check(cache, target, ...rest),
+  current: (cache, target, ...rest) => selectRouterForTarget(target).current(cache, target, ...rest),
+  plan: (cache, target, ...rest) => selectRouterForTarget(target).plan(cache, target, ...rest),
+  wayBack: (cache, target, ...rest) => selectRouterForTarget(target).wayBack(cache, target, ...rest),
+  returns: (cache, target, ...rest) => selectRouterForTarget(target).returns(cache, target, ...rest),
+  restore: (cache, target, ...rest) => selectRouterForTarget(target).restore(cache, target, ...rest),
+  verify: (cache, target, ...rest) => selectRouterForTarget(target).verify(cache, target, ...rest),
+  fields: (cache, target) => selectRouterForTarget(target).fields(cache, target),
 };

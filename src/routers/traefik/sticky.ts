@@ -1,5 +1,5 @@
-// `sticky: true` on a TraefikService, with Traefik's own cookie for weighted services. Traefik ignores a cookie for a service
-// that is missing or has weight 0, and replaces it. So the rollback needs nothing but its weights (v3.7.1,
+// Implements `sticky: true` for TraefikServices with Traefik's own cookie for weighted services. Traefik ignores and
+// replaces a cookie for a service that is missing or has weight 0, so a rollback only has to set the weights (v3.7.1,
 // pkg/server/service/loadbalancer/wrr/wrr.go, ServeHTTP and Add).
 import { addAt, type Operation, removeAt, valueAt } from '../../kube/objects/json-patch.ts';
 import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
@@ -8,36 +8,41 @@ import { cannotStick, type StickyDialect, type StickyRoute, type Version } from 
 import type { Backend, Dialect } from '../base/weighted/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 
-const STICKY = '/spec/weighted/sticky';
+const STICKY_POINTER = '/spec/weighted/sticky';
 
-const stickyIn = ({ object }: StickyRoute): Json => (valueAt(object, STICKY) ?? null) as Json;
+const readStickyConfig = ({ object }: StickyRoute): Json => (valueAt(object, STICKY_POINTER) ?? null) as Json;
 
-const isOurs = (route: StickyRoute): boolean =>
-  textOf(valueAt(route.object, `${STICKY}/cookie/name`))?.startsWith(route.cookie.name) === true;
+const hasRolloutCookie = (route: StickyRoute): boolean =>
+  textOf(valueAt(route.object, `${STICKY_POINTER}/cookie/name`))?.startsWith(route.cookie.name) === true;
 
-const remove = (route: StickyRoute): readonly Operation[] => {
-  if (!isOurs(route)) return [];
-  return [route.original === null ? removeAt(STICKY) : addAt(STICKY, route.original)];
+const restoreStickyConfig = (route: StickyRoute): readonly Operation[] => {
+  if (!hasRolloutCookie(route)) return [];
+  return [route.original === null ? removeAt(STICKY_POINTER) : addAt(STICKY_POINTER, route.original)];
 };
 
 /**
- * The value is a hash of namespace, Service and port (sticky.go, AddHandler), which is the same in every rollout. So the
- * user's own cookie is renamed too. TraefikServices for different ports would overwrite each other's value.
+ * Traefik's cookie value is a hash of namespace, Service and port (sticky.go, AddHandler), so it is the same in every
+ * rollout. The rollout therefore uses its own cookie name, even if the user has one. The name includes the port, so
+ * that TraefikServices for different ports do not overwrite each other's cookie.
  */
-const pin = (route: StickyRoute, stable: Backend | undefined): readonly Operation[] => {
+const buildStickyCookieOperations = (route: StickyRoute, stable: Backend | undefined): readonly Operation[] => {
   const { name, maxAge } = route.cookie;
-  const own = fieldsOf(fieldsOf(route.original)['cookie']);
-  const wanted = copyOf({ cookie: { httpOnly: true, ...own, name: `${name}-${stable?.fields['port']}`, maxAge } });
-  return canonical(wanted) === canonical(stickyIn(route)) ? [] : [addAt(STICKY, wanted)];
+  const originalCookie = fieldsOf(fieldsOf(route.original)['cookie']);
+  const desiredConfig = copyOf({
+    cookie: { httpOnly: true, ...originalCookie, name: `${name}-${stable?.fields['port']}`, maxAge },
+  });
+  return canonical(desiredConfig) === canonical(readStickyConfig(route)) ? [] : [addAt(STICKY_POINTER, desiredConfig)];
 };
 
-export const stickyTraefikService = (rules: Dialect['rules']): StickyDialect => {
-  const backendsIn = ({ object, target }: StickyRoute): readonly Backend[] => {
-    const found = rules(object, target);
-    return found.ok ? found.value.flatMap(({ backends }) => backends) : [];
+export const stickyTraefikService = (parseRules: Dialect['rules']): StickyDialect => {
+  const listRouteBackends = ({ object, target }: StickyRoute): readonly Backend[] => {
+    const rules = parseRules(object, target);
+    return rules.ok ? rules.value.flatMap(({ backends }) => backends) : [];
   };
-  const held = (route: StickyRoute): readonly Version[] =>
-    backendsIn(route).flatMap(({ role, weight }) => (isOurs(route) && role !== 'foreign' && weight > 0 ? [role] : []));
+  const listPinnedVersions = (route: StickyRoute): readonly Version[] =>
+    listRouteBackends(route).flatMap(({ role, weight }) =>
+      hasRolloutCookie(route) && role !== 'foreign' && weight > 0 ? [role] : [],
+    );
   return {
     kinds: 'TraefikService',
     check: (route) =>
@@ -50,18 +55,18 @@ export const stickyTraefikService = (rules: Dialect['rules']): StickyDialect => 
               'Point an IngressRoute at a weighted TraefikService, and set `route` to that (docs/routers/traefik.md#sticky-sessions).',
             ),
           ],
-    original: stickyIn,
-    held,
-    isPinned: (route) => new Set(held(route)).size === 2,
-    write: (route, pins) =>
-      pins
-        ? pin(
+    original: readStickyConfig,
+    held: listPinnedVersions,
+    isPinned: (route) => new Set(listPinnedVersions(route)).size === 2,
+    write: (route, shouldPin) =>
+      shouldPin
+        ? buildStickyCookieOperations(
             route,
-            backendsIn(route).find(({ role }) => role === 'stable'),
+            listRouteBackends(route).find(({ role }) => role === 'stable'),
           )
-        : remove(route),
+        : restoreStickyConfig(route),
     release: () => [],
-    remove,
+    remove: restoreStickyConfig,
     fields: () => ['spec.weighted.sticky'],
   };
 };

@@ -21,9 +21,10 @@ import { sidesOf, weightedRouter } from '../base/weighted/router.ts';
 import { ofRole } from '../base/weighted/rules.ts';
 import { stickyTraefikService } from './sticky.ts';
 
+// The TraefikService API reference:
 // https://doc.traefik.io/traefik/reference/routing-configuration/kubernetes/crd/http/traefikservice/
 
-const kindOf = (kind: string, plural: string): RouteKind => ({
+const createTraefikRouteKind = (kind: string, plural: string): RouteKind => ({
   apiVersion: 'traefik.io/v1alpha1',
   kind,
   plural,
@@ -31,113 +32,133 @@ const kindOf = (kind: string, plural: string): RouteKind => ({
   versions: ['v1alpha1'],
 });
 
-/** A name with an `@` is a service of another provider. */
-const isService = (entry: Fields): boolean =>
+/** In Traefik, a name that contains `@` refers to a service of another provider, not to a Kubernetes Service. */
+const isKubernetesServiceEntry = (entry: Fields): boolean =>
   ['Service', '', null].includes(textOf(entry['kind'])) && !String(entry['name']).includes('@');
 
-/** The Service that an entry leads to. */
-const serviceOf = (entry: Fields, namespace: string): ServiceHost | null =>
-  isService(entry) ? { name: textOf(entry['name']) ?? '', namespace: textOf(entry['namespace']) || namespace } : null;
+/** Returns the Kubernetes Service that a Traefik entry references, or null if it references something else. */
+const getBackendService = (entry: Fields, namespace: string): ServiceHost | null =>
+  isKubernetesServiceEntry(entry)
+    ? { name: textOf(entry['name']) ?? '', namespace: textOf(entry['namespace']) || namespace }
+    : null;
 
-/** A port is a number or a name; an entry for a TraefikService has none. */
-const portOf = (entry: Fields): Json => countOf(entry['port']) ?? textOf(entry['port']);
+/** Returns the entry's port number or name. An entry that references a TraefikService has no port. */
+const getBackendPort = (entry: Fields): Json => countOf(entry['port']) ?? textOf(entry['port']);
 
-const describe = (object: KubeObject, sides: Sides): ((entry: Fields) => Described | null) => {
-  const namespace = object.metadata.namespace ?? sides.namespace;
+const createTraefikBackendParser = (object: KubeObject, serviceNames: Sides): ((entry: Fields) => Described | null) => {
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
   return (entry) => {
     const name = textOf(entry['name']);
-    const port = portOf(entry);
+    const port = getBackendPort(entry);
     if (name === null) return null;
     return {
-      role: roleOf(serviceOf(entry, namespace), sides),
+      role: roleOf(getBackendService(entry, namespace), serviceNames),
       name,
       pair: canonical([port, entry['scheme'] ?? null]),
-      key: canonical([isService(entry) ? 'Service' : entry['kind'], entry['namespace'] ?? namespace, name, port]),
+      key: canonical([
+        isKubernetesServiceEntry(entry) ? 'Service' : entry['kind'],
+        entry['namespace'] ?? namespace,
+        name,
+        port,
+      ]),
       identity: ['/name', '/port'],
     };
   };
 };
 
-/** All kinds have a list of weighted services. The default weight is 1. */
-const shared: Pick<Dialect, 'limits' | 'zeroWeightEntry' | 'insert' | 'remove' | 'rename' | 'fields'> = {
+/** The adapter fields that all Traefik kinds share. Each has a list of weighted services, whose default weight is 1. */
+const commonAdapterFields: Pick<Dialect, 'limits' | 'zeroWeightEntry' | 'insert' | 'remove' | 'rename' | 'fields'> = {
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
-  // A route with a Service without ready endpoints fails entirely, at any weight, unless Traefik runs with
-  // `allowEmptyServices` (pkg/provider/kubernetes/crd/kubernetes_http.go, "no servers found"). So a possibly broken
-  // canary must not stay in the list at weight 0.
+  // The canary is removed at weight 0, because it may be broken. A Traefik route fails entirely if any of its Services
+  // has no ready endpoints, at any weight, unless `allowEmptyServices` is on
+  // (pkg/provider/kubernetes/crd/kubernetes_http.go, "no servers found").
   zeroWeightEntry: false,
   ...namedEntries('name', ({ text }) => text),
 };
 
-const NO_LIST = 'is not a list of services with integer weights';
+const INVALID_SERVICES_REASON = 'is not a list of services with integer weights';
 
-/** Whether requests reach stable by one of these entries. */
-const leadsIn = (list: readonly unknown[], object: KubeObject, sides: Sides): boolean =>
+/** Returns true if one of these Traefik service entries sends requests to stable. */
+const hasActiveStableBackend = (list: readonly unknown[], object: KubeObject, serviceNames: Sides): boolean =>
   list
     .map(fieldsOf)
     .some(
       (entry) =>
         entry['weight'] !== 0 &&
-        roleOf(serviceOf(entry, object.metadata.namespace ?? sides.namespace), sides) === 'stable',
+        roleOf(getBackendService(entry, object.metadata.namespace ?? serviceNames.namespace), serviceNames) ===
+          'stable',
     );
 
-// Facts without a link are from github.com/traefik/traefik at v3.7.10, pkg/provider/kubernetes/crd/kubernetes_http.go.
+// Unless a comment names another source, the Traefik behaviour described below is from github.com/traefik/traefik at
+// v3.7.10, pkg/provider/kubernetes/crd/kubernetes_http.go.
 
-const PAGE = 'docs/routers/traefik.md';
+const DOCS_PAGE = 'docs/routers/traefik.md';
 
-type Report = (rule: RuleId, text: string, advice: string) => Finding;
+type FindingFactory = (rule: RuleId, text: string, advice: string) => Finding;
 
-const warner =
-  (route: Route): Report =>
+const createWarningFactory =
+  (route: Route): FindingFactory =>
   (rule, text, advice) =>
     routeFinding(rule, route, `: ${text}`, advice, { severity: 'warning' });
 
-/** Reports a side effect on stable's traffic as an error that `allow` can downgrade. */
-const refuser =
-  (route: Route): Report =>
+/** Creates findings for side effects on stable's traffic. They are errors that the `allow` input can downgrade. */
+const createAllowableErrorFactory =
+  (route: Route): FindingFactory =>
   (rule, text, advice) =>
     routeFinding(rule, route, `: ${text}`, advice, { allow: `${route.ref.kind}/${route.ref.name}` });
 
 /**
- * Measured on 3.7.10, at every weight. With `nativeLB` the only server is the Service's own address. The option is in
- * Traefik's static configuration, in an unknown namespace.
+ * Without `allowEmptyServices`, Traefik returns 404 at every weight while no canary pod is ready (measured on 3.7.10).
+ * That option is in Traefik's static configuration, in an unknown namespace, so this can only warn. `nativeLB` is not
+ * affected, because it uses the Service's own address.
  */
-const emptiness = (stables: readonly Backend[], warn: Report): readonly Finding[] =>
-  stables.every(({ fields }) => fields['nativeLB'] === true)
+const checkAllowEmptyServices = (stableBackends: readonly Backend[], warn: FindingFactory): readonly Finding[] =>
+  stableBackends.every(({ fields }) => fields['nativeLB'] === true)
     ? []
     : [
         warn(
           'traefik-empty-services',
           'Traefik returns 404 for all requests while no canary pod is ready, unless `providers.kubernetesCRD.allowEmptyServices` is enabled. Pre-flight cannot read that setting',
-          `Check that it is enabled. The Helm chart enables it, but Traefik's own default is off (${PAGE}).`,
+          `Check that it is enabled. The Helm chart enables it, but Traefik's own default is off (${DOCS_PAGE}).`,
         ),
       ];
 
-/** The setting that pins a client to a pod within one service. */
-const holdOf = ({ sticky, strategy }: Fields): string | null => {
+/** Returns the setting that pins a client to a pod within one Traefik service, or null if there is none. */
+const findPodAffinitySetting = ({ sticky, strategy }: Fields): string | null => {
   if (fieldsOf(sticky)['cookie'] !== undefined) return 'sticky.cookie';
   return strategy === 'hrw' ? 'strategy hrw' : null;
 };
 
 /**
- * Only `weighted.sticky` pins a version. Below it, an unnamed cookie is named after the service, and a named one is
- * overwritten by whichever version responds (pkg/server/cookie, pkg/server/service/loadbalancer/sticky.go).
+ * Only `weighted.sticky` pins a client to a version. A cookie on a single service entry does not: by default it is
+ * named after that service, and an explicit name is overwritten by whichever version responds (pkg/server/cookie,
+ * pkg/server/service/loadbalancer/sticky.go).
  */
-const scattered = ({ text }: Rule, stables: readonly Backend[], report: Report): readonly Finding[] => {
-  const hold = stables.map(({ fields }) => holdOf(fields)).find((one) => one !== null) ?? null;
-  return hold === null
+const checkPodAffinity = (
+  { text }: Rule,
+  stableBackends: readonly Backend[],
+  report: FindingFactory,
+): readonly Finding[] => {
+  const affinitySetting =
+    stableBackends.map(({ fields }) => findPodAffinitySetting(fields)).find((setting) => setting !== null) ?? null;
+  return affinitySetting === null
     ? []
     : [
         report(
           'traefik-pod-affinity',
-          `${text} pins users to a pod with ${hold}, but not to a version. A user's requests can go to either version, and may return to a different pod`,
-          `Use a TraefikService with \`weighted.sticky.cookie\`. See ${PAGE} for an example.`,
+          `${text} pins users to a pod with ${affinitySetting}, but not to a version. A user's requests can go to either version, and may return to a different pod`,
+          `Use a TraefikService with \`weighted.sticky.cookie\`. See ${DOCS_PAGE} for an example.`,
         ),
       ];
 };
 
-/** The canary's Service has no node ports: Traefik calls its pods by their own addresses then. */
-const outside = ({ text }: Rule, stables: readonly Backend[], report: Report): readonly Finding[] =>
-  stables.some(({ fields }) => fields['nodePortLB'] === true)
+/** The canary Service has no node ports, so with `nodePortLB` Traefik falls back to calling its pods by their IPs. */
+const checkNodePortLoadBalancing = (
+  { text }: Rule,
+  stableBackends: readonly Backend[],
+  report: FindingFactory,
+): readonly Finding[] =>
+  stableBackends.some(({ fields }) => fields['nodePortLB'] === true)
     ? [
         report(
           'traefik-node-port',
@@ -147,250 +168,305 @@ const outside = ({ text }: Rule, stables: readonly Backend[], report: Report): r
       ]
     : [];
 
-/** https://doc.traefik.io/traefik/reference/routing-configuration/http/load-balancing/service/#sticky-sessions */
-const held = (canaryService: string, warn: Report): Finding =>
+/**
+ * Warns that Traefik's sticky sessions keep users on their first version:
+ * https://doc.traefik.io/traefik/reference/routing-configuration/http/load-balancing/service/#sticky-sessions
+ */
+const buildVersionAffinityFinding = (canaryService: string, warn: FindingFactory): Finding =>
   warn(
     'route-version-affinity',
     'spec.weighted.sticky.cookie pins users to the version that served them first, so weight changes affect only new users',
     `A rollback removes the backend ${canaryService} immediately, which returns its users to stable.`,
   );
 
-/** Only warnings, because released versions accepted these settings. */
-const checkTraefikService: NonNullable<Dialect['check']> = (route, { canaryService, sticky: cookie }, claimed) => {
-  const warn = warner(route);
+/** A TraefikService's checks only warn, because earlier releases of this action accepted these settings. */
+const checkTraefikService: NonNullable<Dialect['check']> = (
+  route,
+  { canaryService, sticky: cookie },
+  isRolloutStarted,
+) => {
+  const warn = createWarningFactory(route);
   const { sticky } = fieldsOf(fieldsOf(route.object['spec'])['weighted']);
-  const isHeld = fieldsOf(sticky)['cookie'] !== undefined;
-  if (claimed || canaryService === null) return [];
+  const hasVersionCookie = fieldsOf(sticky)['cookie'] !== undefined;
+  if (isRolloutStarted || canaryService === null) return [];
   return route.rules.flatMap((rule) => {
-    const stables = ofRole(rule, 'stable');
-    if (stables.length === 0) return [];
+    const stableBackends = ofRole(rule, 'stable');
+    if (stableBackends.length === 0) return [];
     return [
-      ...emptiness(stables, warn),
-      ...(cookie !== undefined ? [] : isHeld ? [held(canaryService, warn)] : scattered(rule, stables, warn)),
-      ...outside(rule, stables, warn),
+      ...checkAllowEmptyServices(stableBackends, warn),
+      ...(cookie !== undefined
+        ? []
+        : hasVersionCookie
+          ? [buildVersionAffinityFinding(canaryService, warn)]
+          : checkPodAffinity(rule, stableBackends, warn)),
+      ...checkNodePortLoadBalancing(rule, stableBackends, warn),
     ];
   });
 };
 
-// --- an IngressRoute's one service that becomes several --------------------------------
+// The checks in this section cover side effects of adding a second service to an IngressRoute's rule.
 
-interface Reached {
+interface StableReference {
   readonly rule: Rule;
   readonly backend: Backend;
 }
 
 /**
- * A service that is alone in its route is called after the route; one beside others after Service and port, however many
- * routes have it, and the last one's settings are those of all (fullServiceName).
+ * Traefik names a rule's only service after the route. Once the rule has several, it names each after its Service and
+ * port (fullServiceName). Rules for the same Service and port then share one definition, and the last rule's settings
+ * apply to all.
  */
-const merged = (route: Route, report: Report): readonly Finding[] => {
-  const reached: readonly Reached[] = route.rules.flatMap((rule) =>
+const checkConflictingServiceSettings = (route: Route, report: FindingFactory): readonly Finding[] => {
+  const references: readonly StableReference[] = route.rules.flatMap((rule) =>
     ofRole(rule, 'stable').map((backend) => ({ rule, backend })),
   );
-  return reached.flatMap((one, index) => {
-    const before = reached.slice(0, index).find(({ backend }) => isSamePort(backend.fields, one.backend.fields));
-    const isNew = [one, before].some((each) => each?.rule.backends.length === 1);
-    const fields = before === undefined ? [] : differingSettings(before.backend.fields, one.backend.fields);
-    if (before === undefined || !isNew || fields.length === 0) return [];
+  return references.flatMap((reference, index) => {
+    const earlierReference = references
+      .slice(0, index)
+      .find(({ backend }) => isSamePort(backend.fields, reference.backend.fields));
+    const hasSoleBackendRule = [reference, earlierReference].some((candidate) => candidate?.rule.backends.length === 1);
+    const fields =
+      earlierReference === undefined
+        ? []
+        : differingSettings(earlierReference.backend.fields, reference.backend.fields);
+    if (earlierReference === undefined || !hasSoleBackendRule || fields.length === 0) return [];
     return [
       report(
         'traefik-conflicting-settings',
-        `${before.rule.text} and ${one.rule.text} route to Service ${one.backend.name} with different ${fields.join(', ')}. During the rollout, Traefik would apply one rule's settings to both`,
+        `${earlierReference.rule.text} and ${reference.rule.text} route to Service ${reference.backend.name} with different ${fields.join(', ')}. During the rollout, Traefik would apply one rule's settings to both`,
         APART,
       ),
     ];
   });
 };
 
-/** New to releases: what users on stable would notice is refused. */
-const checkIngressRoute: NonNullable<Dialect['check']> = (route, { canaryService }, claimed) => {
-  const refuse = refuser(route);
-  const all = route.rules.flatMap((rule) => ofRole(rule, 'stable'));
-  if (claimed || canaryService === null || all.length === 0) return [];
+/**
+ * Rejects IngressRoute settings whose side effects stable's users would notice. Unlike for TraefikServices, no earlier
+ * release accepted them.
+ */
+const checkIngressRoute: NonNullable<Dialect['check']> = (route, { canaryService }, isRolloutStarted) => {
+  const reject = createAllowableErrorFactory(route);
+  const allStableBackends = route.rules.flatMap((rule) => ofRole(rule, 'stable'));
+  if (isRolloutStarted || canaryService === null || allStableBackends.length === 0) return [];
   return [
-    ...emptiness(all, warner(route)),
+    ...checkAllowEmptyServices(allStableBackends, createWarningFactory(route)),
     ...route.rules.flatMap((rule) => {
-      const stables = ofRole(rule, 'stable');
-      return [...scattered(rule, stables, refuse), ...outside(rule, stables, refuse)];
+      const stableBackends = ofRole(rule, 'stable');
+      return [
+        ...checkPodAffinity(rule, stableBackends, reject),
+        ...checkNodePortLoadBalancing(rule, stableBackends, reject),
+      ];
     }),
-    ...merged(route, refuse),
+    ...checkConflictingServiceSettings(route, reject),
   ];
 };
 
-const checkIngressRouteTcp: NonNullable<Dialect['check']> = (route, _sides, claimed) =>
-  claimed
+const checkIngressRouteTcp: NonNullable<Dialect['check']> = (route, _sides, isRolloutStarted) =>
+  isRolloutStarted
     ? []
     : [
-        ...route.rules.flatMap((rule) => outside(rule, ofRole(rule, 'stable'), refuser(route))),
+        ...route.rules.flatMap((rule) =>
+          checkNodePortLoadBalancing(rule, ofRole(rule, 'stable'), createAllowableErrorFactory(route)),
+        ),
         splitsConnections(route),
       ];
 
-/** Rules of version 2 have other names for the same: https://doc.traefik.io/traefik/v3.6/migrate/v2-to-v3-details/ */
-const conditionOf = ({ kind, name, value }: Cohort, syntax: unknown): string => {
-  const [whole, pattern] = syntax === 'v2' ? ['Headers', 'HeadersRegexp'] : ['Header', 'HeaderRegexp'];
+/**
+ * Traefik's v2 rule syntax has different names for the header matchers:
+ * https://doc.traefik.io/traefik/v3.6/migrate/v2-to-v3-details/
+ */
+const formatCohortMatcher = ({ kind, name, value }: Cohort, syntax: unknown): string => {
+  const [exactMatcher, regexMatcher] = syntax === 'v2' ? ['Headers', 'HeadersRegexp'] : ['Header', 'HeaderRegexp'];
   return kind === 'header'
-    ? `${whole}(\`${name}\`, \`${value}\`)`
-    : `${pattern}(\`Cookie\`, \`${cookiePattern({ kind, name, value })}\`)`;
+    ? `${exactMatcher}(\`${name}\`, \`${value}\`)`
+    : `${regexMatcher}(\`Cookie\`, \`${cookiePattern({ kind, name, value })}\`)`;
 };
 
-const routesOf = (object: unknown): readonly Fields[] =>
+const listSpecRoutes = (object: unknown): readonly Fields[] =>
   listOf(fieldsOf(fieldsOf(object)['spec'])['routes']).map(fieldsOf);
 
-const leadsTo =
-  (service: string, isAlone: boolean) =>
+const isActiveBackendForService =
+  (service: string, isOnlyEntry: boolean) =>
   (entry: Fields): boolean =>
-    isService(entry) && entry['name'] === service && (isAlone || entry['weight'] !== 0);
+    isKubernetesServiceEntry(entry) && entry['name'] === service && (isOnlyEntry || entry['weight'] !== 0);
 
-const servicesTo = (route: Fields, service: string): readonly Fields[] => {
+const listActiveBackendsForService = (route: Fields, service: string): readonly Fields[] => {
   const services = listOf(route['services']).map(fieldsOf);
-  return services.filter(leadsTo(service, services.length === 1));
+  return services.filter(isActiveBackendForService(service, services.length === 1));
 };
 
-/** A rule without a priority has the length of its text (pkg/muxer/http, GetRulePriority). */
-const priorityOf = ({ match, priority }: Fields): number => countOf(priority) || Buffer.byteLength(textOf(match) ?? '');
+/** A Traefik route's priority defaults to the length of its `match` rule (pkg/muxer/http, GetRulePriority). */
+const getEffectiveRoutePriority = ({ match, priority }: Fields): number =>
+  countOf(priority) || Buffer.byteLength(textOf(match) ?? '');
 
-/** Rules come from the cluster, and looking for their end may need the square of their length. */
-const LONGEST = 10_000;
+/**
+ * Limits the length of a `match` rule that is scanned, because it comes from the cluster and the regexes may take
+ * quadratic time.
+ */
+const MAX_MATCH_RULE_LENGTH = 10_000;
 
-const textsIn = (match: string, matcher: RegExp): readonly string[] =>
-  [...match.slice(0, LONGEST).matchAll(matcher)].flatMap(([, texts = '']) =>
+const listMatcherArguments = (match: string, matcher: RegExp): readonly string[] =>
+  [...match.slice(0, MAX_MATCH_RULE_LENGTH).matchAll(matcher)].flatMap(([, texts = '']) =>
     [...texts.matchAll(/[`"]([^`"]*)[`"]/g)].map(([, text = '']) => text),
   );
 
-/** Whether one request could match both, by host and path. */
-const mayMeet = (one: string, other: string): boolean => {
-  const isApart = (matcher: RegExp, meet: (a: string, b: string) => boolean): boolean => {
-    const [all, others] = [textsIn(one, matcher), textsIn(other, matcher)];
-    return all.length > 0 && others.length > 0 && !all.some((a) => others.some((b) => meet(a, b)));
+/** Returns true if one request could match both Traefik rules, judging by their hosts and paths. */
+const mayMatchSameRequests = (match: string, otherMatch: string): boolean => {
+  const areMatchersDisjoint = (matcher: RegExp, overlaps: (a: string, b: string) => boolean): boolean => {
+    const [values, otherValues] = [listMatcherArguments(match, matcher), listMatcherArguments(otherMatch, matcher)];
+    return values.length > 0 && otherValues.length > 0 && !values.some((a) => otherValues.some((b) => overlaps(a, b)));
   };
-  if (/!/.test(one + other)) return true;
+  if (/!/.test(match + otherMatch)) return true;
   return !(
-    isApart(/\bHost\(([^)]*)\)/g, (a, b) => a === b) ||
-    isApart(/\bPath(?:Prefix)?\(([^)]*)\)/g, (a, b) => a.startsWith(b) || b.startsWith(a))
+    areMatchersDisjoint(/\bHost\(([^)]*)\)/g, (a, b) => a === b) ||
+    areMatchersDisjoint(/\bPath(?:Prefix)?\(([^)]*)\)/g, (a, b) => a.startsWith(b) || b.startsWith(a))
   );
 };
 
-/** A route for another Service that would have the priority of one of ours: of the two Traefik takes any (pkg/muxer/http, Less). */
-const equalTo = (all: readonly Fields[], own: readonly Fields[]): number =>
-  all.findIndex(
-    (other) =>
-      !own.includes(other) &&
-      own.some(
+/**
+ * Finds a route to another Service that would have the same priority as a preview route, or returns -1. Traefik
+ * resolves such a tie arbitrarily (pkg/muxer/http, Less).
+ */
+const findPriorityTieIndex = (allRoutes: readonly Fields[], stableRoutes: readonly Fields[]): number =>
+  allRoutes.findIndex(
+    (otherRoute) =>
+      !stableRoutes.includes(otherRoute) &&
+      stableRoutes.some(
         (route) =>
-          priorityOf(other) === priorityOf(route) + 1 &&
-          mayMeet(textOf(other['match']) ?? '', textOf(route['match']) ?? ''),
+          getEffectiveRoutePriority(otherRoute) === getEffectiveRoutePriority(route) + 1 &&
+          mayMatchSameRequests(textOf(otherRoute['match']) ?? '', textOf(route['match']) ?? ''),
       ),
   );
 
-const routeFor = (route: Fields, service: string, cohort: Cohort): Fields => ({
+const buildPreviewRoute = (route: Fields, service: string, cohort: Cohort): Fields => ({
   ...route,
-  match: `(${textOf(route['match']) ?? ''}) && ${conditionOf(cohort, route['syntax'])}`,
-  // With the length of its text it would outrank longer paths that lead elsewhere.
-  priority: priorityOf(route) + 1,
-  services: servicesTo(route, service).map(({ weight: _weight, sticky: _sticky, ...entry }) => entry),
+  match: `(${textOf(route['match']) ?? ''}) && ${formatCohortMatcher(cohort, route['syntax'])}`,
+  // The priority is explicit, because the default (the rule's length) could outrank longer paths that route to other
+  // Services.
+  priority: getEffectiveRoutePriority(route) + 1,
+  services: listActiveBackendsForService(route, service).map(({ weight: _weight, sticky: _sticky, ...entry }) => entry),
 });
 
-/** https://doc.traefik.io/traefik/reference/routing-configuration/kubernetes/crd/http/ingressroute/ */
+/**
+ * The preview is a separate IngressRoute with an extra header matcher:
+ * https://doc.traefik.io/traefik/reference/routing-configuration/kubernetes/crd/http/ingressroute/
+ */
 const previewRoute: PreviewRoute = {
   isOf: ({ kind }) => kind === 'IngressRoute',
   copy: (object, service, cohort) => {
-    const all = routesOf(object);
-    const routes = all.filter((route) => servicesTo(route, service).length > 0);
-    if (routes.length === 0) return problem(`no rule routes to Service ${service}`);
-    const equal = equalTo(all, routes);
-    if (equal >= 0)
+    const allRoutes = listSpecRoutes(object);
+    const stableRoutes = allRoutes.filter((route) => listActiveBackendsForService(route, service).length > 0);
+    if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
+    const tieIndex = findPriorityTieIndex(allRoutes, stableRoutes);
+    if (tieIndex >= 0)
       return problem(
-        `spec.routes[${equal}] would have the same priority and could lose requests that match both rules. Raise its \`priority\``,
+        `spec.routes[${tieIndex}] would have the same priority and could lose requests that match both rules. Raise its \`priority\``,
       );
     const spec = copyOf({
       ...fieldsOf(object['spec']),
-      routes: routes.map((route) => routeFor(route, service, cohort)),
+      routes: stableRoutes.map((route) => buildPreviewRoute(route, service, cohort)),
     });
     return ok({ labels: copiedLabels(object), fields: { spec } });
   },
   address: (object, service) => {
-    const [route] = routesOf(object).filter((one) => servicesTo(one, service).length > 0);
+    const [route] = listSpecRoutes(object).filter(
+      (candidate) => listActiveBackendsForService(candidate, service).length > 0,
+    );
     const match = textOf(route?.['match']) ?? '';
     const [, host] = /\bHost\(`([^`]+)`/.exec(match) ?? [];
     const [, path = '/'] = /\bPath(?:Prefix)?\(`([^`]+)`/.exec(match) ?? [];
     return host === undefined ? null : `${host}${path}`;
   },
   names: (copy) =>
-    routesOf(copy).flatMap((route, at) =>
+    listSpecRoutes(copy).flatMap((route, routeIndex) =>
       listOf(route['services']).map(
-        (entry, index) => [`/spec/routes/${at}/services/${index}/name`, textOf(fieldsOf(entry)['name']) ?? ''] as const,
+        (entry, index) =>
+          [`/spec/routes/${routeIndex}/services/${index}/name`, textOf(fieldsOf(entry)['name']) ?? ''] as const,
       ),
     ),
 };
 
-/** The form of a rule whose only service has the weight 0, to put that back. */
+/** The saved `form` of a rule whose only service has weight 0, so that this weight can be restored. */
 const ALONE_WITH_ZERO = 'alone with a weight of 0';
 
 /**
- * Nobody reads the weight of a service that is alone: it is no balancer then, but the service itself
- * (github.com/traefik/traefik v3.7.10, pkg/provider/kubernetes/crd: kubernetes_http.go, kubernetes_tcp.go,
- * `len(route.Services)`). A 0 counts as if it were not there.
+ * Traefik ignores the weight of a rule's only service, because it builds no load balancer for it. A weight of 0 is then
+ * treated as omitted (github.com/traefik/traefik v3.7.10, pkg/provider/kubernetes/crd: kubernetes_http.go,
+ * kubernetes_tcp.go, `len(route.Services)`).
  */
-const counted = (backends: readonly Backend[]): Pick<Rule, 'backends' | 'form'> => {
-  const [only, ...others] = backends;
-  return only === undefined || others.length > 0 || only.weight > 0
+const normaliseSoleBackendWeight = (backends: readonly Backend[]): Pick<Rule, 'backends' | 'form'> => {
+  const [firstBackend, ...others] = backends;
+  return firstBackend === undefined || others.length > 0 || firstBackend.weight > 0
     ? { backends, form: null }
-    : { backends: [{ ...only, weight: 1, written: null }], form: ALONE_WITH_ZERO };
+    : { backends: [{ ...firstBackend, weight: 1, written: null }], form: ALONE_WITH_ZERO };
 };
 
-/** Only if the service will be alone again: beside what somebody has added since, a 0 would count. */
-const close: NonNullable<Dialect['close']> = (rule) => {
-  const [only, ...others] = ofRole(rule, 'stable');
-  if (only === undefined || others.length > 0 || ofRole(rule, 'foreign').length > 0) return null;
-  return [addAt(only.weightAt, 0), ...[...ofRole(rule, 'canary')].reverse().map(({ at }) => removeAt(at))];
+/**
+ * Restores stable's original weight of 0, but only if it will be the rule's only service again. Next to a service that
+ * was added since, weight 0 would stop its traffic.
+ */
+const restoreSoleZeroWeight: NonNullable<Dialect['close']> = (rule) => {
+  const [firstBackend, ...others] = ofRole(rule, 'stable');
+  if (firstBackend === undefined || others.length > 0 || ofRole(rule, 'foreign').length > 0) return null;
+  return [addAt(firstBackend.weightAt, 0), ...[...ofRole(rule, 'canary')].reverse().map(({ at }) => removeAt(at))];
 };
 
-const routeRules: Dialect['rules'] = (object, sides) => {
+const parseIngressRouteRules: Dialect['rules'] = (object, serviceNames) => {
   const list = fieldsOf(object['spec'])['routes'] ?? [];
   if (!Array.isArray(list)) return problem('spec.routes is not a list');
   return readRules(list, (route, index) => {
     const text = `spec.routes[${index}].services`;
     const services = isFields(route) ? (route['services'] ?? []) : null;
-    const backends = readEntries(services, `/spec/routes/${index}/services`, describe(object, sides));
-    if (backends === null) return `${text} ${NO_LIST}`;
+    const backends = readEntries(
+      services,
+      `/spec/routes/${index}/services`,
+      createTraefikBackendParser(object, serviceNames),
+    );
+    if (backends === null) return `${text} ${INVALID_SERVICES_REASON}`;
     const { match, priority } = fieldsOf(route);
-    return { index, text, signature: canonical([match, priority]), ...counted(backends) };
+    return { index, text, signature: canonical([match, priority]), ...normaliseSoleBackendWeight(backends) };
   });
 };
 
-/** Also where the list cannot be read as one of weights. */
-const leadsByRoutes: NonNullable<Dialect['leads']> = (object, sides) =>
+/**
+ * Returns true if an IngressRoute sends requests to stable, even if its services cannot be parsed as a weighted list.
+ */
+const doesIngressRouteTargetStable: NonNullable<Dialect['leads']> = (object, serviceNames) =>
   listOf(fieldsOf(object['spec'])['routes'])
     .map((route) => listOf(fieldsOf(route)['services']))
     .some((services) => {
-      const [only, ...others] = services;
-      return leadsIn(others.length > 0 ? services : [{ ...fieldsOf(only), weight: 1 }], object, sides);
+      const [firstBackend, ...others] = services;
+      return hasActiveStableBackend(
+        others.length > 0 ? services : [{ ...fieldsOf(firstBackend), weight: 1 }],
+        object,
+        serviceNames,
+      );
     });
 
 /**
- * The documents have `weight` for TraefikServices only. Traefik makes the same balancer of an IngressRoute's services as of a
- * TraefikService's, from 2.10 on, which is the first to read this group (kubernetes_http.go, buildServicesLB).
+ * Traefik documents `weight` only for TraefikServices, but builds the same load balancer from an IngressRoute's
+ * services. That holds from 2.10, the first version to read this API group (kubernetes_http.go, buildServicesLB).
  */
-const ingressRoute: Dialect = {
-  ...shared,
-  kind: { ...kindOf('IngressRoute', 'ingressroutes'), yields: true },
-  rules: routeRules,
-  close,
-  leads: leadsByRoutes,
+const ingressRouteAdapter: Dialect = {
+  ...commonAdapterFields,
+  kind: { ...createTraefikRouteKind('IngressRoute', 'ingressroutes'), yields: true },
+  rules: parseIngressRouteRules,
+  close: restoreSoleZeroWeight,
+  leads: doesIngressRouteTargetStable,
   check: checkIngressRoute,
 };
 
-const ingressRouteTcp: Dialect = {
-  ...shared,
-  kind: kindOf('IngressRouteTCP', 'ingressroutetcps'),
-  rules: routeRules,
-  close,
-  leads: leadsByRoutes,
+const ingressRouteTcpAdapter: Dialect = {
+  ...commonAdapterFields,
+  kind: createTraefikRouteKind('IngressRouteTCP', 'ingressroutetcps'),
+  rules: parseIngressRouteRules,
+  close: restoreSoleZeroWeight,
+  leads: doesIngressRouteTargetStable,
   check: checkIngressRouteTcp,
 };
 
-/** Advice for each unweighted form of TraefikService. */
-const OTHER_FORMS: Readonly<Record<string, string>> = {
+/** Advice for each type of TraefikService that has no weights. */
+const ADVICE_BY_UNWEIGHTED_FORM: Readonly<Record<string, string>> = {
   mirroring:
     'spec.mirroring does not split traffic. Point its `name` at a weighted TraefikService (`kind: TraefikService`) for the Service, and set `route` to that',
   highestRandomWeight: 'spec.highestRandomWeight pins each client to one service. Use spec.weighted instead',
@@ -399,67 +475,94 @@ const OTHER_FORMS: Readonly<Record<string, string>> = {
 };
 
 /** Explains an unusable TraefikService when auto-detection finds no route. */
-const otherForm: NonNullable<TrafficRouter['others']> = ({ kind, spec }) => {
-  const [, wayOut] = Object.entries(OTHER_FORMS).find(([name]) => fieldsOf(spec)[name] !== undefined) ?? [];
+const describeUnweightedTraefikService: NonNullable<TrafficRouter['others']> = ({ kind, spec }) => {
+  const [, wayOut] =
+    Object.entries(ADVICE_BY_UNWEIGHTED_FORM).find(([name]) => fieldsOf(spec)[name] !== undefined) ?? [];
   return kind === 'TraefikService' && wayOut !== undefined
     ? { whose: 'references it, but has no weights', wayOut }
     : null;
 };
 
-const serviceRules: Dialect['rules'] = (object, sides) => {
+const parseTraefikServiceRules: Dialect['rules'] = (object, serviceNames) => {
   const spec = fieldsOf(object['spec']);
   const { weighted } = spec;
   if (!isFields(weighted)) {
-    const form = Object.keys(OTHER_FORMS).find((name) => spec[name] !== undefined);
-    return problem(form === undefined ? 'spec.weighted is missing' : (OTHER_FORMS[form] ?? form));
+    const form = Object.keys(ADVICE_BY_UNWEIGHTED_FORM).find((name) => spec[name] !== undefined);
+    return problem(form === undefined ? 'spec.weighted is missing' : (ADVICE_BY_UNWEIGHTED_FORM[form] ?? form));
   }
-  const backends = readEntries(weighted['services'] ?? [], '/spec/weighted/services', describe(object, sides));
+  const backends = readEntries(
+    weighted['services'] ?? [],
+    '/spec/weighted/services',
+    createTraefikBackendParser(object, serviceNames),
+  );
   const text = 'spec.weighted.services';
   return backends === null
-    ? problem(`${text} ${NO_LIST}`)
+    ? problem(`${text} ${INVALID_SERVICES_REASON}`)
     : ok([{ index: 0, text, signature: 'weighted', backends, form: null }]);
 };
 
-/** Whatever form it has: what copies of requests go to (`mirroring.mirrors`) answers nobody. */
-const leadsByService: NonNullable<Dialect['leads']> = (object, sides) => {
+/**
+ * Returns true if a TraefikService of any type sends requests to stable. `mirroring.mirrors` does not count, because
+ * mirrors do not serve responses to users.
+ */
+const doesTraefikServiceTargetStable: NonNullable<Dialect['leads']> = (object, serviceNames) => {
   const { weighted, highestRandomWeight, mirroring, failover } = fieldsOf(object['spec']);
   const { service, fallback } = fieldsOf(failover);
   const lists = [weighted, highestRandomWeight].flatMap((form) => listOf(fieldsOf(form)['services']));
-  return leadsIn([...lists, mirroring, service, fallback], object, sides);
+  return hasActiveStableBackend([...lists, mirroring, service, fallback], object, serviceNames);
 };
 
-const traefikService: Dialect = {
-  ...shared,
-  kind: kindOf('TraefikService', 'traefikservices'),
-  rules: serviceRules,
-  leads: leadsByService,
+const traefikServiceAdapter: Dialect = {
+  ...commonAdapterFields,
+  kind: createTraefikRouteKind('TraefikService', 'traefikservices'),
+  rules: parseTraefikServiceRules,
+  leads: doesTraefikServiceTargetStable,
   check: checkTraefikService,
 };
 
-/** Traefik 2.10 and 2.11 read both groups. https://doc.traefik.io/traefik/migrate/v2-to-v3-details/ */
-const OLD_GROUP = 'traefik.containo.us/v1alpha1';
+/**
+ * The legacy API group. Traefik 2.10 and 2.11 read both this group and `traefik.io`:
+ * https://doc.traefik.io/traefik/migrate/v2-to-v3-details/
+ */
+const LEGACY_API_VERSION = 'traefik.containo.us/v1alpha1';
 
-const unsplitOf = (type: UnsplitKind, leads: typeof leadsByRoutes): Unsplit => ({
+const createUnsplittableKindAdapter = (
+  type: UnsplitKind,
+  routesToStable: typeof doesIngressRouteTargetStable,
+): Unsplit => ({
   kind: type,
-  leads: (object, service) => leads(object, sidesOf(service)) === true,
+  leads: (object, service) => routesToStable(object, sidesOf(service)) === true,
 });
 
-/** UDP weights are not supported. Objects of the legacy group may have no controller, and no status shows it. */
-const UNSPLIT: readonly Unsplit[] = [
-  unsplitOf(kindOf('IngressRouteUDP', 'ingressrouteudps'), leadsByRoutes),
-  ...['IngressRoute', 'IngressRouteTCP', 'IngressRouteUDP'].map((kind) =>
-    unsplitOf({ ...kindOf(kind, `${kind.toLowerCase()}s`), apiVersion: OLD_GROUP }, leadsByRoutes),
+/**
+ * The Traefik kinds that are not split. UDP weights are unsupported, and no status shows whether a controller still
+ * serves objects of the legacy API group.
+ */
+const UNSPLITTABLE_KINDS: readonly Unsplit[] = [
+  createUnsplittableKindAdapter(
+    createTraefikRouteKind('IngressRouteUDP', 'ingressrouteudps'),
+    doesIngressRouteTargetStable,
   ),
-  unsplitOf({ ...kindOf('TraefikService', 'traefikservices'), apiVersion: OLD_GROUP }, leadsByService),
+  ...['IngressRoute', 'IngressRouteTCP', 'IngressRouteUDP'].map((kind) =>
+    createUnsplittableKindAdapter(
+      { ...createTraefikRouteKind(kind, `${kind.toLowerCase()}s`), apiVersion: LEGACY_API_VERSION },
+      doesIngressRouteTargetStable,
+    ),
+  ),
+  createUnsplittableKindAdapter(
+    { ...createTraefikRouteKind('TraefikService', 'traefikservices'), apiVersion: LEGACY_API_VERSION },
+    doesTraefikServiceTargetStable,
+  ),
 ];
 
-const router = weightedRouter({
+const traefikWeightedRouter = weightedRouter({
   name: 'traefik',
   title: 'Traefik: IngressRoute, TraefikService and IngressRouteTCP',
-  dialects: [ingressRoute, traefikService, ingressRouteTcp],
-  unsplit: UNSPLIT,
+  dialects: [ingressRouteAdapter, traefikServiceAdapter, ingressRouteTcpAdapter],
+  unsplit: UNSPLITTABLE_KINDS,
   rung: 'V0',
-  // `providersThrottleDuration` (default 2s) can delay a change. On the e2e stack, the change itself took under 0.25s.
+  // Traefik's `providersThrottleDuration` (default 2s) can delay a change. On the e2e stack, the change itself took
+  // under 0.25s.
   settleMs: 3000,
   writes: [
     '`spec.routes[].services[].weight` of an IngressRoute or IngressRouteTCP',
@@ -468,18 +571,24 @@ const router = weightedRouter({
   ],
 });
 
-/** Stable stays in the list at weight 0 (pkg/provider/kubernetes/crd/kubernetes_http.go, "no servers found"). */
+/**
+ * By default, Traefik fails the whole route if stable has no ready pod, because stable stays in the list at weight 0
+ * (pkg/provider/kubernetes/crd/kubernetes_http.go, "no servers found").
+ */
 const NEEDS_READY_STABLE: StableRequirement = {
   controller: 'Traefik',
   status: 404,
   unless: '`providers.kubernetesCRD.allowEmptyServices` is enabled',
 };
 
-const fullRouter = withSticky(withPreview(router, [previewRoute]), stickyTraefikService(serviceRules));
+const routerWithPreviewAndSticky = withSticky(
+  withPreview(traefikWeightedRouter, [previewRoute]),
+  stickyTraefikService(parseTraefikServiceRules),
+);
 
-/** Traefik's own kinds. None has a status. */
+/** The router for Traefik's own kinds. None of them has a status that could confirm a weight. */
 export const traefik: TrafficRouter = {
-  ...fullRouter,
-  abilities: { ...fullRouter.abilities, needsReadyStable: NEEDS_READY_STABLE },
-  others: otherForm,
+  ...routerWithPreviewAndSticky,
+  abilities: { ...routerWithPreviewAndSticky.abilities, needsReadyStable: NEEDS_READY_STABLE },
+  others: describeUnweightedTraefikService,
 };

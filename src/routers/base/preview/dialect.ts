@@ -47,7 +47,10 @@ export interface PreviewRoute {
 
 /** A preview rule that the rollout inserted into the user's route. */
 export interface PreviewRule {
-  /** The Service that the rule currently routes to. Null if another preview rule holds the backend for it. */
+  /**
+   * The Service that the preview rule currently routes to. Null if the rule only references a backend definition, which
+   * is listed as a separate preview rule.
+   */
   readonly service: string | null;
   /** JSON Patch tests that the preview rule has not moved. */
   readonly identity: readonly Operation[];

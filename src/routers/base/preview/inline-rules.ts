@@ -49,7 +49,7 @@ const buildRetargetRulesOperations = (
       : [...rule.identity, ...rule.point(service)],
   );
 
-const routesPreviewToService = ({ rules }: RouteWithPreviewRules, service: string): boolean =>
+const doesPreviewTargetService = ({ rules }: RouteWithPreviewRules, service: string): boolean =>
   rules.length > 0 && rules.every((rule) => rule.service === null || rule.service === service);
 
 /**
@@ -108,7 +108,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRules): 
       const traffic = router.current(cache, target, original);
       const previewService = cohortService(target);
       if (!traffic.ok || previewService === null) return traffic;
-      const isOpen = readRoutes(cache, target).every((route) => routesPreviewToService(route, previewService));
+      const isOpen = readRoutes(cache, target).every((route) => doesPreviewTargetService(route, previewService));
       return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
     },
     plan: (cache, target, desiredTraffic, guard, original) => {
@@ -161,7 +161,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRules): 
     verify: (cache, target, desiredTraffic, original) => {
       const previewService = cohortService(target);
       const pendingRoute = readRoutes(cache, target).find(
-        (route) => previewService !== null && !routesPreviewToService(route, previewService),
+        (route) => previewService !== null && !doesPreviewTargetService(route, previewService),
       );
       return desiredTraffic.cohort !== null && pendingRoute !== undefined
         ? { kind: 'pending', waitingFor: `${refText(pendingRoute.ref)} to route to Service ${previewService}` }

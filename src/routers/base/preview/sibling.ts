@@ -63,7 +63,7 @@ const listPreviewPairs = (
           : [{ dialect: adapter, ref, main: objectIn(cache, ref), madeRef: copyRef, made: objectIn(cache, copyRef) }];
       });
 
-const routesPreviewToService = ({ dialect: adapter, made: copy }: PreviewPair, service: string): boolean => {
+const doesPreviewTargetService = ({ dialect: adapter, made: copy }: PreviewPair, service: string): boolean => {
   const names = copy === null ? [] : adapter.names(copy);
   return names.length > 0 && names.every(([, name]) => name === service);
 };
@@ -112,7 +112,7 @@ const planPreviewRoute = (
     if (!hasPreviewCondition(pair)) return problem(`${refText(copyRef)} lost its match condition`);
     const condition = buildConditionAnnotationTests(pair, copy.metadata.annotations);
     return ok(
-      routesPreviewToService(pair, to) ? [] : [buildRetargetPreviewPatch(pair, copy, to, guard.holder, condition)],
+      doesPreviewTargetService(pair, to) ? [] : [buildRetargetPreviewPatch(pair, copy, to, guard.holder, condition)],
     );
   }
   if (userRoute === null) return problem(`${refText(ref)} does not exist`);
@@ -134,7 +134,7 @@ const planPreviewRoute = (
 
 const verifyPreviewRoute = (pair: PreviewPair, service: string): Verification | null => {
   const { dialect: adapter, madeRef: copyRef, made: copy } = pair;
-  if (copy === null || !routesPreviewToService(pair, service))
+  if (copy === null || !doesPreviewTargetService(pair, service))
     return { kind: 'pending', waitingFor: `${refText(copyRef)} to route to Service ${service}` };
   return adapter.status?.({ ref: copyRef, object: copy }) ?? null;
 };
@@ -174,7 +174,7 @@ export const withPreview = (router: TrafficRouter, adapters: readonly PreviewRou
     const { service } = target;
     if (service === null) return [];
     return listPairs(cache, target).flatMap((pair) =>
-      pair.made !== null && isMade(pair.made, guard) && (isDeferred || !routesPreviewToService(pair, service))
+      pair.made !== null && isMade(pair.made, guard) && (isDeferred || !doesPreviewTargetService(pair, service))
         ? [buildRetargetPreviewPatch(pair, pair.made, service, guard.wayBack)]
         : [],
     );
@@ -206,7 +206,7 @@ export const withPreview = (router: TrafficRouter, adapters: readonly PreviewRou
       const previewService = cohortService(target);
       if (!traffic.ok || previewService === null) return traffic;
       const isOpen = listPairs(cache, target).every(
-        (pair) => routesPreviewToService(pair, previewService) && hasPreviewCondition(pair),
+        (pair) => doesPreviewTargetService(pair, previewService) && hasPreviewCondition(pair),
       );
       return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
     },
@@ -221,7 +221,7 @@ export const withPreview = (router: TrafficRouter, adapters: readonly PreviewRou
         return ok([...planPreviewRemoval(cache, target, guard), ...weightRequests.value]);
       if (desiredTraffic.cohort === null) {
         const activePairs = listPairs(cache, target).filter(
-          (pair) => pair.made !== null && !routesPreviewToService(pair, service),
+          (pair) => pair.made !== null && !doesPreviewTargetService(pair, service),
         );
         const disableRequests = activePairs.flatMap((pair) =>
           pair.made === null ? [] : [buildRetargetPreviewPatch(pair, pair.made, service, guard.holder)],

@@ -122,11 +122,11 @@ const buildSiblingRouterCapabilities = ({ dialect: adapter, settleMs }: SiblingR
   mirror: false,
 });
 
-const createRouteDetector =
+const createRouteAutoDetector =
   (adapter: SiblingDialect): TrafficRouter['candidates'] =>
   (objects, { namespace, name }) =>
     objects
-      .filter((object) => isCandidateRoute(object, adapter, namespace, name))
+      .filter((object) => isDetectableRouteToService(object, adapter, namespace, name))
       .map((object) => refIn(object, adapter.kind, namespace));
 
 const createRoutesToServicePredicate =
@@ -141,7 +141,12 @@ const createRoutesToServicePredicate =
     return locations.ok ? locations.value.length > 0 : namesService(object, service);
   };
 
-const isCandidateRoute = (object: KubeObject, adapter: SiblingDialect, namespace: string, service: string): boolean => {
+const isDetectableRouteToService = (
+  object: KubeObject,
+  adapter: SiblingDialect,
+  namespace: string,
+  service: string,
+): boolean => {
   if (
     !isOfKind(object, adapter.kind) ||
     object.metadata.labels?.[MANAGED_BY] === MANAGER ||
@@ -176,7 +181,7 @@ const readCommonCanaryWeight = (pairs: readonly Pair[], adapter: SiblingDialect)
   return first === null ? problem('there is no route') : ok(first.share);
 };
 
-const createCurrentTrafficReader =
+const createCurrentWeightReader =
   (adapter: SiblingDialect): TrafficRouter['current'] =>
   (cache, target, original) => {
     const targetWithServices = named(target);
@@ -190,7 +195,7 @@ const createCurrentTrafficReader =
     return share.ok ? ok(weightOnly(share.value)) : share;
   };
 
-const createTrafficPlanner =
+const createWeightChangePlanner =
   (adapter: SiblingDialect): TrafficRouter['plan'] =>
   (cache, target, desiredTraffic, guard, original) => {
     const targetWithServices = named(target);
@@ -210,7 +215,7 @@ const createTrafficPlanner =
     return ok(requests);
   };
 
-const createTrafficVerifier =
+const createWeightVerifier =
   (adapter: SiblingDialect): TrafficRouter['verify'] =>
   (cache, target, desiredTraffic) => {
     const pairs = pairsIn(cache, target, adapter);
@@ -252,7 +257,7 @@ export const siblingRouter = (definition: SiblingRouter): TrafficRouter => {
     abilities: buildSiblingRouterCapabilities(definition),
     permissions: listSiblingRouterPermissions(adapter),
     creates: listCopyRefs,
-    candidates: createRouteDetector(adapter),
+    candidates: createRouteAutoDetector(adapter),
     leadsTo: createRoutesToServicePredicate(adapter, unsplit),
     reads: (target) => [
       ...target.routes,
@@ -261,8 +266,8 @@ export const siblingRouter = (definition: SiblingRouter): TrafficRouter => {
     ],
     check: (cache, target, original) => checkSiblingRoutes(cache, target, adapter, original),
     original: createOriginalRouteRecorder(adapter),
-    current: createCurrentTrafficReader(adapter),
-    plan: createTrafficPlanner(adapter),
+    current: createCurrentWeightReader(adapter),
+    plan: createWeightChangePlanner(adapter),
     wayBack: (cache, target, guard) =>
       ownPairs(cache, target, adapter, guard)
         .filter(({ made: copy }) => adapter.read(copy) !== 0)
@@ -271,7 +276,7 @@ export const siblingRouter = (definition: SiblingRouter): TrafficRouter => {
       ownPairs(cache, target, adapter, guard).map((pair) => backward(pair, adapter, guard)),
     restore: (cache, target, _original, guard) =>
       listCopyRefs(target).flatMap((ref) => unmakeRequest(cache, ref, guard) ?? []),
-    verify: createTrafficVerifier(adapter),
+    verify: createWeightVerifier(adapter),
     fields: (_cache, target) => Object.fromEntries(listCopyRefs(target).map((ref) => [refKey(ref), [adapter.field]])),
   };
 };

@@ -8,7 +8,7 @@ import { routeFinding } from '../findings.ts';
 
 export type Version = 'stable' | 'canary';
 
-/** A route of a rollout with `sticky: true`. */
+/** A route of a rollout that has `sticky: true`, together with the cookie that pins clients to a version. */
 export interface StickyRoute {
   readonly ref: ObjectRef;
   readonly object: KubeObject;

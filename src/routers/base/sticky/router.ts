@@ -29,7 +29,7 @@ const withoutStickiness = ({ sticky: _sticky, ...traffic }: Traffic): Traffic =>
  * Reads whether clients are pinned to a version. Fails if a cookie overrides the weights for only one version, or on
  * only some rules.
  */
-const readPinningState = (
+const readStickySessionState = (
   adapter: StickyDialect,
   routes: readonly StickyRoute[],
   canary: BasisPoints,
@@ -90,7 +90,7 @@ export const withSticky = (router: TrafficRouter, adapter: StickyDialect): Traff
   const readCurrentTraffic: TrafficRouter['current'] = (cache, target, original) => {
     const traffic = router.current(withoutCookieRules(cache, target), target, original);
     if (!traffic.ok) return traffic;
-    const pinning = readPinningState(adapter, listStickyRoutes(cache, target), traffic.value.canary);
+    const pinning = readStickySessionState(adapter, listStickyRoutes(cache, target), traffic.value.canary);
     if (!pinning.ok) return pinning;
     return pinning.value ? ok({ ...traffic.value, sticky: true }) : traffic;
   };
@@ -149,7 +149,7 @@ export const withSticky = (router: TrafficRouter, adapter: StickyDialect): Traff
       return mergeIntoForwardPatches(weightRequests, listStickyRoutes(cache, target, original), guard, adapter.remove);
     },
     verify: (cache, target, desiredTraffic, original) => {
-      const pinning = readPinningState(adapter, listStickyRoutes(cache, target), desiredTraffic.canary);
+      const pinning = readStickySessionState(adapter, listStickyRoutes(cache, target), desiredTraffic.canary);
       const verification = router.verify(
         withoutCookieRules(cache, target),
         target,

@@ -42,7 +42,7 @@ const buildRouteTokenTest = (route: Route, token: FencingToken): Operation =>
 const filterNonEmptyChanges = (changes: readonly RuleChange[]): readonly RuleChange[] =>
   changes.filter(({ operations }) => operations.length > 0);
 
-const toGuardedOperations = (changes: readonly RuleChange[]): readonly Operation[] => [
+const toJsonPatchOperations = (changes: readonly RuleChange[]): readonly Operation[] => [
   ...filterNonEmptyChanges(changes).flatMap(({ relies }) => relies.flatMap(({ identity }) => identity)),
   ...filterNonEmptyChanges(changes).flatMap(({ operations }) => operations),
 ];
@@ -84,7 +84,7 @@ export const forwardPatch = (
   const needsDefinitions = changes.some(({ hasCanary }) => hasCanary);
   const definitions =
     (needsDefinitions ? adapter.define?.(route, serviceNames) : adapter.undefine?.(route, serviceNames)) ?? [];
-  const operations = [...toGuardedOperations(changes), ...definitions];
+  const operations = [...toJsonPatchOperations(changes), ...definitions];
   return buildRoutePatch(route, adapter, [...identity, buildRouteTokenTest(route, holderToken)], operations, true);
 };
 
@@ -103,7 +103,7 @@ export const backwardPatch = (
     route,
     adapter,
     [buildRouteTokenTest(route, rollbackToken)],
-    toGuardedOperations(changes),
+    toJsonPatchOperations(changes),
     shouldTestOldText,
   );
 
@@ -128,7 +128,7 @@ const validateBackendPairs = (
  * Multiplies the other backends' weights by the same factor as stable's. Fails if one of those weights was edited
  * during the rollout.
  */
-const scaleForeignWeights = (rule: Rule, record: RuleRecord): Result<readonly Operation[], string> => {
+const scaleOtherBackendWeights = (rule: Rule, record: RuleRecord): Result<readonly Operation[], string> => {
   const operations: Operation[] = [];
   for (const backend of multipliedIn(rule, record)) {
     const state = foreignState(record, backend);
@@ -158,7 +158,7 @@ export const changeFor = (
   }: { readonly dialect: Dialect; readonly sides: Sides; readonly canary: BasisPoints },
 ): Result<RuleChange, string> => {
   const pairs = validateBackendPairs(rule, record, serviceNames);
-  const scaleOperations = scaleForeignWeights(rule, record);
+  const scaleOperations = scaleOtherBackendWeights(rule, record);
   if (!pairs.ok) return pairs;
   if (!scaleOperations.ok) return scaleOperations;
   const keepsCanaryBackend = canary > 0 || adapter.zeroWeightEntry;

@@ -194,7 +194,7 @@ type CanaryShare = BasisPoints | 'absent';
  * Describes an outside edit to another backend's scaled weight, which distorts the rule's proportions. Returns null if
  * there is none.
  */
-const describeForeignWeightEdit = (rule: Rule, record: RuleRecord | null): string | null => {
+const describeOtherBackendWeightEdit = (rule: Rule, record: RuleRecord | null): string | null => {
   if (record === null || (record.factor ?? 1) === 1) return null;
   const editedBackend = ofRole(rule, 'foreign').find((backend) => {
     const state = foreignState(record, backend);
@@ -215,7 +215,7 @@ const readRuleCanaryShare = (
   if (strays.length > 0) return problem(`${rule.text} has a canary backend without a matching stable backend`);
   const share = computeCanaryShareOfPairs(rule, record, pairs);
   if (!share.ok || share.value === 'absent') return share;
-  const foreignEdit = describeForeignWeightEdit(rule, record);
+  const foreignEdit = describeOtherBackendWeightEdit(rule, record);
   return foreignEdit === null ? share : problem(foreignEdit);
 };
 

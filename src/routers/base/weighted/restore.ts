@@ -69,8 +69,8 @@ const buildStableRollbackOperations = (
   );
 
 /**
- * Returns true if restoring would leave every backend at weight 0. That happens if an outside edit kept only backends
- * that had no weight at the start.
+ * Returns true if restoring the original weights would leave every backend at weight 0. That happens if an outside edit
+ * removed all backends that got traffic at the start.
  */
 const areAllOriginalWeightsZero = (rule: Rule, record: RuleRecord): boolean => {
   const stables = ofRole(rule, 'stable');

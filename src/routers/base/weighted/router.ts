@@ -318,7 +318,7 @@ const planRouteWeightChanges = (
   return ok(changes);
 };
 
-const createRouteDetector =
+const createRouteAutoDetector =
   (findAdapter: DialectOf): TrafficRouter['candidates'] =>
   (objects, service) =>
     objects.flatMap((object): readonly ObjectRef[] => {
@@ -329,7 +329,7 @@ const createRouteDetector =
       return routesToStable ? [refIn(object, adapter.kind, service.namespace)] : [];
     });
 
-const createTrafficVerifier =
+const createWeightVerifier =
   (findAdapter: DialectOf, verificationLevel: WeightedRouter['rung']): TrafficRouter['verify'] =>
   (cache, target, desiredTraffic, original) => {
     const routes = parseAllRoutes(findAdapter, cache, target);
@@ -345,7 +345,7 @@ const createTrafficVerifier =
     return leastSure(verifications) ?? { kind: 'reached', rung: verificationLevel };
   };
 
-const createTrafficPlanner =
+const createWeightChangePlanner =
   (findAdapter: DialectOf, adapters: readonly Dialect[]): TrafficRouter['plan'] =>
   (cache, target, desiredTraffic, guard, original) => {
     const unsupportedReason = describeUnsupportedTraffic(desiredTraffic, adapters);
@@ -388,7 +388,7 @@ export const weightedRouter = (definition: WeightedRouter): TrafficRouter => {
     writes,
     abilities: buildWeightedRouterCapabilities(definition),
     permissions: [...kindPermissions(kinds), ...(definition.permissions ?? [])],
-    candidates: createRouteDetector(findAdapter),
+    candidates: createRouteAutoDetector(findAdapter),
     leadsTo: createRoutesToServicePredicate(findAdapter, unsplit),
     reads: (target) => [...target.routes, ...(definition.reads?.(target) ?? [])],
     check: (cache, target, original) => [
@@ -411,7 +411,7 @@ export const weightedRouter = (definition: WeightedRouter): TrafficRouter => {
       const share = routes.ok ? currentShare(routes.value, target, original) : routes;
       return share.ok ? ok(weightOnly(share.value)) : share;
     },
-    plan: createTrafficPlanner(findAdapter, adapters),
+    plan: createWeightChangePlanner(findAdapter, adapters),
     wayBack: (cache, target, guard) =>
       listParsableRoutes(findAdapter, cache, target).flatMap(({ dialect: adapter, route }) => {
         const changes = route.rules.map((rule) => returnFor(route, rule, { dialect: adapter, sides: target }));
@@ -431,7 +431,7 @@ export const weightedRouter = (definition: WeightedRouter): TrafficRouter => {
         const object = objectIn(cache, ref);
         return object !== null && namesCanary(object, target) && !readRoute(cache, ref, findAdapter(ref), target).ok;
       }),
-    verify: createTrafficVerifier(findAdapter, rung),
+    verify: createWeightVerifier(findAdapter, rung),
     ...(settleOf === undefined
       ? {}
       : {
