@@ -20,22 +20,22 @@ export interface Direct {
 const POLL_INTERVAL_MS: Ms = 1_000;
 const API_OUTAGE_TIMEOUT_MS: Ms = 60_000;
 
-/** Returns null if the step completed, and otherwise the reason why it stopped. */
+/** Runs the tasks of one release step. Returns null if the step completed, and otherwise the reason why it stopped. */
 const runApplicationStep = async (
-  work: Work,
+  context: Work,
   step: ApplicationStep,
   options: Direct,
   giveUpAt: Ms,
   isRolledBack = false,
 ): Promise<Reason | null> => {
-  const { clock } = work.application;
-  const tasks = tasksOf(work, step, NO_PROGRESS, isRolledBack);
+  const { clock } = context.application;
+  const tasks = tasksOf(context, step, NO_PROGRESS, isRolledBack);
   let [progress, lastResponseAt]: [ApplicationProgress, Ms] = [NO_PROGRESS, clock.now()];
   const isCancelled = (): boolean => options.cancelled.aborted && step !== 'clean-up';
   for (;;) {
     const lockLossMessage = await options.lockLoss();
     if (lockLossMessage !== null) return { code: 'lock-lost', text: lockLossMessage, metric: null };
-    const { result, left, ...taskRun } = await runTasks(work, tasks, progress, () => !isCancelled());
+    const { result, left, ...taskRun } = await runTasks(context, tasks, progress, () => !isCancelled());
     const buildStopReason = (code: Reason['code'], text: string): Reason => withDue({ code, text, metric: null }, left);
     progress = taskRun.progress;
     if (result.kind === 'failed') return withDue(result.reason, left);
@@ -57,19 +57,19 @@ const runApplicationStep = async (
  * existing object.
  */
 export const releaseDirectly = async (
-  work: Work,
+  context: Work,
   options: Direct,
 ): Promise<{ readonly reason: Reason; readonly isRolledBack: boolean } | null> => {
-  const giveUpAt = work.application.clock.now() + options.timeoutMs;
-  const prepareFailure = await runApplicationStep(work, 'prepare', options, giveUpAt);
-  const upgradeFailure = prepareFailure ?? (await runApplicationStep(work, 'promote', options, giveUpAt));
-  const reason = upgradeFailure ?? (await runApplicationStep(work, 'finish', options, giveUpAt));
+  const giveUpAt = context.application.clock.now() + options.timeoutMs;
+  const prepareFailure = await runApplicationStep(context, 'prepare', options, giveUpAt);
+  const upgradeFailure = prepareFailure ?? (await runApplicationStep(context, 'promote', options, giveUpAt));
+  const reason = upgradeFailure ?? (await runApplicationStep(context, 'finish', options, giveUpAt));
   // Records the failure, so that the next release does not use a failed first install as its stable baseline.
   if (prepareFailure === null && upgradeFailure !== null && upgradeFailure.code !== 'lock-lost')
-    await writeRecord(work, false).run(0);
+    await writeRecord(context, false).run(0);
   // The objects of a failed first release are kept, because they may hold data that its migration wrote.
-  const isRolledBack = prepareFailure !== null && work.plan.isFirst !== true;
-  const cleanUpFailure = await runApplicationStep(work, 'clean-up', options, Number.POSITIVE_INFINITY, isRolledBack);
+  const isRolledBack = prepareFailure !== null && context.plan.isFirst !== true;
+  const cleanUpFailure = await runApplicationStep(context, 'clean-up', options, Number.POSITIVE_INFINITY, isRolledBack);
   if (cleanUpFailure !== null) options.warn(`Could not clean up. ${cleanUpFailure.text}`);
   return reason === null ? null : { reason, isRolledBack };
 };

@@ -67,22 +67,22 @@ export const createDriver = (application: Application): ApplicationDriver => {
   };
   return {
     advance: async (rollout, step, { isWanted, log }) => {
-      const work = buildTaskContext(rollout, log);
-      if (work === null) return null;
+      const context = buildTaskContext(rollout, log);
+      if (context === null) return null;
       const progress = rollout.application ?? NO_PROGRESS;
-      const tasks = tasksOf(work, step, progress, rollout.phase === 'rolling-back' || rollout.undoes);
+      const tasks = tasksOf(context, step, progress, rollout.phase === 'rolling-back' || rollout.undoes);
       if (tasks.every(({ key }) => progress.done.includes(key))) return null;
-      const taskRun = await runTasks(work, tasks, progress, isWanted);
+      const taskRun = await runTasks(context, tasks, progress, isWanted);
       const isStuck = taskRun.progress === progress && taskRun.result.kind === 'done';
       return isStuck
         ? { kind: 'failed', code: 'cancelled', reason: 'the rollout no longer holds its lock' }
         : toWriteOutcome(step, taskRun);
     },
     restoreEnv: async (rollout) => {
-      const [work, savedTemplate] = [buildTaskContext(rollout, () => undefined), rollout.plan.target.template];
-      if (work === null || !hasEnvDigests(savedTemplate)) return null;
+      const [context, savedTemplate] = [buildTaskContext(rollout, () => undefined), rollout.plan.target.template];
+      if (context === null || !hasEnvDigests(savedTemplate)) return null;
       let template = savedTemplate;
-      await withReleaseObjects(work, (objects) => {
+      await withReleaseObjects(context, (objects) => {
         template = withEnvValues(fieldsOf(savedTemplate), objects.map(podTemplateOf)) as Json;
         return DONE;
       });
@@ -90,16 +90,17 @@ export const createDriver = (application: Application): ApplicationDriver => {
       return canonical(template) === canonical(savedTemplate) ? null : { kind: 'done', notes: [], advanced };
     },
     lacks: async (rollout) => {
-      const work = buildTaskContext(rollout, () => undefined);
-      if (work === null || work.plan.undoes !== undefined) return null;
-      const { via, helm, migrations } = work.plan;
+      const context = buildTaskContext(rollout, () => undefined);
+      if (context === null || context.plan.undoes !== undefined) return null;
+      const { via, helm, migrations } = context.plan;
       if (
         via === 'followers' &&
         migrations.every((migration) => rollout.application?.done.includes(startKey(migration)))
       )
         return null;
-      const hasFiles = helm?.rollbackTo === undefined ? (await findSource(work)) !== null : findHelm(work) !== null;
-      return hasFiles ? null : `${describeMissingFiles(work)}. Add the input, and check out the same commit`;
+      const hasFiles =
+        helm?.rollbackTo === undefined ? (await findSource(context)) !== null : findHelm(context) !== null;
+      return hasFiles ? null : `${describeMissingFiles(context)}. Add the input, and check out the same commit`;
     },
   };
 };

@@ -1,4 +1,4 @@
-// Collects the values of a release that may be secret, and hides them in text from tools, the API server and pods.
+// Collects the values of a release that may be secret, and masks them in text from tools, the API server and pod logs.
 import { credentialsIn, isCredentialName, randomIn } from '../config/text/credentials.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -8,36 +8,54 @@ import { imagesOf } from './objects/workloads.ts';
 
 export interface Secrets {
   addCommand(command: HelmCommand): void;
-  /** Adds every string of parsed Helm values. */
+  /** Registers every string in parsed Helm values as a possible secret. */
   addValues(values: unknown): void;
-  /** Adds a values file that may not be valid YAML. */
+  /** Registers the values in a Helm values file by pattern matching, because the file may not be valid YAML. */
   addValuesFile(text: string): void;
-  /** Adds the data of Secrets. The names and images of all objects are public, and stay readable. */
+  /** Registers the data of Secrets. The names and images of all objects are treated as public, and are never masked. */
   addObjects(objects: readonly KubeObject[]): void;
-  /** For the log of a pod. Hides the data of Secrets, and values that are named or shaped like a credential. */
+  /** Masks a pod log. It hides the data of Secrets, and values whose name or shape suggests a credential. */
   hideCredentials(text: string): string;
-  /** For a message of the API server. Also hides all other values and variables that are not plain words. */
+  /**
+   * Masks an API server message. Besides credentials, it hides every Helm value and variable that is not an ordinary
+   * word.
+   */
   hideValues(text: string): string;
-  /** For the error of a tool, which may quote files that the action has not read. Also hides what looks random. */
+  /**
+   * Masks a tool's error. It also hides random-looking strings, because the error may quote files that the action has
+   * not read.
+   */
   hideInToolError(text: string): string;
 }
 
-const HIDDEN = '***';
-/** Hiding shorter values would make messages unreadable. */
+const MASK = '***';
+/** Masking shorter values would make messages unreadable. */
 const MIN_SECRET_LENGTH = 4;
-/** A longer value is hidden even inside a word. */
+/** A value longer than this is masked even if it occurs inside a word. */
 const MAX_WORD_LENGTH = 12;
 const MAX_MESSAGE_LENGTH = 1_000;
 
-/** Words such as `production`, `IfNotPresent` and `TCP`, ports, and quantities such as `256Mi`. */
+/**
+ * Matches harmless values: words such as `production`, `IfNotPresent` and `TCP`, port numbers, and quantities such as
+ * `256Mi`.
+ */
 const ORDINARY_WORD = /^(?:[A-Za-z][a-z]{0,14}(?:[A-Z][a-z]{2,9}){0,3}[A-Z]{0,3}|[A-Z]{1,10}|[\d.]{1,5}[A-Za-z]{0,2})$/;
 const IMAGE_KEY = /(?:image|tag|repository|registry|digest|version)$/i;
-/** `secretName` and `existingSecret` name an object, and `topologyKey` or the `key` of a toleration a label. */
+/**
+ * Matches keys that only look like credentials. `secretName` and `existingSecret` name an object, and `topologyKey` or
+ * a toleration's `key` names a label.
+ */
 const REFERENCE_KEY = /(?:name|ref|path|topologykey)$|^existing|^key$/i;
-const SWITCH = /^(?:true|false|null|none)$/i;
-/** A tool may quote, cut or split a value. Its runs of letters with digits are still recognised. */
-const FRAGMENT = /[A-Za-z0-9]{6,}/g;
-/** For an immutable or unknown field, the API server quotes the whole object. Helm 3 quotes its patch. */
+const BOOLEAN_OR_NULL = /^(?:true|false|null|none)$/i;
+/**
+ * A tool may quote, truncate or split a secret. Its runs of letters and digits are matched separately, so that they are
+ * still masked.
+ */
+const ALPHANUMERIC_RUN = /[A-Za-z0-9]{6,}/g;
+/**
+ * Matches an object that is quoted in an error. The API server quotes the whole object for an immutable or unknown
+ * field, and Helm 3 quotes its patch.
+ */
 const QUOTED_OBJECT = /(?<=Invalid value): (?:\S*\{.*\}"?|"map\[.*\]")|(?<=with patch:?) \S*\{.*\}"?/s;
 const URL_USER = /(?<=:\/\/)[^\s/"'`]+(?=@)/g;
 const URL_QUERY = /(?<=:\/\/[^\s"'`?]{1,2000}\?)[^\s"'`]+/g;
@@ -45,131 +63,137 @@ const URL_QUERY = /(?<=:\/\/[^\s"'`?]{1,2000}\?)[^\s"'`]+/g;
 const isCredentialKey = (key: string): boolean =>
   (isCredentialName(key) || /(?:^|[^a-z])(?:pw|pass|pin)$/i.test(key)) && !REFERENCE_KEY.test(key);
 
-const listFragments = (text: string): readonly string[] =>
-  (text.match(FRAGMENT) ?? []).filter((run) => /\d/.test(run) && /[A-Za-z]/.test(run));
+const listSecretFragments = (text: string): readonly string[] =>
+  (text.match(ALPHANUMERIC_RUN) ?? []).filter((run) => /\d/.test(run) && /[A-Za-z]/.test(run));
 
-/** Replaces a short value only where it stands alone, so that the password `admin` does not mangle `administrator`. */
-const replaceValue = (text: string, value: string): string => {
-  if (value.length > MAX_WORD_LENGTH) return text.replaceAll(value, HIDDEN);
+/** Masks a short value only as a whole word, so that the password `admin` does not mangle `administrator`. */
+const maskValueInText = (text: string, value: string): string => {
+  if (value.length > MAX_WORD_LENGTH) return text.replaceAll(value, MASK);
   return text.replaceAll(value, (match, offset: number) => {
     const neighbours = text.charAt(offset - 1) + text.charAt(offset + match.length);
-    return /[A-Za-z0-9]/.test(neighbours) ? match : HIDDEN;
+    return /[A-Za-z0-9]/.test(neighbours) ? match : MASK;
   });
 };
 
-interface Collection {
+interface SecretCollection {
   readonly values: Set<string>;
   readonly fragments: Set<string>;
 }
 
 export const createSecrets = (): Secrets => {
-  const credentials: Collection = { values: new Set(), fragments: new Set() };
-  const otherValues: Collection = { values: new Set(), fragments: new Set() };
+  const credentials: SecretCollection = { values: new Set(), fragments: new Set() };
+  const otherValues: SecretCollection = { values: new Set(), fragments: new Set() };
   const publicWords = new Set<string>();
 
-  const collect = (collection: Collection, value: string): void => {
+  const addToSecretCollection = (collection: SecretCollection, value: string): void => {
     for (const form of [value, value.trim(), JSON.stringify(value).slice(1, -1)])
       if (form.length >= MIN_SECRET_LENGTH) collection.values.add(form);
-    for (const fragment of listFragments(value)) collection.fragments.add(fragment);
+    for (const fragment of listSecretFragments(value)) collection.fragments.add(fragment);
   };
 
-  /** An ordinary word is a secret only if its key says so. */
-  const addValue = (key: string, value: string, collection: Collection): void => {
-    if (isCredentialKey(key) && !SWITCH.test(value)) {
+  /** An ordinary word counts as a secret only if its key is named like a credential. */
+  const registerPossibleSecret = (key: string, value: string, collection: SecretCollection): void => {
+    if (isCredentialKey(key) && !BOOLEAN_OR_NULL.test(value)) {
       // Helm splits `--set` at commas, and quotes the piece that it cannot parse.
-      for (const piece of value.length < 200 ? [value, ...value.split(/[,=]/)] : [value]) collect(credentials, piece);
+      for (const piece of value.length < 200 ? [value, ...value.split(/[,=]/)] : [value])
+        addToSecretCollection(credentials, piece);
       return;
     }
-    for (const embedded of credentialsIn(value)) collect(credentials, embedded);
-    if (!ORDINARY_WORD.test(value)) collect(collection, value);
+    for (const embeddedCredential of credentialsIn(value)) addToSecretCollection(credentials, embeddedCredential);
+    if (!ORDINARY_WORD.test(value)) addToSecretCollection(collection, value);
   };
 
-  const addValues = (values: unknown, key = ''): void => {
-    if (Array.isArray(values)) for (const item of values) addValues(item, key);
+  const registerHelmValues = (values: unknown, key = ''): void => {
+    if (Array.isArray(values)) for (const item of values) registerHelmValues(item, key);
     else if (isFields(values)) {
-      // An entry of `env` has its key under `name`.
+      // In an `env` entry, the key that describes the value is in the `name` field.
       const entryName = typeof values['name'] === 'string' ? values['name'] : 'value';
-      for (const [name, value] of Object.entries(values)) addValues(value, name === 'value' ? entryName : name);
-    } else if (typeof values === 'string' && !IMAGE_KEY.test(key)) addValue(key, values, otherValues);
-    else if (typeof values === 'number' && isCredentialKey(key)) addValue(key, String(values), otherValues);
+      for (const [name, value] of Object.entries(values))
+        registerHelmValues(value, name === 'value' ? entryName : name);
+    } else if (typeof values === 'string' && !IMAGE_KEY.test(key)) registerPossibleSecret(key, values, otherValues);
+    else if (typeof values === 'number' && isCredentialKey(key))
+      registerPossibleSecret(key, String(values), otherValues);
   };
 
-  const addPublic = (text: string): void => {
+  const registerPublicWords = (text: string): void => {
     for (const word of [text, ...text.split(/[^A-Za-z0-9]+/), ...text.split(/[:@]/)]) publicWords.add(word);
   };
 
-  const addCommand: Secrets['addCommand'] = ({ release, namespace, flags, variables }) => {
-    addPublic(release);
-    addPublic(namespace ?? '');
-    for (const [name, value] of Object.entries(variables)) addValue(name, value, otherValues);
+  const registerHelmCommand: Secrets['addCommand'] = ({ release, namespace, flags, variables }) => {
+    registerPublicWords(release);
+    registerPublicWords(namespace ?? '');
+    for (const [name, value] of Object.entries(variables)) registerPossibleSecret(name, value, otherValues);
     for (const { name, value } of flags) {
       if (value === null) continue;
-      if (name === '--password') addValue('password', value, credentials);
+      if (name === '--password') registerPossibleSecret('password', value, credentials);
       if (!name.startsWith('--set') || name === '--set-file') continue;
       for (const assignment of value.split(/,(?=[\w.[\]\\-]+=)/)) {
         const [, key = '', text = assignment] = /^([^=]*)=(.*)$/s.exec(assignment) ?? [];
-        addValues(text, key);
+        registerHelmValues(text, key);
       }
-      if (name === '--set-json') addValuesFile(value);
+      if (name === '--set-json') registerValuesFile(value);
     }
   };
 
-  const addValuesFile: Secrets['addValuesFile'] = (text) => {
+  const registerValuesFile: Secrets['addValuesFile'] = (text) => {
     for (const [, key = '', value = ''] of text.matchAll(/([\w-]{1,100})["']?:[ \t]*["'*&!]?([^\s"',}]+)/g))
-      if (!IMAGE_KEY.test(key)) addValue(key, value, otherValues);
+      if (!IMAGE_KEY.test(key)) registerPossibleSecret(key, value, otherValues);
   };
 
-  const addObjects: Secrets['addObjects'] = (objects) => {
+  const registerSecretsInObjects: Secrets['addObjects'] = (objects) => {
     for (const object of objects) {
-      addPublic(object.metadata.name ?? '');
-      for (const { image } of imagesOf(object)) addPublic(image);
+      registerPublicWords(object.metadata.name ?? '');
+      for (const { image } of imagesOf(object)) registerPublicWords(image);
       if (object.kind !== 'Secret') continue;
-      const decoded = Object.entries(fieldsOf(object['data'])).map(([key, value]) => [
+      const decodedEntries = Object.entries(fieldsOf(object['data'])).map(([key, value]) => [
         key,
         Buffer.from(String(value), 'base64').toString(),
       ]);
-      for (const [key = '', value] of [...decoded, ...Object.entries(fieldsOf(object['stringData']))]) {
-        addValue(key, String(value), credentials);
-        collect(credentials, Buffer.from(String(value)).toString('base64'));
+      for (const [key = '', value] of [...decodedEntries, ...Object.entries(fieldsOf(object['stringData']))]) {
+        registerPossibleSecret(key, String(value), credentials);
+        addToSecretCollection(credentials, Buffer.from(String(value)).toString('base64'));
       }
     }
   };
 
-  const hide = (text: string, collections: readonly Collection[]): string => {
-    const quoted = collections
+  const maskCollectedSecrets = (text: string, collections: readonly SecretCollection[]): string => {
+    const valuesInText = collections
       .flatMap(({ values }) => [...values])
       .filter((value) => !publicWords.has(value) && text.includes(value))
-      .sort((first, second) => second.length - first.length);
+      .sort((a, b) => b.length - a.length);
     const isSecretFragment = (run: string): boolean =>
       !publicWords.has(run) && collections.some(({ fragments }) => fragments.has(run));
-    return quoted.reduce(replaceValue, text).replace(FRAGMENT, (run) => (isSecretFragment(run) ? HIDDEN : run));
+    return valuesInText
+      .reduce(maskValueInText, text)
+      .replace(ALPHANUMERIC_RUN, (run) => (isSecretFragment(run) ? MASK : run));
   };
 
-  const hideInMessage = (text: string): string =>
-    hide(text.replace(QUOTED_OBJECT, '').replace(URL_USER, HIDDEN).replace(URL_QUERY, HIDDEN), [
+  const maskSecretsInMessage = (text: string): string =>
+    maskCollectedSecrets(text.replace(QUOTED_OBJECT, '').replace(URL_USER, MASK).replace(URL_QUERY, MASK), [
       credentials,
       otherValues,
     ]);
 
-  const hideRandom = (text: string): string =>
-    text.replace(/[A-Za-z0-9+_]{12,}/g, (run) => (randomIn(run).length > 0 && !publicWords.has(run) ? HIDDEN : run));
+  const maskRandomStrings = (text: string): string =>
+    text.replace(/[A-Za-z0-9+_]{12,}/g, (run) => (randomIn(run).length > 0 && !publicWords.has(run) ? MASK : run));
 
   return {
-    addCommand,
-    addValues: (values) => addValues(values),
-    addValuesFile,
-    addObjects,
-    hideCredentials: (text) => hide(text, [credentials]),
-    hideValues: (text) => hideInMessage(text).slice(0, MAX_MESSAGE_LENGTH),
-    hideInToolError: (text) => hideRandom(hideInMessage(text)).replaceAll(/\s+/g, ' ').slice(0, MAX_MESSAGE_LENGTH),
+    addCommand: registerHelmCommand,
+    addValues: (values) => registerHelmValues(values),
+    addValuesFile: registerValuesFile,
+    addObjects: registerSecretsInObjects,
+    hideCredentials: (text) => maskCollectedSecrets(text, [credentials]),
+    hideValues: (text) => maskSecretsInMessage(text).slice(0, MAX_MESSAGE_LENGTH),
+    hideInToolError: (text) =>
+      maskRandomStrings(maskSecretsInMessage(text)).replaceAll(/\s+/g, ' ').slice(0, MAX_MESSAGE_LENGTH),
   };
 };
 
-/** An app that fails to start often prints its connection string. */
+/** Masks credentials in pod logs, because an app that fails to start often prints its connection string. */
 export const withHiddenLogs = (cluster: Cluster, secrets: Secrets): Cluster => ({
   ...cluster,
   logs: async (...request) => {
-    const answer = await cluster.logs(...request);
-    return answer.kind === 'ok' ? { kind: 'ok', value: secrets.hideCredentials(answer.value) } : answer;
+    const result = await cluster.logs(...request);
+    return result.kind === 'ok' ? { kind: 'ok', value: secrets.hideCredentials(result.value) } : result;
   },
 });

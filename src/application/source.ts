@@ -1,4 +1,4 @@
-// Reads the manifests and the migrations of a release. The content stays in memory.
+// Reads the manifests and the migrations of a release. Their content is kept only in memory.
 import { createHash } from 'node:crypto';
 import { type Finding, finding } from '../findings/finding.ts';
 import type { ReadOptions } from '../kube/manifests/read.ts';
@@ -14,20 +14,20 @@ import { readObjects } from './objects/convert.ts';
 import { isJob, matchingImages, withImages } from './objects/workloads.ts';
 import type { SourceReader } from './source-reader.ts';
 
-/** A migration with its content. */
+/** A migration together with its Kubernetes object. */
 export interface SourceMigration extends Pick<Migration, 'when' | 'replaces' | 'deleteOn'> {
   readonly object: KubeObject;
   readonly origin: 'hook' | 'release' | 'file';
 }
 
-/** A rendering, and how the user's command asks Helm to use it. */
+/** A rendered Helm chart, with the options of the user's command that affect how it is applied. */
 export interface RenderedChart {
   readonly release: HelmRelease;
   readonly isInstall: boolean;
   readonly skipsHooks: boolean;
   /** The hooks of this install or upgrade, whether Helm or the action runs them. */
   readonly hooks: readonly SourceMigration[];
-  /** One of its hooks may hold data, so Helm must not run any. */
+  /** True if one of the chart's hooks may hold data, so Helm must not run any of them. */
   readonly guardsHooks: boolean;
   readonly generated: readonly GeneratedDocument[];
   readonly images: readonly ContainerImage[];
@@ -35,13 +35,16 @@ export interface RenderedChart {
 
 export interface Source {
   readonly digest: string;
-  /** The digest that release bbafa646 gave a chart. Its open rollouts have that one. */
+  /**
+   * The chart's digest as version bbafa646 of the action computed it. Rollouts started by that version have this
+   * digest.
+   */
   readonly earlierDigest?: string;
-  /** Without the migrations. */
+  /** The release's objects, excluding the migrations. */
   readonly objects: readonly KubeObject[];
-  /** In the order in which they run. */
+  /** The migrations, in the order in which they run. */
   readonly migrations: readonly SourceMigration[];
-  /** Is unset for manifests, and for a chart that cannot be rendered before its CRDs are installed. */
+  /** The rendered chart. Unset for manifests, and for a chart that cannot be rendered before its CRDs are installed. */
   readonly chart?: RenderedChart;
 }
 
@@ -55,7 +58,7 @@ export const isSameRelease = (
   digest: string | undefined,
 ): boolean => digest !== undefined && (digest === source.digest || digest === source.earlierDigest);
 
-/** The objects in the manifest, including the Jobs that `migrations` names. */
+/** Lists the objects in the release's manifest, including the Jobs that `migrations` names. */
 export const listManifestObjects = ({
   objects,
   migrations,
@@ -64,17 +67,17 @@ export const listManifestObjects = ({
   ...migrations.filter(({ origin }) => origin === 'release').map(({ object }) => object),
 ];
 
-/** Makes all hooks of a chart migrations, so that the action runs them and Helm runs none. */
-export const withGuardedHooks = <Guarded extends Source>(source: Guarded): Guarded => {
+/** Turns all of a chart's hooks into migrations, so that the action runs them and Helm runs none. */
+export const withGuardedHooks = <Input extends Source>(source: Input): Input => {
   const { chart, migrations } = source;
   if (chart === undefined) return source;
-  const others = migrations.filter(({ origin }) => origin !== 'hook');
-  return { ...source, migrations: [...chart.hooks, ...others], chart: { ...chart, guardsHooks: true } };
+  const otherMigrations = migrations.filter(({ origin }) => origin !== 'hook');
+  return { ...source, migrations: [...chart.hooks, ...otherMigrations], chart: { ...chart, guardsHooks: true } };
 };
 
 export const concatLoaded = <Value>(results: readonly Loaded<readonly Value[]>[]): Loaded<readonly Value[]> => {
-  const findings = results.flatMap((one) => (one.ok ? [] : one.problem));
-  return findings.length > 0 ? problem(findings) : ok(results.flatMap((one) => (one.ok ? one.value : [])));
+  const findings = results.flatMap((result) => (result.ok ? [] : result.problem));
+  return findings.length > 0 ? problem(findings) : ok(results.flatMap((result) => (result.ok ? result.value : [])));
 };
 
 export const objectsIn = async (
@@ -91,59 +94,66 @@ export const objectsIn = async (
     : problem([finding(input === 'helm' ? 'helm-failed' : 'apply-unreadable', input, parsed.problem)]);
 };
 
-/** From these words on, Kustomize quotes a line of a `.env` file, a literal, a patch or a whole object. */
-const KUSTOMIZE_QUOTES = /(utf8 bytes|literal sources?|key name|patch(?= ?[:"[])|patch from|map\[|\{).*/s;
+/**
+ * Kustomize errors are cut off at these words, after which they quote a line of a `.env` file, a literal, a patch or a
+ * whole object.
+ */
+const KUSTOMIZE_QUOTED_CONTENT = /(utf8 bytes|literal sources?|key name|patch(?= ?[:"[])|patch from|map\[|\{).*/s;
 
-/** `kustomize` first: a team that has it builds with it, and it is newer than the one in kubectl. */
-const build = async (
+/**
+ * The standalone `kustomize` is tried first, because a team that installs it builds with it, and it is newer than the
+ * one in kubectl.
+ */
+const buildKustomization = async (
   reader: SourceReader,
   input: string,
   path: string,
   folder: string,
 ): Promise<Loaded<readonly KubeObject[]>> => {
-  const own = await reader.tools.run('kustomize', ['build', folder]);
-  const built = own.kind === 'exited' ? own : await reader.tools.run('kubectl', ['kustomize', folder]);
-  if (built.kind === 'not-installed') {
+  const kustomizeResult = await reader.tools.run('kustomize', ['build', folder]);
+  const buildResult =
+    kustomizeResult.kind === 'exited' ? kustomizeResult : await reader.tools.run('kubectl', ['kustomize', folder]);
+  if (buildResult.kind === 'not-installed') {
     const message = `${path} is a kustomization, and neither \`kustomize\` nor \`kubectl\` is on the PATH`;
     return problem([finding('program-not-installed', input, message, 'Install one of them in an earlier step')]);
   }
-  if (built.code === 0) return objectsIn(reader, input, `kustomize build ${path}`, built.stdout);
-  // A patch is quoted between backticks, over several lines.
-  const text = built.stderr.slice(Math.max(0, built.stderr.search(/^error: /im))).replace(/`\n.*\n`/s, '…');
+  if (buildResult.code === 0) return objectsIn(reader, input, `kustomize build ${path}`, buildResult.stdout);
+  // Kustomize quotes a patch between backticks, across several lines.
+  const text = buildResult.stderr.slice(Math.max(0, buildResult.stderr.search(/^error: /im))).replace(/`\n.*\n`/s, '…');
   const [error = ''] = text.split('\n');
-  reader.logToolError('Kustomize', error.replace(/^error: /i, '').replace(KUSTOMIZE_QUOTES, '$1 …'));
+  reader.logToolError('Kustomize', error.replace(/^error: /i, '').replace(KUSTOMIZE_QUOTED_CONTENT, '$1 …'));
   return problem([finding('apply-unreadable', input, `Kustomize cannot build ${path}. The log has its error`)]);
 };
 
-const readPaths = async (
+const readManifestPaths = async (
   reader: SourceReader,
   input: string,
   paths: readonly string[],
 ): Promise<Loaded<readonly KubeObject[]>> => {
-  const read = async (path: string): Promise<Loaded<readonly KubeObject[]>> => {
-    const found = reader.tools.manifests(path);
-    if (found.kind === 'refused') return problem([finding('apply-unreadable', input, `${path} ${found.why}`)]);
-    if (found.kind === 'kustomization') return build(reader, input, path, found.folder);
-    // A file that only kubectl can read starts a process.
-    return concatLoaded(await inBatches(found.files, (file) => objectsIn(reader, input, file.path, file.text)));
+  const readManifestPath = async (path: string): Promise<Loaded<readonly KubeObject[]>> => {
+    const entry = reader.tools.manifests(path);
+    if (entry.kind === 'refused') return problem([finding('apply-unreadable', input, `${path} ${entry.why}`)]);
+    if (entry.kind === 'kustomization') return buildKustomization(reader, input, path, entry.folder);
+    // Files are read in batches, because each one that only kubectl can parse starts a process.
+    return concatLoaded(await inBatches(entry.files, (file) => objectsIn(reader, input, file.path, file.text)));
   };
-  return concatLoaded(await Promise.all(paths.map(read)));
+  return concatLoaded(await Promise.all(paths.map(readManifestPath)));
 };
 
 const NAMED_JOB = /^jobs?(?:\.batch)?\/([a-z0-9][-a-z0-9.]*)$/i;
-const jobNameIn = (entry: string): string | null =>
+const parseJobReference = (entry: string): string | null =>
   /\.(?:ya?ml|json)$/.test(entry) ? null : (NAMED_JOB.exec(entry)?.[1] ?? null);
 
-const asMigration =
+const createMigrationMapper =
   (origin: SourceMigration['origin']) =>
   (object: KubeObject): SourceMigration => ({ object, origin, when: 'before', replaces: true, deleteOn: [] });
 
-/** Files that Helm or Argo CD never reads may still have their annotations. */
-const isMarkedAsHook = (job: KubeObject): boolean =>
+/** Plain manifests may carry Helm or Argo CD hook annotations, even though neither tool applies them. */
+const hasPreUpgradeHookAnnotation = (job: KubeObject): boolean =>
   /\bpre-upgrade\b/.test(annotationOf(job, 'helm.sh/hook') ?? '') ||
   /\bPreSync\b/.test(annotationOf(job, 'argocd.argoproj.io/hook') ?? '');
 
-/** Takes the migrations out of `objects`, and adds those of other files, with `images` set. */
+/** Moves the migration Jobs out of `objects`, and adds those from separate files with `images` applied. */
 export const withMigrations = async (
   reader: SourceReader,
   { migrations: entries, helm }: ApplicationSpec,
@@ -151,8 +161,8 @@ export const withMigrations = async (
   { images = [], hooks = [] }: { readonly images?: readonly string[]; readonly hooks?: readonly SourceMigration[] },
 ): Promise<Loaded<Omit<Source, 'digest'>>> => {
   const jobs = objects.filter(isJob);
-  const ofEntry = async (entry: string): Promise<Loaded<readonly SourceMigration[]>> => {
-    const missing = (message: string): Loaded<never> =>
+  const resolveMigrationEntry = async (entry: string): Promise<Loaded<readonly SourceMigration[]>> => {
+    const createMissingMigrationError = (message: string): Loaded<never> =>
       problem([
         finding(
           'migration-missing',
@@ -161,34 +171,37 @@ export const withMigrations = async (
           'Write `job/NAME` for a Job of the release, or the path of a Job manifest',
         ),
       ]);
-    const name = jobNameIn(entry);
+    const name = parseJobReference(entry);
     if (name === null) {
-      const read = await readPaths(reader, 'migrations', [entry]);
-      if (!read.ok) return read;
-      if (read.value.length === 0 || !read.value.every(isJob))
-        return missing(`${entry} must have Jobs, and no other objects`);
-      return ok(read.value.map((job) => withImages(job, matchingImages(job, images))).map(asMigration('file')));
+      const readResult = await readManifestPaths(reader, 'migrations', [entry]);
+      if (!readResult.ok) return readResult;
+      if (readResult.value.length === 0 || !readResult.value.every(isJob))
+        return createMissingMigrationError(`${entry} must have Jobs, and no other objects`);
+      return ok(
+        readResult.value.map((job) => withImages(job, matchingImages(job, images))).map(createMigrationMapper('file')),
+      );
     }
-    const named = jobs.filter(({ metadata }) => metadata.name === name);
-    if (named.length > 0 || hooks.some(({ object }) => object.metadata.name === name))
-      return ok(named.map(asMigration('release')));
-    return missing(
+    const matchingJobs = jobs.filter(({ metadata }) => metadata.name === name);
+    if (matchingJobs.length > 0 || hooks.some(({ object }) => object.metadata.name === name))
+      return ok(matchingJobs.map(createMigrationMapper('release')));
+    return createMissingMigrationError(
       `The release has no Job ${name}. Its Jobs: ${jobs.map(({ metadata }) => metadata.name).join(', ') || 'none'}`,
     );
   };
-  const named = concatLoaded(await Promise.all([...new Set(entries)].map(ofEntry)));
-  if (!named.ok) return named;
-  const isNamed = (one: KubeObject): boolean =>
-    isJob(one) && named.value.some(({ object }) => object.metadata.name === one.metadata.name);
-  const marked = helm === null ? jobs.filter((job) => isMarkedAsHook(job) && !isNamed(job)) : [];
+  const namedMigrations = concatLoaded(await Promise.all([...new Set(entries)].map(resolveMigrationEntry)));
+  if (!namedMigrations.ok) return namedMigrations;
+  const isNamedMigration = (candidate: KubeObject): boolean =>
+    isJob(candidate) && namedMigrations.value.some(({ object }) => object.metadata.name === candidate.metadata.name);
+  const hookJobs =
+    helm === null ? jobs.filter((job) => hasPreUpgradeHookAnnotation(job) && !isNamedMigration(job)) : [];
   return ok({
-    objects: objects.filter((one) => !isNamed(one) && !marked.includes(one)),
-    migrations: [...hooks, ...marked.map(asMigration('release')), ...named.value],
+    objects: objects.filter((candidate) => !isNamedMigration(candidate) && !hookJobs.includes(candidate)),
+    migrations: [...hooks, ...hookJobs.map(createMigrationMapper('release')), ...namedMigrations.value],
   });
 };
 
 export const loadManifests = async (reader: SourceReader, spec: ApplicationSpec): Promise<Loaded<Source>> => {
-  const read = await readPaths(reader, 'apply', spec.apply);
-  const split = read.ok ? await withMigrations(reader, spec, read.value, {}) : read;
-  return split.ok ? ok({ ...split.value, digest: digestOf(split.value) }) : split;
+  const readResult = await readManifestPaths(reader, 'apply', spec.apply);
+  const splitResult = readResult.ok ? await withMigrations(reader, spec, readResult.value, {}) : readResult;
+  return splitResult.ok ? ok({ ...splitResult.value, digest: digestOf(splitResult.value) }) : splitResult;
 };

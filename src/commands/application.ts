@@ -164,14 +164,14 @@ export const checkApplication = async <Input extends ApplicationInput>(
 };
 
 /** The lock is stored in the namespace, so a first install creates the namespace before anything else. */
-const createNamespaceIfRequested = async ({ cluster, files }: ApplicationInput, work: Work): Promise<void> => {
-  const { namespace } = work.stable;
+const createNamespaceIfRequested = async ({ cluster, files }: ApplicationInput, context: Work): Promise<void> => {
+  const { namespace } = context.stable;
   const ref = objectRef(NAMESPACE, '', namespace);
   const helm = files.helm(namespace);
-  const namespaceChange = work.plan.changes.find(
+  const namespaceChange = context.plan.changes.find(
     (change) => change.action === 'create' && change.ref.kind === ref.kind && change.ref.name === namespace,
   );
-  if (namespaceChange !== undefined) await createEarly(work, namespaceChange).run(0);
+  if (namespaceChange !== undefined) await createEarly(context, namespaceChange).run(0);
   else if (
     helm?.ok &&
     helm.value.command.has('--create-namespace') &&
@@ -218,7 +218,7 @@ export const runDirectly = async (
   if (spec.command === 'plan')
     return buildReleaseResult('planned', { code: 'planned', text: explanation, metric: null });
   const stable = objectRef(DEPLOYMENT, namespace, spec.deployment);
-  const work: Work = {
+  const context: Work = {
     application: input.files,
     plan,
     stable,
@@ -227,10 +227,10 @@ export const runDirectly = async (
     rollout: null,
     log: createApplicationLogger(input),
   };
-  if (plan.isFirst) await createNamespaceIfRequested(input, work);
+  if (plan.isFirst) await createNamespaceIfRequested(input, context);
   const lockResult = await acquireLock();
   if ('ended' in lockResult) return lockResult.ended;
-  [explanation, ...changeLines(plan)].forEach(work.log);
+  [explanation, ...changeLines(plan)].forEach(context.log);
   planned.warnings.map(warningText).forEach(createApplicationLogger(input, 'warning'));
   const reportLeftOver = (note: string): void => {
     const [message = '', ...command] = note.split('\n');
@@ -238,7 +238,7 @@ export const runDirectly = async (
     createApplicationLogger(input, 'warning')(note);
   };
   const failure = await withLease(input, (lockLoss) =>
-    releaseDirectly(work, { cancelled, lockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
+    releaseDirectly(context, { cancelled, lockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
   );
   if (failure === null) return buildReleaseResult('promoted', { code: 'completed', text: explanation, metric: null });
   const { reason, isRolledBack } = failure;

@@ -124,7 +124,7 @@ const checkStableCanBePinned = (input: Release, { stable }: Pulling, tag: Moving
 };
 
 /** Returns null if stable needs no pin, because it is already pinned or runs the build that the tag points to. */
-const planStablePin = async (
+const planStableDigestPin = async (
   input: Release,
   pullContext: Pulling,
   tag: MovingTag,
@@ -186,7 +186,7 @@ const resolveMovingTag = async (
     return problem(finding('image-tag-unresolved', 'image', message, USE_DIGEST_ADVICE));
   }
   logTagResolution(input, `${tag.image} points to ${digest.value}`);
-  const pin = await planStablePin(input, pullContext, tag, runningImageIds, digest.value);
+  const pin = await planStableDigestPin(input, pullContext, tag, runningImageIds, digest.value);
   if (!pin.ok) return pin;
   return pin.value === null && isUnpinned
     ? ok({ ...resolvedSoFar, unmoved: [...resolvedSoFar.unmoved, tag.image] })

@@ -43,7 +43,7 @@ const isRevisionStartedByAction = async (
   return pendingRevision.number === 1 && state.kind === 'none' && state.lock !== null;
 };
 
-/** The caller must hold the rollout lock. */
+/** The caller must hold the rollout lock while it waits for the pending Helm revision to be recovered. */
 const waitForRevisionRecovery = async (
   input: PendingReleaseInput,
   helm: Helm,
@@ -52,12 +52,15 @@ const waitForRevisionRecovery = async (
 ): Promise<Settlement> => {
   const { files, clock, cancelled } = input;
   const { release, timeoutMs } = helm.command;
-  const log = (text: string): void => input.log({ at: clock.now(), group: 'Application', level: 'info', text });
+  const logInfo = (text: string): void => input.log({ at: clock.now(), group: 'Application', level: 'info', text });
   const tryRecoverRevision = (): Promise<Settlement> =>
-    settleRevision(files, { namespace, release, revision: pendingRevision.number }, () => true, { timeoutMs, log });
+    settleRevision(files, { namespace, release, revision: pendingRevision.number }, () => true, {
+      timeoutMs,
+      log: logInfo,
+    });
   let recovery = await tryRecoverRevision();
   if (recovery.kind === 'waiting')
-    log(`Waiting for ${recovery.why}. The Helm of an interrupted run may still be running`);
+    logInfo(`Waiting for ${recovery.why}. The Helm of an interrupted run may still be running`);
   while (recovery.kind === 'waiting' && !cancelled.aborted) {
     await pause(clock, POLL_INTERVAL_MS);
     recovery = await tryRecoverRevision();

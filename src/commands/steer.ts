@@ -60,7 +60,7 @@ export const targetsOf = async (input: Control): Promise<{ readonly targets: rea
   return released(refusedBy([problemFinding(listResult, where, input.cluster.server)], buildControlSubject(input)));
 };
 
-/** Returns null if the Deployment has no open rollout. */
+/** Loads the status entry for one Deployment's rollout. Returns null if the Deployment has no open rollout. */
 export const entryOf = async (input: Control, target: OpenRollout): Promise<RolloutEntry | null> => {
   const state = await input.storeOf(target).load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
   if (state.kind === 'none') return null;

@@ -36,7 +36,7 @@ export const sweep = async (input: Control): Promise<Released> => {
   const queue = [...targetsResult.targets];
   const drainSweepQueue = async (): Promise<void> => {
     for (let target = queue.shift(); target !== undefined; target = queue.shift()) {
-      const entry = await sweepRollout(input, target);
+      const entry = await recoverRolloutIfOrphaned(input, target);
       if (entry !== null) entries.push(entry);
     }
   };
@@ -56,8 +56,8 @@ export const sweep = async (input: Control): Promise<Released> => {
 const formatSweepSummary = (count: number): string =>
   count === 0 ? 'No rollout is in progress' : count === 1 ? 'Checked 1 rollout' : `Checked ${count} rollouts`;
 
-const sweepRollout = async (input: Control, target: OpenRollout): Promise<RolloutEntry | null> => {
-  if (target.lockOnly === true) return sweepStaleLock(input, target);
+const recoverRolloutIfOrphaned = async (input: Control, target: OpenRollout): Promise<RolloutEntry | null> => {
+  if (target.lockOnly === true) return removeLockIfStale(input, target);
   const initialEntry = await entryOf(input, target);
   if (initialEntry?.rollout == null) return initialEntry;
   const deps = { ...input, store: input.storeOf(target), log: createRolloutPrefixedLog(input, target) };
@@ -88,7 +88,7 @@ const sweepRollout = async (input: Control, target: OpenRollout): Promise<Rollou
 };
 
 /** A lock that has no rollout state is taken over and deleted once it stops being renewed. */
-const sweepStaleLock = async (input: Control, { namespace, deployment }: OpenRollout): Promise<RolloutEntry> => {
+const removeLockIfStale = async (input: Control, { namespace, deployment }: OpenRollout): Promise<RolloutEntry> => {
   const deps = { ...input, store: input.storeOf({ namespace, deployment }) };
   const takeover = await takeOver(deps, () => ({ declined: 'A run has just started' }), reconnect);
   const entry = { namespace, deployment, rollout: null, runUrl: null, failed: false } as const;

@@ -50,8 +50,8 @@ export const createRequest = (ref: ObjectRef, object: KubeObject): Request => ({
 });
 
 /**
- * Returns null if the objects are equal. With `isGuarded`, the patch includes the resourceVersion, so that a concurrent
- * write causes a conflict.
+ * Builds a JSON merge patch from the live to the desired object, or returns null if they are equal. With `isGuarded`,
+ * the patch includes the resourceVersion, so that a concurrent write causes a conflict.
  */
 export const patchRequest = (
   ref: ObjectRef,

@@ -1,4 +1,4 @@
-// Pod templates, images and readiness of the kinds that run pods.
+// Reads and updates the pod template, images and readiness of the workload kinds that run pods.
 import { asKind } from '../../kube/objects/built-in.ts';
 import { conditionOf } from '../../kube/objects/conditions.ts';
 import { repositoryOf } from '../../kube/objects/image-name.ts';
@@ -13,53 +13,56 @@ export const FOLLOWER_KINDS: readonly (ResourceKind & { readonly short: string }
   { apiVersion: 'batch/v1', kind: 'CronJob', plural: 'cronjobs', short: 'cj' },
 ];
 
-type Typed = Pick<ResourceKind, 'apiVersion' | 'kind'>;
+type TypeMeta = Pick<ResourceKind, 'apiVersion' | 'kind'>;
 
-/** Whether it replaces its pods when its template changes. */
-export const rollsPods = (type: Typed): boolean => groupOf(type) === 'apps' && type.kind !== 'ReplicaSet';
-export const isJob = (type: Typed): boolean => groupOf(type) === 'batch' && type.kind === 'Job';
+/** True for a workload kind that replaces its pods when its pod template changes. */
+export const rollsPods = (type: TypeMeta): boolean => groupOf(type) === 'apps' && type.kind !== 'ReplicaSet';
+export const isJob = (type: TypeMeta): boolean => groupOf(type) === 'batch' && type.kind === 'Job';
 
-const templatePath = ({ kind }: Typed): readonly string[] =>
+const getPodTemplatePath = ({ kind }: TypeMeta): readonly string[] =>
   kind === 'CronJob' ? ['spec', 'jobTemplate', 'spec', 'template'] : ['spec', 'template'];
 
 export const podTemplateOf = (object: KubeObject | null): Fields =>
-  object === null ? {} : templatePath(object).reduce<Fields>((parent, key) => fieldsOf(parent[key]), object);
+  object === null ? {} : getPodTemplatePath(object).reduce<Fields>((parent, key) => fieldsOf(parent[key]), object);
 
 export const podSpecIn = (object: KubeObject | null): Fields => fieldsOf(podTemplateOf(object)['spec']);
 
-const withPath = (parent: Fields, [key, ...rest]: readonly string[], value: Fields): Fields =>
-  key === undefined ? value : { ...parent, [key]: withPath(fieldsOf(parent[key]), rest, value) };
+const withValueAtPath = (parent: Fields, [key, ...rest]: readonly string[], value: Fields): Fields =>
+  key === undefined ? value : { ...parent, [key]: withValueAtPath(fieldsOf(parent[key]), rest, value) };
 
 export const withPodSpec = (object: KubeObject, spec: Fields): KubeObject =>
-  withPath(object, [...templatePath(object), 'spec'], spec) as KubeObject;
+  withValueAtPath(object, [...getPodTemplatePath(object), 'spec'], spec) as KubeObject;
 
 export const withPodAnnotation = (object: KubeObject, key: string, value: string): KubeObject => {
   const annotations = { ...fieldsOf(fieldsOf(podTemplateOf(object)['metadata'])['annotations']), [key]: value };
-  return withPath(object, [...templatePath(object), 'metadata', 'annotations'], annotations) as KubeObject;
+  return withValueAtPath(object, [...getPodTemplatePath(object), 'metadata', 'annotations'], annotations) as KubeObject;
 };
 
-const LISTS = ['initContainers', 'containers'];
+const CONTAINER_LIST_KEYS = ['initContainers', 'containers'];
 
 export const imagesOf = (object: KubeObject | null): readonly ContainerImage[] =>
-  LISTS.flatMap((list) => listOf(podSpecIn(object)[list]).map(fieldsOf)).map(({ name, image }) => ({
+  CONTAINER_LIST_KEYS.flatMap((list) => listOf(podSpecIn(object)[list]).map(fieldsOf)).map(({ name, image }) => ({
     container: textOf(name) ?? '',
     image: textOf(image) ?? '',
   }));
 
 export const withImages = (object: KubeObject, images: readonly ContainerImage[]): KubeObject => {
   const spec = podSpecIn(object);
-  const set = (one: Fields): Fields => ({
-    ...one,
-    image: images.find(({ container }) => container === one['name'])?.image ?? one['image'],
+  const withNewImage = (containerSpec: Fields): Fields => ({
+    ...containerSpec,
+    image: images.find(({ container }) => container === containerSpec['name'])?.image ?? containerSpec['image'],
   });
-  const lists = LISTS.filter((list) => list in spec).map((list) => [list, listOf(spec[list]).map(fieldsOf).map(set)]);
+  const lists = CONTAINER_LIST_KEYS.filter((list) => list in spec).map((list) => [
+    list,
+    listOf(spec[list]).map(fieldsOf).map(withNewImage),
+  ]);
   return withPodSpec(object, { ...spec, ...Object.fromEntries(lists) });
 };
 
-/** Every container that runs the repository of one of `images`, with that image. */
+/** Finds each container that runs the repository of one of `images`, and pairs it with that image. */
 export const matchingImages = (object: KubeObject, images: readonly string[]): readonly ContainerImage[] =>
-  imagesOf(object).flatMap(({ container, image: current }) => {
-    const image = images.find((one) => repositoryOf(one) === repositoryOf(current));
+  imagesOf(object).flatMap(({ container, image: currentImage }) => {
+    const image = images.find((candidate) => repositoryOf(candidate) === repositoryOf(currentImage));
     return image === undefined ? [] : [{ container, image }];
   });
 
@@ -67,31 +70,52 @@ export type Readiness = { readonly kind: 'ready' } | { readonly kind: 'waiting' 
 
 const READY: Readiness = { kind: 'ready' };
 
-const counted = (wanted: number, updated: number, ready: number, toUpdate = wanted): Readiness =>
-  updated >= toUpdate && ready >= wanted
+const getReadinessFromPodCounts = (
+  desiredPods: number,
+  updatedPods: number,
+  readyPods: number,
+  podsToUpdate = desiredPods,
+): Readiness =>
+  updatedPods >= podsToUpdate && readyPods >= desiredPods
     ? READY
-    : { kind: 'waiting', why: `${updated} of ${wanted} pods updated, ${ready} ready` };
+    : { kind: 'waiting', why: `${updatedPods} of ${desiredPods} pods updated, ${readyPods} ready` };
 
-/** The conditions of `kubectl rollout status`. A workload that does not roll by itself is ready. */
+/**
+ * Evaluates the same conditions as `kubectl rollout status`. A workload that is paused or uses the OnDelete strategy
+ * counts as ready.
+ */
 export const readinessOf = (object: KubeObject): Readiness => {
   const [spec, status] = [fieldsOf(object['spec']), fieldsOf(object['status'])];
-  const number = (key: string): number => countOf(status[key]) ?? 0;
+  const readStatusCount = (key: string): number => countOf(status[key]) ?? 0;
   const strategy = fieldsOf(spec['updateStrategy']);
   if (spec['paused'] === true || strategy['type'] === 'OnDelete') return READY;
-  if (number('observedGeneration') < (object.metadata.generation ?? 0))
+  if (readStatusCount('observedGeneration') < (object.metadata.generation ?? 0))
     return { kind: 'waiting', why: 'its controller has not seen the change' };
   if (object.kind === 'DaemonSet')
-    return counted(number('desiredNumberScheduled'), number('updatedNumberScheduled'), number('numberAvailable'));
-  const wanted = countOf(spec['replicas']) ?? 1;
-  const updated = number('updatedReplicas');
+    return getReadinessFromPodCounts(
+      readStatusCount('desiredNumberScheduled'),
+      readStatusCount('updatedNumberScheduled'),
+      readStatusCount('numberAvailable'),
+    );
+  const desiredPods = countOf(spec['replicas']) ?? 1;
+  const updatedPods = readStatusCount('updatedReplicas');
   if (object.kind === 'StatefulSet') {
     const partition = countOf(fieldsOf(strategy['rollingUpdate'])['partition']) ?? 0;
-    return counted(wanted, updated, number('readyReplicas'), wanted - partition);
+    return getReadinessFromPodCounts(
+      desiredPods,
+      updatedPods,
+      readStatusCount('readyReplicas'),
+      desiredPods - partition,
+    );
   }
-  const old = Math.max(0, number('replicas') - updated);
-  const state = counted(wanted, updated, Math.max(0, number('availableReplicas') - old));
-  if (state.kind === 'ready' && old === 0) return READY;
-  const why = state.kind === 'ready' ? `${old} old pods still running` : state.why;
+  const oldPods = Math.max(0, readStatusCount('replicas') - updatedPods);
+  const state = getReadinessFromPodCounts(
+    desiredPods,
+    updatedPods,
+    Math.max(0, readStatusCount('availableReplicas') - oldPods),
+  );
+  if (state.kind === 'ready' && oldPods === 0) return READY;
+  const why = state.kind === 'ready' ? `${oldPods} old pods still running` : state.why;
   const isStuck =
     conditionOf(asKind('Deployment', object).status, 'Progressing')?.['reason'] === 'ProgressDeadlineExceeded';
   return isStuck ? { kind: 'failed', why: `${why} after progressDeadlineSeconds` } : { kind: 'waiting', why };
@@ -103,7 +127,7 @@ export const selectsPodsOf = (service: KubeObject, workload: KubeObject | null):
   return selector.length > 0 && selector.every(([key, value]) => labels[key] === value);
 };
 
-/** The label selector of its pods. */
+/** Formats a workload's `matchLabels` as a label selector string for listing its pods. */
 export const podSelectorOf = (object: KubeObject): string =>
   Object.entries(fieldsOf(fieldsOf(fieldsOf(object['spec'])['selector'])['matchLabels']))
     .map(([key, value]) => `${key}=${String(value)}`)

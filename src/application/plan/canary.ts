@@ -1,4 +1,4 @@
-// Hands the application's Deployment to the ordinary pre-flight, and adds the application to its plan.
+// Passes the application's Deployment to the regular pre-flight checks, and adds the application to the resulting plan.
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { repositoryOf } from '../../kube/objects/image-name.ts';
@@ -21,22 +21,33 @@ import { imagesOf, matchingImages, withPodAnnotation } from '../objects/workload
 import type { ApplicationPlan } from './plan.ts';
 import type { Planning } from './planning.ts';
 
-/** Every container of stable that runs a released repository gets its image. An image for followers only is left out. */
-const stableImages = ({ spec, stable }: Planning, { items }: ApplicationPlan): readonly ImageChange[] => {
+/**
+ * Each of stable's containers that runs a released repository gets the new image. Images that only followers run are
+ * left out.
+ */
+const selectImagesForStable = ({ spec, stable }: Planning, { items }: ApplicationPlan): readonly ImageChange[] => {
   if (stable === null) return spec.images;
-  const running = [stable, ...items.map(({ next }) => next)].flatMap(imagesOf).map(({ image }) => repositoryOf(image));
-  const kept = spec.images.filter(
-    ({ container, image }) => container !== null || !running.includes(repositoryOf(image)),
+  const runningRepositories = [stable, ...items.map(({ next }) => next)]
+    .flatMap(imagesOf)
+    .map(({ image }) => repositoryOf(image));
+  const keptImages = spec.images.filter(
+    ({ container, image }) => container !== null || !runningRepositories.includes(repositoryOf(image)),
   );
-  const matched = matchingImages(
+  const matchedImages = matchingImages(
     stable,
     spec.images.map(({ image }) => image),
   );
-  return [...kept, ...matched.filter((one) => !kept.some(({ container }) => container === one.container))];
+  return [
+    ...keptImages,
+    ...matchedImages.filter((match) => !keptImages.some(({ container }) => container === match.container)),
+  ];
 };
 
-/** Pre-flight needs the chart to know who serves users during promotion, and under which strategy. */
-const withChart = ({ application, namespace, spec }: Planning, { plan, items }: ApplicationPlan): Spec => {
+/**
+ * The pre-flight checks need the chart to know which version serves users during the promotion, and with which update
+ * strategy.
+ */
+const buildSpecWithChart = ({ application, namespace, spec }: Planning, { plan, items }: ApplicationPlan): Spec => {
   if (plan.helm === undefined) return spec;
   const helm = application.helm(namespace);
   const stableKey = refKey(objectRef(DEPLOYMENT, namespace, spec.deployment));
@@ -49,15 +60,15 @@ const withChart = ({ application, namespace, spec }: Planning, { plan, items }: 
   return { ...spec, chart };
 };
 
-/** null: stable does not change, so there is nothing for a canary to test. */
-export const canarySpec = (planning: Planning, planned: ApplicationPlan): Spec | null => {
+/** Returns null if stable does not change, because there is then nothing for a canary to test. */
+export const canarySpec = (planning: Planning, applicationPlan: ApplicationPlan): Spec | null => {
   const { rolloutId, namespace } = planning;
-  const spec = withChart(planning, planned);
-  const { plan, main } = planned;
+  const spec = buildSpecWithChart(planning, applicationPlan);
+  const { plan, main } = applicationPlan;
   if (plan.isFirst === true || !plan.changes.some(({ when }) => when === 'canary')) return null;
   if (plan.undoes !== undefined) return spec;
   if (main === null) {
-    const images = stableImages(planning, planned);
+    const images = selectImagesForStable(planning, applicationPlan);
     return images.length === 0 ? null : { ...spec, images };
   }
   const deployment = writable(plan.restartsStable ? withPodAnnotation(main, CONFIG_VERSION, rolloutId) : main);
@@ -69,75 +80,94 @@ export const canarySpec = (planning: Planning, planned: ApplicationPlan): Spec |
   };
 };
 
-/** The name of the Secret that a controller makes from this object. */
-const secretMadeBy = ({ kind, metadata, spec }: KubeObject): unknown => {
+/** Returns the name of the Secret that a controller creates from a Certificate, ExternalSecret or SealedSecret. */
+const findGeneratedSecretName = ({ kind, metadata, spec }: KubeObject): unknown => {
   if (kind === 'Certificate') return fieldsOf(spec)['secretName'];
   return kind === 'ExternalSecret' || kind === 'SealedSecret'
     ? (fieldsOf(fieldsOf(spec)['target'])['name'] ?? metadata.name)
     : null;
 };
 
-/** The cluster as the canary will find it: with the new config, hooks, ServiceAccounts and PriorityClasses. */
+/**
+ * Wraps the cluster client so that the pre-flight checks see the cluster as the canary will, with the new config,
+ * hooks, ServiceAccounts and PriorityClasses.
+ */
 export const withPlannedObjects = (cluster: Cluster, { items, plan }: ApplicationPlan): Cluster => {
-  const planned = (ref: ObjectRef): KubeObject | undefined =>
+  const findPlannedObject = (ref: ObjectRef): KubeObject | undefined =>
     items.find(
-      (item) => refKey(item.ref) === refKey(ref) || (ref.kind === 'Secret' && secretMadeBy(item.next) === ref.name),
+      (item) =>
+        refKey(item.ref) === refKey(ref) || (ref.kind === 'Secret' && findGeneratedSecretName(item.next) === ref.name),
     )?.next;
   const hooks = plan.migrations.filter(({ when }) => when === 'before').map(({ ref }) => ref);
-  const created = [...items.filter(({ live }) => live === null).map(({ ref }) => ref), ...hooks];
-  const isNew = (kind: string, name: unknown): boolean => created.some((ref) => ref.kind === kind && ref.name === name);
-  const admissible = (request: Request): Request => {
+  const createdRefs = [...items.filter(({ live }) => live === null).map(({ ref }) => ref), ...hooks];
+  const isCreatedByRelease = (kind: string, name: unknown): boolean =>
+    createdRefs.some((ref) => ref.kind === kind && ref.name === name);
+  const withoutPendingPodReferences = (request: Request): Request => {
     const { spec, ...pod } = fieldsOf(request.body);
     const kinds: Readonly<Record<string, string>> = {
       serviceAccountName: 'ServiceAccount',
       serviceAccount: 'ServiceAccount',
       priorityClassName: 'PriorityClass',
     };
-    const kept = Object.entries(fieldsOf(spec)).filter(([key, name]) => !isNew(kinds[key] ?? '', name));
-    return { ...request, body: { ...pod, spec: Object.fromEntries(kept) } as Json };
+    const keptEntries = Object.entries(fieldsOf(spec)).filter(
+      ([key, name]) => !isCreatedByRelease(kinds[key] ?? '', name),
+    );
+    return { ...request, body: { ...pod, spec: Object.fromEntries(keptEntries) } as Json };
   };
   return {
     ...cluster,
     read: async (ref, signal) => {
       if (ref.kind !== 'ConfigMap' && ref.kind !== 'Secret') return cluster.read(ref, signal);
-      // The content of a hook is not known here, so its keys cannot be checked.
+      // The content of a Helm hook is unknown here, so it is reported as unreadable and its keys are not checked.
       if (hooks.some((hook) => refKey(hook) === refKey(ref)))
         return { kind: 'forbidden', message: 'it is a Helm hook' };
-      const value = planned(ref);
+      const value = findPlannedObject(ref);
       return value === undefined ? cluster.read(ref, signal) : { kind: 'ok', value };
     },
-    // A follower is not left behind on the old image.
+    // Followers are listed with their new images, so that the pre-flight checks do not report them as staying on the
+    // old image.
     list: async (ref, signal) => {
-      const listed = await cluster.list(ref, signal);
-      if (listed.kind !== 'ok' || plan.via !== 'followers') return listed;
-      const next = (one: KubeObject): KubeObject =>
-        items.find(({ live }) => live?.metadata.uid === one.metadata.uid)?.next ?? one;
-      return { ...listed, value: listed.value.map(next) };
+      const listResult = await cluster.list(ref, signal);
+      if (listResult.kind !== 'ok' || plan.via !== 'followers') return listResult;
+      const toPlannedObject = (object: KubeObject): KubeObject =>
+        items.find(({ live }) => live?.metadata.uid === object.metadata.uid)?.next ?? object;
+      return { ...listResult, value: listResult.value.map(toPlannedObject) };
     },
     send: (request, options) =>
-      cluster.send(options.dryRun && request.ref.kind === 'Pod' ? admissible(request) : request, options),
+      cluster.send(
+        options.dryRun && request.ref.kind === 'Pod' ? withoutPendingPodReferences(request) : request,
+        options,
+      ),
   };
 };
 
-/** They warn of what a release of the pod template alone leaves out. */
-const COVERED: readonly RuleId[] = ['manifest-unreleased-fields', 'manifest-drops-fields', 'helm-managed'];
+/**
+ * These rules warn about changes that a release of only the pod template would miss. They do not apply to an
+ * application release.
+ */
+const TEMPLATE_ONLY_RULES: readonly RuleId[] = ['manifest-unreleased-fields', 'manifest-drops-fields', 'helm-managed'];
 
-export const withApplication = (checked: Preflight, { spec }: Planning, planned: ApplicationPlan): Preflight => {
-  if (checked.kind === 'unchanged') return checked;
-  const { plan, warnings, permissions } = planned;
-  const isCovered = ({ rule }: Finding): boolean =>
-    COVERED.includes(rule) && (plan.via === 'helm' || rule !== 'helm-managed');
-  const findings = [...warnings, ...checked.findings.filter((one) => !isCovered(one))];
-  if (checked.kind !== 'ready') return { ...checked, findings };
-  const { yieldsToHelm: ownsRoute, ...rolloutPlan } = checked.plan;
+export const withApplication = (
+  preflightResult: Preflight,
+  { spec }: Planning,
+  applicationPlan: ApplicationPlan,
+): Preflight => {
+  if (preflightResult.kind === 'unchanged') return preflightResult;
+  const { plan, warnings, permissions } = applicationPlan;
+  const isTemplateOnlyFinding = ({ rule }: Finding): boolean =>
+    TEMPLATE_ONLY_RULES.includes(rule) && (plan.via === 'helm' || rule !== 'helm-managed');
+  const findings = [...warnings, ...preflightResult.findings.filter((finding) => !isTemplateOnlyFinding(finding))];
+  if (preflightResult.kind !== 'ready') return { ...preflightResult, findings };
+  const { yieldsToHelm: ownsRoute, ...rolloutPlan } = preflightResult.plan;
   const { manifest, ...target } = rolloutPlan.target;
-  const whole = plan.helm !== undefined && ownsRoute ? { ...plan, helm: { ...plan.helm, ownsRoute } } : plan;
-  // A template without a manifest is what marks a rollback.
+  const plannedApplication =
+    plan.helm !== undefined && ownsRoute ? { ...plan, helm: { ...plan.helm, ownsRoute } } : plan;
+  // A rollback's target has no manifest hash, because a pod template without one is how a rollback is recognised.
   const version = manifest === undefined || spec.command === 'rollback' ? {} : { manifest };
   return {
-    ...checked,
+    ...preflightResult,
     findings,
-    permissions: [...checked.permissions, ...permissions],
-    plan: { ...rolloutPlan, target: { ...target, ...version, application: whole } },
+    permissions: [...preflightResult.permissions, ...permissions],
+    plan: { ...rolloutPlan, target: { ...target, ...version, application: plannedApplication } },
   };
 };

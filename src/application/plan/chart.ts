@@ -1,4 +1,5 @@
-// The objects that a Helm release wants: those of the rendered chart, or for `command: rollback` of an earlier revision.
+// Determines the desired objects of a Helm release, from the rendered chart or, for `command: rollback`, from an
+// earlier revision.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { type KubeObject, type ObjectRef, objectRef, SECRET } from '../../kube/objects/objects.ts';
 import type { GeneratedDocument } from '../../rollout/model/application.ts';
@@ -34,13 +35,13 @@ export const pendingFinding = (
     `Wait for the other operation. ${describeUnblocking({ namespace, release, revision: number }, storage)}`,
   );
 
-type Rendered = Source & Pick<Wanted, 'rendered' | 'warnings'> & { readonly rollbackTo?: number };
+type RenderedSource = Source & Pick<Wanted, 'rendered' | 'warnings'> & { readonly rollbackTo?: number };
 
-const readRollbackTarget = async (
+const loadRollbackRevision = async (
   { application, rolloutId }: Planning,
   helm: Helm,
   history: readonly Revision[],
-): Promise<Loaded<Rendered>> => {
+): Promise<Loaded<RenderedSource>> => {
   const target = findRollbackTarget(history);
   if (target === undefined) {
     const message = `The Helm release ${helm.command.release} has no earlier successful revision`;
@@ -54,17 +55,20 @@ const readRollbackTarget = async (
   return ok({ objects, migrations: [], digest: digestOf(rolloutId), rendered: release, rollbackTo: target.number });
 };
 
-/** Whether a release that was rolled back created the object, and no deployed revision has it. */
-const isLeftOver = (namespace: string, installed: readonly KubeObject[], live: KubeObject): boolean =>
+/** True if a release that was rolled back created the object, and the deployed revision does not contain it. */
+const isLeftOverFromRollback = (namespace: string, installed: readonly KubeObject[], live: KubeObject): boolean =>
   annotationOf(live, CREATED_BY) !== undefined && !installed.some((object) => isSameObject(namespace, object, live));
 
-/** The database of a release that was rolled back has been set up with the password that was generated then. */
-const renderChart = async (
+/**
+ * Reuses the generated values of a Secret left by a rolled-back release, because that release's database was
+ * initialised with that password.
+ */
+const renderChartForPlan = async (
   { application, namespace, signal }: Planning,
   helm: Helm,
   isInstall: boolean,
   installed: readonly KubeObject[],
-): Promise<Loaded<Rendered>> => {
+): Promise<Loaded<RenderedSource>> => {
   const source = await application.renderForPlan(helm, namespace, isInstall);
   if (!source.ok || source.value.chart === undefined) return source;
   const warnings: Finding[] = [];
@@ -73,102 +77,109 @@ const renderChart = async (
     if (secret === null || !document.id.startsWith('object/')) return document;
     const ref = objectRef(SECRET, secret.metadata.namespace || namespace, secret.metadata.name);
     const live = await application.cluster.read(ref, signal);
-    if (live.kind !== 'ok' || !isLeftOver(namespace, installed, live.value)) return document;
+    if (live.kind !== 'ok' || !isLeftOverFromRollback(namespace, installed, live.value)) return document;
     const message = `Secret ${ref.name} keeps the values that an earlier attempt generated for ${document.keys.join(', ')}. The next upgrade will generate new ones`;
     warnings.push(finding('helm-generated-value', 'helm', message, 'Make the chart keep them with `lookup`'));
     return withLiveValues(document, secret, live.value);
   });
-  const pinned = await application.useGenerated(documents);
-  if (!pinned.ok || pinned.value.chart === undefined) return pinned;
-  return ok({ ...pinned.value, rendered: pinned.value.chart.release, warnings });
+  const pinnedSource = await application.useGenerated(documents);
+  if (!pinnedSource.ok || pinnedSource.value.chart === undefined) return pinnedSource;
+  return ok({ ...pinnedSource.value, rendered: pinnedSource.value.chart.release, warnings });
 };
 
-/** Helm stores the values too, and a later `--reuse-values` needs one that no template reads yet. */
-const describeContent = (release: HelmRelease | undefined): string =>
+/**
+ * The values count as content because Helm stores them, and a later `--reuse-values` may need one that no template
+ * reads yet.
+ */
+const serializeReleaseContent = (release: HelmRelease | undefined): string =>
   canonical([release?.manifest, release?.hooks.map(({ manifest }) => manifest), release?.config]);
 
 export const readWantedChart = async (planning: Planning, helm: Helm): Promise<Loaded<Wanted>> => {
   const { application, spec, namespace } = planning;
   const history = await helm.history();
   if (!history.ok) return problem([history.problem]);
-  const latest = history.value.at(-1);
-  if (latest !== undefined && isPending(latest)) return problem([pendingFinding(helm, namespace, latest)]);
-  const deployed = history.value.findLast(({ status }) => status === 'deployed');
-  const current = deployed === undefined ? ok(null) : await application.revision(helm, deployed.number);
-  if (!current.ok) return current;
-  const installed = current.value?.objects ?? [];
+  const latestRevision = history.value.at(-1);
+  if (latestRevision !== undefined && isPending(latestRevision))
+    return problem([pendingFinding(helm, namespace, latestRevision)]);
+  const deployedRevision = history.value.findLast(({ status }) => status === 'deployed');
+  const currentRevision =
+    deployedRevision === undefined ? ok(null) : await application.revision(helm, deployedRevision.number);
+  if (!currentRevision.ok) return currentRevision;
+  const installed = currentRevision.value?.objects ?? [];
   const source =
     spec.command === 'rollback'
-      ? await readRollbackTarget(planning, helm, history.value)
-      : await renderChart(planning, helm, latest === undefined, installed);
+      ? await loadRollbackRevision(planning, helm, history.value)
+      : await renderChartForPlan(planning, helm, latestRevision === undefined, installed);
   if (!source.ok) return source;
 
-  // The rollback of `--atomic` runs the hooks of the deployed revision, and only `--no-hooks` stops it.
-  const mayLoseHook = helm.command.has(...ROLLS_BACK_ON_FAILURE) && current.value?.rollbackHooks.some(isRetainedHook);
-  const wanted = mayLoseHook ? withGuardedHooks(source.value) : source.value;
-  const { rendered, rollbackTo, chart } = wanted;
+  // The rollback that `--atomic` triggers runs the deployed revision's hooks, and only `--no-hooks` prevents that.
+  const mayLoseHook =
+    helm.command.has(...ROLLS_BACK_ON_FAILURE) && currentRevision.value?.rollbackHooks.some(isRetainedHook);
+  const desiredSource = mayLoseHook ? withGuardedHooks(source.value) : source.value;
+  const { rendered, rollbackTo, chart } = desiredSource;
   const isUnchanged =
-    latest === deployed &&
+    latestRevision === deployedRevision &&
     rollbackTo === undefined &&
     rendered !== undefined &&
-    describeContent(rendered) === describeContent(current.value?.release);
+    serializeReleaseContent(rendered) === serializeReleaseContent(currentRevision.value?.release);
   return ok({
-    ...wanted,
+    ...desiredSource,
     via: 'helm',
     helm: {
       release: helm.command.release,
-      revision: latest?.number ?? 0,
+      revision: latestRevision?.number ?? 0,
       timeoutMs: helm.command.timeoutMs,
       ...(rollbackTo !== undefined && { rollbackTo }),
-      ...(chart?.guardsHooks && latest !== undefined && { guardsHooks: true }),
+      ...(chart?.guardsHooks && latestRevision !== undefined && { guardsHooks: true }),
       ...(rendered?.isServerSide && { isServerSide: true }),
       ...(chart !== undefined && chart.generated.length > 0 && { hasGenerated: true }),
     },
     installed,
-    wasServerSide: current.value?.release.isServerSide === true,
+    wasServerSide: currentRevision.value?.release.isServerSide === true,
     isDue: !isUnchanged,
-    isLeftOver: (live) => isLeftOver(namespace, installed, live),
+    isLeftOver: (live) => isLeftOverFromRollback(namespace, installed, live),
     merge: (desired, live) =>
       threeWayMerge(installed.find((object) => isSameObject(namespace, object, desired)) ?? {}, desired, live),
   });
 };
 
-/** The objects of the deployed revision that Helm will delete. A rollback keeps those that may hold data. */
+/** Lists the objects of the deployed revision that Helm will delete. A rollback keeps objects that may hold data. */
 export const planHelmDeletions = async (
   { application, namespace, signal }: Planning,
   { installed = [], objects, migrations, helm }: Wanted,
   locate: Locate,
 ): Promise<Deletions> => {
-  const wanted = [...objects, ...migrations.map(({ object }) => object)];
+  const desiredObjects = [...objects, ...migrations.map(({ object }) => object)];
   const refs = installed
-    .filter((object) => !wanted.some((other) => isSameObject(namespace, object, other)))
+    .filter((object) => !desiredObjects.some((other) => isSameObject(namespace, object, other)))
     .flatMap((object) => locate(object) ?? []);
-  const answers = await inBatches(refs, async (ref) => ({ ref, answer: await application.cluster.read(ref, signal) }));
-  const existing = answers.flatMap(({ answer }) => (answer.kind === 'ok' ? [answer.value] : []));
-  const retained = helm?.rollbackTo === undefined ? existing.filter(isMarkedKeep) : selectRetained(existing);
+  const results = await inBatches(refs, async (ref) => ({ ref, answer: await application.cluster.read(ref, signal) }));
+  const existingObjects = results.flatMap(({ answer }) => (answer.kind === 'ok' ? [answer.value] : []));
+  const retainedObjects =
+    helm?.rollbackTo === undefined ? existingObjects.filter(isMarkedKeep) : selectRetained(existingObjects);
   const deleted: ObjectRef[] = [];
-  const kept: ObjectRef[] = [];
-  for (const { ref, answer } of answers) {
-    if (answer.kind === 'ok' && retained.includes(answer.value)) kept.push(ref);
+  const keptRefs: ObjectRef[] = [];
+  for (const { ref, answer } of results) {
+    if (answer.kind === 'ok' && retainedObjects.includes(answer.value)) keptRefs.push(ref);
     else if (answer.kind !== 'missing') deleted.push(ref);
   }
-  if (helm?.rollbackTo === undefined || kept.length === 0) return { deleted, warnings: [] };
-  const message = `The rollback does not delete ${formatNames(kept)}, because data may be lost with them`;
-  const advice = `If they are no longer needed, run:\n${formatDeleteCommands(kept)}`;
+  if (helm?.rollbackTo === undefined || keptRefs.length === 0) return { deleted, warnings: [] };
+  const message = `The rollback does not delete ${formatNames(keptRefs)}, because data may be lost with them`;
+  const advice = `If they are no longer needed, run:\n${formatDeleteCommands(keptRefs)}`;
   return { deleted, warnings: [finding('rollback-incomplete', 'command', message, advice)] };
 };
 
 export const checkConflicts = async (
   { application, namespace }: Planning,
-  { helm: planned, wasServerSide }: Wanted,
+  { helm: helmPlan, wasServerSide }: Wanted,
   items: readonly Item[],
 ): Promise<readonly Finding[]> => {
   const helm = application.helm(namespace);
-  if (!helm?.ok || planned?.isServerSide !== true) return [];
+  if (!helm?.ok || helmPlan?.isServerSide !== true) return [];
   const candidates = items.flatMap(({ ref, live, desired }) =>
     live === null ? [] : [{ ref, live, desired: placed(desired, ref) }],
   );
-  const isMigrating = wasServerSide !== true || planned.rollbackTo !== undefined;
+  const isMigrating = wasServerSide !== true || helmPlan.rollbackTo !== undefined;
   const findings: Finding[] = [];
   for (const { ref, live, conflicts } of await findConflicts(
     application.cluster,
@@ -176,8 +187,8 @@ export const checkConflicts = async (
     namespace,
     candidates,
   )) {
-    const lasting = selectLastingConflicts(live, conflicts, isMigrating);
-    if (lasting.length > 0) findings.push(describeConflict(ref, lasting));
+    const remainingConflicts = selectLastingConflicts(live, conflicts, isMigrating);
+    if (remainingConflicts.length > 0) findings.push(describeConflict(ref, remainingConflicts));
   }
   return findings;
 };

@@ -1,4 +1,5 @@
-// Compares the wanted objects with the cluster: finds their kinds, checks permissions, and sends each change as a dry run.
+// Compares the desired objects with the cluster. It resolves their kinds, checks RBAC permissions, and sends each
+// change as a dry run.
 import { type Finding, finding } from '../../findings/finding.ts';
 import {
   groupOf,
@@ -22,15 +23,15 @@ import type { Planning, Wanted } from './planning.ts';
 export interface Item {
   readonly ref: ObjectRef;
   readonly live: KubeObject | null;
-  /** The object as the files or the chart have it. */
+  /** The object as it is written in the manifests or the rendered chart. */
   readonly desired: KubeObject;
-  /** The object after the release. Once the dry run is sent, as the API server returns it. */
+  /** The object as it will be after the release. After the dry run, this is the API server's response. */
   readonly next: KubeObject;
-  /** null: nothing to write. */
+  /** The request that applies the change, or null if the object is already up to date. */
   readonly request: Request | null;
 }
 
-/** null: the cluster does not serve its kind. */
+/** Resolves an object to its API reference. Returns null if the cluster does not serve its kind. */
 export type Locate = (object: KubeObject) => ObjectRef | null;
 
 export const placed = (object: KubeObject, { name, namespace }: ObjectRef): KubeObject => {
@@ -38,21 +39,21 @@ export const placed = (object: KubeObject, { name, namespace }: ObjectRef): Kube
   return { ...object, metadata: { ...metadata, name, ...(namespace !== '' && { namespace }) } };
 };
 
-export const isSameObject = (namespace: string, first: KubeObject, second: KubeObject): boolean =>
-  first.kind === second.kind &&
-  groupOf(first) === groupOf(second) &&
-  first.metadata.name === second.metadata.name &&
-  (first.metadata.namespace || namespace) === (second.metadata.namespace || namespace);
+export const isSameObject = (namespace: string, a: KubeObject, b: KubeObject): boolean =>
+  a.kind === b.kind &&
+  groupOf(a) === groupOf(b) &&
+  a.metadata.name === b.metadata.name &&
+  (a.metadata.namespace || namespace) === (b.metadata.namespace || namespace);
 
-/** The kinds that the CRDs of the release will add. */
-const definedKinds = (objects: readonly KubeObject[]): readonly ServedKind[] =>
+/** Lists the kinds that the release's own CRDs will add to the cluster. */
+const listKindsDefinedByCrds = (objects: readonly KubeObject[]): readonly ServedKind[] =>
   objects
     .filter(({ kind }) => kind === 'CustomResourceDefinition')
     .flatMap(({ spec }) => {
       const { group, names, scope, versions } = fieldsOf(spec);
       const [kind, plural] = [textOf(fieldsOf(names)['kind']) ?? '', textOf(fieldsOf(names)['plural']) ?? ''];
-      return listOf(versions).map((one) => ({
-        apiVersion: `${group}/${fieldsOf(one)['name']}`,
+      return listOf(versions).map((version) => ({
+        apiVersion: `${group}/${fieldsOf(version)['name']}`,
         kind,
         plural,
         isNamespaced: scope !== 'Cluster',
@@ -68,18 +69,18 @@ export const locator = async (
   }: Pick<Planning, 'application' | 'namespace' | 'rolloutId' | 'signal'>,
   objects: readonly KubeObject[],
 ): Promise<Loaded<Locate>> => {
-  const served = await cluster.kinds([...new Set(objects.map(({ apiVersion }) => apiVersion))], signal);
-  if (served.kind !== 'ok') return problem([problemFinding(served, 'API discovery', cluster.server)]);
-  const kinds = [...served.value, ...definedKinds(objects)];
+  const servedKinds = await cluster.kinds([...new Set(objects.map(({ apiVersion }) => apiVersion))], signal);
+  if (servedKinds.kind !== 'ok') return problem([problemFinding(servedKinds, 'API discovery', cluster.server)]);
+  const kinds = [...servedKinds.value, ...listKindsDefinedByCrds(objects)];
   return ok(({ apiVersion, kind, metadata }) => {
-    const found = kinds.find((one) => one.apiVersion === apiVersion && one.kind === kind);
-    if (found === undefined) return null;
+    const servedKind = kinds.find((candidate) => candidate.apiVersion === apiVersion && candidate.kind === kind);
+    if (servedKind === undefined) return null;
     const name = metadata.name || `${fieldsOf(metadata)['generateName']}${rolloutId.slice(0, 5).toLowerCase()}`;
     return {
       apiVersion,
       kind,
-      plural: found.plural,
-      namespace: found.isNamespaced ? metadata.namespace || namespace : '',
+      plural: servedKind.plural,
+      namespace: servedKind.isNamespaced ? metadata.namespace || namespace : '',
       name,
     };
   });
@@ -103,11 +104,11 @@ export const permissionOn = (ref: Omit<ObjectRef, 'name'>, verbs: readonly strin
   why: 'release the objects of the application',
 });
 
-export const refusal = ({ application }: Planning, ref: ObjectRef, answer: CallProblem): Finding => {
-  const found = problemFinding(answer, objectText(ref), application.cluster.server);
-  const message = `${objectText(ref)}: ${application.secrets.hideValues(answer.kind === 'invalid' ? answer.message : found.message)}`;
-  if (found.rule !== 'api-rejected') return { ...found, message };
-  const isImmutable = isJob(ref) && answer.message.includes('immutable');
+export const refusal = ({ application }: Planning, ref: ObjectRef, error: CallProblem): Finding => {
+  const apiFinding = problemFinding(error, objectText(ref), application.cluster.server);
+  const message = `${objectText(ref)}: ${application.secrets.hideValues(error.kind === 'invalid' ? error.message : apiFinding.message)}`;
+  if (apiFinding.rule !== 'api-rejected') return { ...apiFinding, message };
+  const isImmutable = isJob(ref) && error.message.includes('immutable');
   const advice = isImmutable
     ? `A Job cannot be changed. To run it again before the canary, add \`migrations: job/${ref.name}\``
     : null;
@@ -122,10 +123,13 @@ export interface Read {
 export const readItems = async (
   { application: { cluster }, signal }: Planning,
   { via, merge }: Pick<Wanted, 'via' | 'merge'>,
-  located: readonly { readonly ref: ObjectRef; readonly object: KubeObject }[],
+  locatedObjects: readonly { readonly ref: ObjectRef; readonly object: KubeObject }[],
 ): Promise<Read> => {
-  const answers = await inBatches(located, async (one) => ({ ...one, answer: await cluster.read(one.ref, signal) }));
-  const items = answers.flatMap(({ ref, object, answer }): readonly Item[] => {
+  const results = await inBatches(locatedObjects, async (entry) => ({
+    ...entry,
+    answer: await cluster.read(entry.ref, signal),
+  }));
+  const items = results.flatMap(({ ref, object, answer }): readonly Item[] => {
     const desired = placed(object, ref);
     if (answer.kind === 'missing') {
       const next = via === 'apply' ? withLastApplied(desired) : desired;
@@ -135,13 +139,16 @@ export const readItems = async (
     const next = merge(desired, answer.value);
     return [{ ref, live: answer.value, desired, next, request: patchRequest(ref, answer.value, next, false) }];
   });
-  const problems = answers.flatMap(({ ref, answer }) =>
+  const problems = results.flatMap(({ ref, answer }) =>
     answer.kind === 'ok' || answer.kind === 'missing' ? [] : [{ ref, answer }],
   );
   return { items, problems };
 };
 
-/** Defaults and other spellings, such as `0.5` for `500m`, are no change. `missing`: the release creates its namespace or CRD. */
+/**
+ * Dry-runs each write, so that defaults and equivalent spellings, such as `0.5` for `500m`, do not count as changes.
+ * `mayBeMissing` tolerates a 404, for a release that creates its own namespace or CRD.
+ */
 export const dryRunItems = async (
   planning: Planning,
   items: readonly Item[],
@@ -150,16 +157,16 @@ export const dryRunItems = async (
   const { application, signal } = planning;
   const results = await inBatches(items, async (item): Promise<{ item: Item; refused?: Finding }> => {
     if (item.request === null) return { item };
-    const answer = await application.cluster.send(
+    const result = await application.cluster.send(
       { ...item.request, ...(isLenient && { isLenient }) },
       { dryRun: true, signal },
     );
-    if (answer.kind === 'missing' && mayBeMissing) return { item };
-    // A binding to a Role that the release creates first.
-    if (answer.kind === 'missing' && item.ref.kind.endsWith('RoleBinding')) return { item };
-    if (answer.kind !== 'ok') return { item, refused: refusal(planning, item.ref, answer) };
-    const isSame = item.live !== null && canonical(writable(item.live)) === canonical(writable(answer.value));
-    return { item: { ...item, next: answer.value, request: isSame ? null : item.request } };
+    if (result.kind === 'missing' && mayBeMissing) return { item };
+    // The dry run of a RoleBinding gets a 404 if the same release creates its Role.
+    if (result.kind === 'missing' && item.ref.kind.endsWith('RoleBinding')) return { item };
+    if (result.kind !== 'ok') return { item, refused: refusal(planning, item.ref, result) };
+    const isSame = item.live !== null && canonical(writable(item.live)) === canonical(writable(result.value));
+    return { item: { ...item, next: result.value, request: isSame ? null : item.request } };
   });
   return { items: results.map(({ item }) => item), findings: results.flatMap(({ refused }) => refused ?? []) };
 };

@@ -1,21 +1,24 @@
-// Keeps a release inside the namespace that the workflow gives it.
+// Keeps a release inside the namespace that the workflow specifies.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { type Locate, objectText } from './compare.ts';
 import type { Planning, Wanted } from './planning.ts';
 
-/** As `kubectl apply --namespace` does, this refuses a file's object that names another namespace. Helm honours those of a chart. */
+/**
+ * Like `kubectl apply --namespace`, this rejects a manifest object that names another namespace. Objects in a chart are
+ * exempt, because Helm honours their namespaces.
+ */
 export const checkNamespaces = (
   { application, namespace }: Planning,
-  wanted: Wanted,
+  desiredRelease: Wanted,
   locate: Locate,
 ): readonly Finding[] => {
-  const isGiven = application.spec?.isNamespaceGiven === true || wanted.via === 'helm';
-  if (!isGiven || wanted.undoes !== undefined) return [];
-  const isFromChart = wanted.via === 'helm';
-  const migrations = wanted.migrations
+  const isNamespaceGiven = application.spec?.isNamespaceGiven === true || desiredRelease.via === 'helm';
+  if (!isNamespaceGiven || desiredRelease.undoes !== undefined) return [];
+  const isFromChart = desiredRelease.via === 'helm';
+  const migrations = desiredRelease.migrations
     .filter(({ origin }) => !isFromChart || origin === 'file')
     .map(({ object }) => object);
-  return [...(isFromChart ? [] : wanted.objects), ...migrations]
+  return [...(isFromChart ? [] : desiredRelease.objects), ...migrations]
     .flatMap((object) => locate(object) ?? [])
     .filter((ref) => ref.namespace !== '' && ref.namespace !== namespace)
     .map((ref) =>

@@ -1,4 +1,4 @@
-// Plans the release of a whole application. Nothing is written.
+// Plans the release of a whole application, without writing anything to the cluster.
 import { type Finding, finding, hasErrors } from '../../findings/finding.ts';
 import { configNamesOf, isSameConfig } from '../../kube/objects/config-names.ts';
 import {
@@ -40,31 +40,36 @@ import { notUndone, wantedOf } from './wanted.ts';
 
 export interface ApplicationPlan {
   readonly plan: PlannedApplication;
-  /** Every object of the release, changed or not. */
+  /** Every object of the release, whether or not it changes. */
   readonly items: readonly Item[];
-  /** The Deployment that gets the canary, as it will be; null: `image` or its previous ReplicaSet is the new version. */
+  /**
+   * The Deployment that gets the canary, as it will be after the release. Null if the new version comes from `image` or
+   * from the previous ReplicaSet.
+   */
   readonly main: KubeObject | null;
-  /** false: the cluster already has all of it. */
+  /** False if the cluster already matches the release, so there is nothing to do. */
   readonly isDue: boolean;
   readonly warnings: readonly Finding[];
   readonly permissions: readonly Permission[];
 }
 
-const stableRef = ({ namespace, spec }: Planning): ObjectRef => objectRef(DEPLOYMENT, namespace, spec.deployment);
+const buildStableDeploymentRef = ({ namespace, spec }: Planning): ObjectRef =>
+  objectRef(DEPLOYMENT, namespace, spec.deployment);
 
-const missingDeployment = (
+const checkReleaseContainsDeployment = (
   planning: Planning,
   { via, undoes, rendered }: Wanted,
   refs: readonly ObjectRef[],
 ): readonly Finding[] => {
-  const { name, namespace } = stableRef(planning);
+  const { name, namespace } = buildStableDeploymentRef(planning);
   const deployments = refs.filter(({ kind }) => kind === 'Deployment');
-  const hasOwn = via === 'helm' ? rendered !== undefined : via === 'apply' && undoes === undefined;
-  if (!hasOwn || deployments.some((ref) => ref.name === name && ref.namespace === namespace)) return [];
-  const found = deployments.map((ref) =>
+  const shouldContainDeployment = via === 'helm' ? rendered !== undefined : via === 'apply' && undoes === undefined;
+  if (!shouldContainDeployment || deployments.some((ref) => ref.name === name && ref.namespace === namespace))
+    return [];
+  const deploymentNames = deployments.map((ref) =>
     ref.namespace === namespace ? ref.name : `${ref.name} (namespace ${ref.namespace})`,
   );
-  const message = `The release has no Deployment ${name} in the namespace ${namespace}. Its Deployments: ${found.slice(0, 20).join(', ') || 'none'}`;
+  const message = `The release has no Deployment ${name} in the namespace ${namespace}. Its Deployments: ${deploymentNames.slice(0, 20).join(', ') || 'none'}`;
   return [
     finding(
       'application-deployment-missing',
@@ -75,7 +80,7 @@ const missingDeployment = (
   ];
 };
 
-const migrationOf = (
+const toPlannedMigration = (
   { application, namespace, rolloutId }: Planning,
   { digest }: Wanted,
   ref: ObjectRef,
@@ -87,104 +92,120 @@ const migrationOf = (
   const ttl = isJob(ref) ? countOf(fieldsOf(object['spec'])['ttlSecondsAfterFinished']) : null;
   return {
     ...{ ref, index, when, deleteOn, replaces },
-    // Helm runs a hook for each event of each upgrade. A named Job that this release has completed is not repeated.
+    // Helm runs a hook for each event of each upgrade, so a hook is tagged with the rollout id. A named Job is tagged
+    // with the release digest, so that it is not repeated once it has completed.
     mark: origin === 'hook' ? `${rolloutId}-${when}` : digest,
     ...(ttl !== null && { ttl }),
     ...(origin === 'hook' && helm?.ok && { isHook: true, timeoutMs: helm.value.command.timeoutMs }),
   };
 };
 
-/** Under another name, because an earlier Job of its own name may still exist. */
-const migrationItem = (ref: ObjectRef, { object }: SourceMigration): Item => {
-  const sample = { ...ref, name: `${ref.name.slice(0, 40).replace(/[-.]+$/, '')}-dry-run` };
+/** A migration Job is dry-run under a different name, because an earlier Job with its real name may still exist. */
+const buildMigrationDryRun = (ref: ObjectRef, { object }: SourceMigration): Item => {
+  const dryRunRef = { ...ref, name: `${ref.name.slice(0, 40).replace(/[-.]+$/, '')}-dry-run` };
   return {
     ref,
     live: null,
     desired: object,
     next: object,
-    request: isJob(ref) ? createRequest(sample, placed(object, sample)) : null,
+    request: isJob(ref) ? createRequest(dryRunRef, placed(object, dryRunRef)) : null,
   };
 };
 
-interface Compared {
+interface ClusterComparison {
   readonly items: readonly Item[];
   readonly deletions: Deletions;
   readonly migrations: readonly Migration[];
   readonly permissions: readonly Permission[];
 }
 
-const planDeletions = async (
+const planObjectDeletions = async (
   planning: Planning,
-  wanted: Wanted,
+  desiredRelease: Wanted,
   locate: Locate,
-  released: readonly ObjectRef[],
+  releasedRefs: readonly ObjectRef[],
 ): Promise<Loaded<Deletions>> =>
-  wanted.via === 'apply' && wanted.undoes === undefined
-    ? planPruning(planning, released)
-    : ok(await planHelmDeletions(planning, wanted, locate));
+  desiredRelease.via === 'apply' && desiredRelease.undoes === undefined
+    ? planPruning(planning, releasedRefs)
+    : ok(await planHelmDeletions(planning, desiredRelease, locate));
 
-const compare = async (planning: Planning, wanted: Wanted): Promise<Loaded<Compared>> => {
+const compareWithCluster = async (planning: Planning, desiredRelease: Wanted): Promise<Loaded<ClusterComparison>> => {
   const { application, namespace, signal, stable } = planning;
-  const own = [...wanted.objects, ...wanted.migrations.map(({ object }) => object)];
-  const locate = await locator(planning, [...own, ...(wanted.installed ?? [])]);
+  const releaseObjects = [...desiredRelease.objects, ...desiredRelease.migrations.map(({ object }) => object)];
+  const locate = await locator(planning, [...releaseObjects, ...(desiredRelease.installed ?? [])]);
   if (!locate.ok) return locate;
-  const unknown = own.filter((object) => locate.value(object) === null).map(unknownKind);
-  const refs = own.flatMap((object) => locate.value(object) ?? []);
-  const wrong = [
-    ...unknown,
-    ...missingDeployment(planning, wanted, refs),
-    ...checkNamespaces(planning, wanted, locate.value),
+  const unknownKindFindings = releaseObjects.filter((object) => locate.value(object) === null).map(unknownKind);
+  const refs = releaseObjects.flatMap((object) => locate.value(object) ?? []);
+  const findings = [
+    ...unknownKindFindings,
+    ...checkReleaseContainsDeployment(planning, desiredRelease, refs),
+    ...checkNamespaces(planning, desiredRelease, locate.value),
   ];
-  if (wrong.length > 0) return problem(wrong);
-  const refOf = (object: KubeObject): ObjectRef => locate.value(object) ?? stableRef(planning);
-  // Of an object that is listed twice the last one counts.
-  const located = new Map(wanted.objects.map((object) => [refKey(refOf(object)), { ref: refOf(object), object }]));
-  const read = await readItems(planning, wanted, [...located.values()]);
-  const migrations = wanted.migrations.map((one, index) =>
-    migrationOf(planning, wanted, refOf(one.object), one, index),
+  if (findings.length > 0) return problem(findings);
+  const resolveObjectRef = (object: KubeObject): ObjectRef =>
+    locate.value(object) ?? buildStableDeploymentRef(planning);
+  // If an object is listed twice, the last definition wins.
+  const objectsByKey = new Map(
+    desiredRelease.objects.map((object) => [
+      refKey(resolveObjectRef(object)),
+      { ref: resolveObjectRef(object), object },
+    ]),
   );
-  const deleted = await planDeletions(planning, wanted, locate.value, refs);
-  const unread = read.problems
+  const readResult = await readItems(planning, desiredRelease, [...objectsByKey.values()]);
+  const migrations = desiredRelease.migrations.map((migration, index) =>
+    toPlannedMigration(planning, desiredRelease, resolveObjectRef(migration.object), migration, index),
+  );
+  const deletions = await planObjectDeletions(planning, desiredRelease, locate.value, refs);
+  const permissionsForUnreadable = readResult.problems
     .filter(({ answer }) => answer.kind === 'forbidden')
     .map(({ ref }) => permissionOn(ref, ['get', 'create', 'patch']));
-  const needed = [
-    ...listPlanPermissions(planning, wanted, {
-      items: read.items,
-      deleted: deleted.ok ? deleted.value.deleted : [],
+  const neededPermissions = [
+    ...listPlanPermissions(planning, desiredRelease, {
+      items: readResult.items,
+      deleted: deletions.ok ? deletions.value.deleted : [],
       migrations,
       refs,
     }),
-    ...unread,
+    ...permissionsForUnreadable,
   ];
-  // A Role cannot grant cluster-scoped kinds: their own requests report what is missing.
-  const permissions = mergePermissions(needed.filter((one) => one.namespace !== ''));
-  const denied = await checkRbac(application.cluster, permissions, namespace, signal);
-  const failed = read.problems.filter(
-    ({ ref, answer }) => !hasErrors(denied) || ref.namespace === '' || answer.kind !== 'forbidden',
+  // A Role cannot grant cluster-scoped kinds, so a missing permission for those is reported by the request that fails.
+  const permissions = mergePermissions(neededPermissions.filter((permission) => permission.namespace !== ''));
+  const rbacFindings = await checkRbac(application.cluster, permissions, namespace, signal);
+  const readErrors = readResult.problems.filter(
+    ({ ref, answer }) => !hasErrors(rbacFindings) || ref.namespace === '' || answer.kind !== 'forbidden',
   );
   const errors = [
-    ...denied,
-    ...failed.map(({ ref, answer }) => refusal(planning, ref, answer)),
-    ...(deleted.ok ? [] : deleted.problem),
+    ...rbacFindings,
+    ...readErrors.map(({ ref, answer }) => refusal(planning, ref, answer)),
+    ...(deletions.ok ? [] : deletions.problem),
   ];
-  if (hasErrors(errors) || !deleted.ok) return problem(errors);
+  if (hasErrors(errors) || !deletions.ok) return problem(errors);
   const mayBeMissing =
     stable === null ||
-    read.items.some(({ ref, live }) => live === null && ['Namespace', 'CustomResourceDefinition'].includes(ref.kind));
-  const jobs = wanted.migrations.map((one) => migrationItem(refOf(one.object), one));
-  const isLenient = wanted.via === 'helm' && wanted.rendered?.isServerSide !== true;
-  const sent = await dryRunItems(planning, [...read.items, ...jobs], { isLenient, mayBeMissing });
-  if (sent.findings.length > 0) return problem(sent.findings);
-  const conflicts = await checkConflicts(planning, wanted, read.items);
+    readResult.items.some(
+      ({ ref, live }) => live === null && ['Namespace', 'CustomResourceDefinition'].includes(ref.kind),
+    );
+  const jobs = desiredRelease.migrations.map((migration) =>
+    buildMigrationDryRun(resolveObjectRef(migration.object), migration),
+  );
+  const isLenient = desiredRelease.via === 'helm' && desiredRelease.rendered?.isServerSide !== true;
+  const dryRun = await dryRunItems(planning, [...readResult.items, ...jobs], { isLenient, mayBeMissing });
+  if (dryRun.findings.length > 0) return problem(dryRun.findings);
+  const conflicts = await checkConflicts(planning, desiredRelease, readResult.items);
   if (conflicts.length > 0) return problem(conflicts);
-  return ok({ items: sent.items.slice(0, read.items.length), deletions: deleted.value, migrations, permissions });
+  return ok({
+    items: dryRun.items.slice(0, readResult.items.length),
+    deletions: deletions.value,
+    migrations,
+    permissions,
+  });
 };
 
-const hookWarnings = ({ stable }: Planning, migrations: readonly Migration[]): readonly Finding[] =>
+const checkHooksReplacingStableConfig = ({ stable }: Planning, migrations: readonly Migration[]): readonly Finding[] =>
   migrations
     .filter(
       ({ ref, when, replaces }) =>
-        when === 'before' && replaces && configNamesOf(podSpecIn(stable)).some((one) => isSameConfig(one, ref)),
+        when === 'before' && replaces && configNamesOf(podSpecIn(stable)).some((config) => isSameConfig(config, ref)),
     )
     .map(({ ref }) =>
       finding(
@@ -195,130 +216,158 @@ const hookWarnings = ({ stable }: Planning, migrations: readonly Migration[]): r
       ),
     );
 
-/** Whether stable's pods get a new version. `image` is taken to be one until pre-flight has compared it. */
-const isNewVersion = (planning: Planning, wanted: Wanted, main: Item | undefined): boolean => {
-  if (wanted.undoes === undefined)
-    return main === undefined ? wanted.via === 'followers' : templateDigest(main.live) !== templateDigest(main.next);
-  const isStable = ({ ref }: Pick<Change, 'ref'>): boolean => refKey(ref) === refKey(stableRef(planning));
-  return recordOf(planning.stable)?.changes.some((one) => isStable(one) && one.when === 'canary') === true;
+/**
+ * True if stable's pods get a new version. An `image` input is assumed to be new until the pre-flight checks have
+ * compared it.
+ */
+const hasNewPodVersion = (planning: Planning, desiredRelease: Wanted, main: Item | undefined): boolean => {
+  if (desiredRelease.undoes === undefined)
+    return main === undefined
+      ? desiredRelease.via === 'followers'
+      : templateDigest(main.live) !== templateDigest(main.next);
+  const isStableDeploymentChange = ({ ref }: Pick<Change, 'ref'>): boolean =>
+    refKey(ref) === refKey(buildStableDeploymentRef(planning));
+  return (
+    recordOf(planning.stable)?.changes.some(
+      (change) => isStableDeploymentChange(change) && change.when === 'canary',
+    ) === true
+  );
 };
 
-const assemble = (
+const assembleApplicationPlan = (
   planning: Planning,
-  wanted: Wanted,
-  compared: Compared,
+  desiredRelease: Wanted,
+  comparison: ClusterComparison,
   routeKinds: readonly ResourceKind[],
 ): ApplicationPlan => {
   const { stable, namespace, rolloutId, spec } = planning;
-  const { via, digest, undoes, helm } = wanted;
+  const { via, digest, undoes, helm } = desiredRelease;
   const record = recordOf(stable);
-  // The last release did not see its workloads ready. They are awaited again, even if this one changes nothing.
+  // If the last release ended before its workloads were ready, they are awaited again, even if this release changes
+  // nothing.
   const isRetry = record !== null && record.isComplete !== true && spec.command !== 'rollback';
-  const ref = stableRef(planning);
-  const main = compared.items.find((item) => refKey(item.ref) === refKey(ref));
-  const others = compared.items.filter((item) => item !== main);
-  const readers = via === 'helm' ? [] : wanted.migrations.map(({ object }) => object);
-  const ordered = orderChanges({
-    items: others,
+  const ref = buildStableDeploymentRef(planning);
+  const main = comparison.items.find((item) => refKey(item.ref) === refKey(ref));
+  const otherItems = comparison.items.filter((item) => item !== main);
+  const configReaders = via === 'helm' ? [] : desiredRelease.migrations.map(({ object }) => object);
+  const ordering = orderChanges({
+    items: otherItems,
     main: main?.next ?? stable,
     stable,
-    isLeftOver: wanted.isLeftOver ?? (() => false),
+    isLeftOver: desiredRelease.isLeftOver ?? (() => false),
     namespace,
-    migrations: readers,
+    migrations: configReaders,
     routeKinds,
     rolloutId,
   });
-  const awaited = others
+  const retriedChanges = otherItems
     .filter((item) => isRetry && item.request === null && rollsPods(item.ref))
-    .filter((item) => !ordered.changes.some((change) => change.ref === item.ref && change.when === 'before'))
+    .filter((item) => !ordering.changes.some((change) => change.ref === item.ref && change.when === 'before'))
     .map((item): Change => ({ ref: item.ref, action: 'update', when: 'after' }));
-  const withImages = (change: Change): Change =>
+  const withFollowerImages = (change: Change): Change =>
     via === 'followers'
-      ? { ...change, images: imagesOf(others.find((item) => item.ref === change.ref)?.next ?? null) }
+      ? { ...change, images: imagesOf(otherItems.find((item) => item.ref === change.ref)?.next ?? null) }
       : change;
   const isFirst = via !== 'followers' && (stable === null || (record?.isFirst === true && record.isComplete !== true));
-  const [isNew, hasNewConfig] = [
-    isNewVersion(planning, wanted, main),
-    ordered.changes.some(({ when }) => when === 'canary'),
+  const [hasNewVersion, hasNewConfig] = [
+    hasNewPodVersion(planning, desiredRelease, main),
+    ordering.changes.some(({ when }) => when === 'canary'),
   ];
-  const own: Change = {
+  const stableChange: Change = {
     ref,
     action: stable === null ? 'create' : 'update',
-    when: isNew || hasNewConfig ? 'canary' : 'after',
+    when: hasNewVersion || hasNewConfig ? 'canary' : 'after',
   };
   const changes = [
-    ...(own.when === 'canary' || main?.request != null || isFirst ? [own] : []),
-    ...[...ordered.changes, ...awaited].map(withImages),
-    ...compared.deletions.deleted.map((one): Change => ({ ref: one, action: 'delete', when: 'last' })),
+    ...(stableChange.when === 'canary' || main?.request != null || isFirst ? [stableChange] : []),
+    ...[...ordering.changes, ...retriedChanges].map(withFollowerImages),
+    ...comparison.deletions.deleted.map((deletedRef): Change => ({ ref: deletedRef, action: 'delete', when: 'last' })),
   ];
-  const { migrations } = compared;
-  const hasNewJobs = !isSameRelease(wanted, record?.digest) && migrations.some(({ isHook }) => isHook !== true);
-  const ran = spec.command === 'rollback' ? (record?.migrations ?? []) : [];
+  const { migrations } = comparison;
+  const hasNewJobs = !isSameRelease(desiredRelease, record?.digest) && migrations.some(({ isHook }) => isHook !== true);
+  const earlierMigrations = spec.command === 'rollback' ? (record?.migrations ?? []) : [];
   return {
     plan: {
-      ...{ via, digest, changes, migrations, copies: ordered.copies },
+      ...{ via, digest, changes, migrations, copies: ordering.copies },
       ...(undoes !== undefined && { undoes }),
       ...(helm !== undefined && { helm }),
       ...(isFirst && { isFirst }),
-      ...(hasNewConfig && !isNew && { restartsStable: true }),
+      ...(hasNewConfig && !hasNewVersion && { restartsStable: true }),
     },
-    items: compared.items,
+    items: comparison.items,
     main: undoes === undefined ? (main?.next ?? null) : null,
-    isDue: wanted.isDue === true || isRetry || hasNewJobs || changes.some((one) => one !== own || via !== 'followers'),
+    isDue:
+      desiredRelease.isDue === true ||
+      isRetry ||
+      hasNewJobs ||
+      changes.some((change) => change !== stableChange || via !== 'followers'),
     warnings: [
-      ...(wanted.warnings ?? []),
-      ...compared.deletions.warnings,
-      ...hookWarnings(planning, migrations),
-      ...(ran.length === 0
+      ...(desiredRelease.warnings ?? []),
+      ...comparison.deletions.warnings,
+      ...checkHooksReplacingStableConfig(planning, migrations),
+      ...(earlierMigrations.length === 0
         ? []
         : [
             notUndone(
-              `undo the migration ${ran.join(', ')}`,
+              `undo the migration ${earlierMigrations.join(', ')}`,
               'Check that the earlier version works with the new schema',
             ),
           ]),
     ],
-    permissions: compared.permissions,
+    permissions: comparison.permissions,
   };
 };
 
-/** null: an ordinary rollback of stable alone. */
+/** Plans the changes to the application's objects. Returns null for an ordinary rollback that affects only stable. */
 export const planApplication = async (
   planning: Planning,
   routeKinds: readonly ResourceKind[],
 ): Promise<Loaded<ApplicationPlan | null>> => {
-  const wanted = await wantedOf(planning);
-  if (!wanted.ok) return wanted;
-  if (wanted.value === null) return ok(null);
-  const compared = await compare(planning, wanted.value);
-  if (!compared.ok) return compared;
-  const planned = assemble(planning, wanted.value, compared.value, routeKinds);
-  const { changes, migrations, copies } = planned.plan;
-  if (changes.length <= MOST_CHANGES && Math.max(migrations.length, copies.length) <= 200) return ok(planned);
+  const desiredResult = await wantedOf(planning);
+  if (!desiredResult.ok) return desiredResult;
+  if (desiredResult.value === null) return ok(null);
+  const comparison = await compareWithCluster(planning, desiredResult.value);
+  if (!comparison.ok) return comparison;
+  const applicationPlan = assembleApplicationPlan(planning, desiredResult.value, comparison.value, routeKinds);
+  const { changes, migrations, copies } = applicationPlan.plan;
+  if (changes.length <= MOST_CHANGES && Math.max(migrations.length, copies.length) <= 200) return ok(applicationPlan);
   const message = `The release changes ${changes.length} objects and has ${migrations.length} hooks. The limits are 2,000 and 200`;
   return problem([
-    finding('application-too-large', wanted.value.via, message, 'Release a part of it in a separate step'),
+    finding('application-too-large', desiredResult.value.via, message, 'Release a part of it in a separate step'),
   ]);
 };
 
-/** There is nothing for a canary to test. Helm then runs its own hooks, unless one may hold data. */
+/**
+ * Adapts the plan for a release with nothing for a canary to test. Helm then runs its own hooks, unless one of them may
+ * hold data.
+ */
 export const withoutCanary = (plan: PlannedApplication, deployment: string): PlannedApplication => {
   const runsHooks = plan.helm?.guardsHooks === true;
   const migrations = plan.migrations.filter(({ isHook }) => runsHooks || isHook !== true);
-  const isStable = ({ ref }: Change): boolean => ref.kind === 'Deployment' && ref.name === deployment;
+  const isStableDeploymentChange = ({ ref }: Change): boolean => ref.kind === 'Deployment' && ref.name === deployment;
   const adoptsObjects = plan.changes.some(({ action, when }) => action === 'update' && when === 'before');
-  const isEarly = plan.via !== 'helm' || migrations.length > 0 || adoptsObjects;
+  const writesBeforeUpgrade = plan.via !== 'helm' || migrations.length > 0 || adoptsObjects;
   const changes = plan.changes
-    .filter((change) => plan.via !== 'followers' || !isStable(change))
+    .filter((change) => plan.via !== 'followers' || !isStableDeploymentChange(change))
     .map(
       (change): Change =>
-        change.when === 'canary' || (change.when === 'before' && !isEarly) ? { ...change, when: 'after' } : change,
+        change.when === 'canary' || (change.when === 'before' && !writesBeforeUpgrade)
+          ? { ...change, when: 'after' }
+          : change,
     );
-  // Config first: new pods of stable must not start with the old one.
-  const ordered = [...changes.filter((one) => !isStable(one)), ...changes.filter(isStable)];
-  const direct = { ...plan, migrations, changes: ordered, copies: migrations.length === 0 ? [] : plan.copies };
-  if (isEarly || plan.helm === undefined) return direct;
-  // Only Helm writes, so it may generate the values itself.
+  // Stable is updated last, so that its new pods do not start with the old config.
+  const orderedChanges = [
+    ...changes.filter((change) => !isStableDeploymentChange(change)),
+    ...changes.filter(isStableDeploymentChange),
+  ];
+  const directPlan = {
+    ...plan,
+    migrations,
+    changes: orderedChanges,
+    copies: migrations.length === 0 ? [] : plan.copies,
+  };
+  if (writesBeforeUpgrade || plan.helm === undefined) return directPlan;
+  // Only Helm writes objects in this case, so it may generate the random values itself.
   const { hasGenerated: _hasGenerated, ...helm } = plan.helm;
-  return { ...direct, helm };
+  return { ...directPlan, helm };
 };

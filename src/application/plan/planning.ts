@@ -1,4 +1,4 @@
-// What planning a whole release starts from, and the objects that the release wants.
+// Types for planning an application release: the planning context, and the desired objects.
 import type { Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { PlannedApplication } from '../../rollout/model/application.ts';
@@ -12,22 +12,22 @@ export interface Planning {
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;
-  /** null: it does not exist. */
+  /** The live stable Deployment, or null if it does not exist yet. */
   readonly stable: KubeObject | null;
   readonly signal: AbortSignal;
 }
 
 export interface Wanted extends Source, Pick<PlannedApplication, 'via' | 'undoes' | 'helm' | 'isFirst'> {
-  /** The object as it will be, before the API server fills in defaults. */
+  /** Merges a desired object into the live one. The result does not have the API server's defaults yet. */
   readonly merge: (desired: KubeObject, live: KubeObject) => KubeObject;
-  /** The objects of the current Helm revision. Helm deletes those that the new one lacks. */
+  /** The objects of the current Helm revision. Helm deletes those that the new revision lacks. */
   readonly installed?: readonly KubeObject[];
   /** The rendered chart, or the revision that a rollback restores. */
   readonly rendered?: HelmRelease;
   readonly wasServerSide?: boolean;
-  /** Whether a release that was rolled back created this object. */
+  /** Returns true if a release that was rolled back created this object. */
   readonly isLeftOver?: (live: KubeObject) => boolean;
-  /** It is a release even if no object changes. */
+  /** True if the release must run even if no object changes. */
   readonly isDue?: boolean;
   readonly warnings?: readonly Finding[];
 }

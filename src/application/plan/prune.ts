@@ -1,4 +1,4 @@
-// Finds the applied objects that the files no longer have.
+// Finds previously applied objects that are no longer in the manifests.
 import { type Finding, finding } from '../../findings/finding.ts';
 import {
   CONFIG_MAP,
@@ -28,7 +28,7 @@ export interface Deletions {
   readonly warnings: readonly Finding[];
 }
 
-/** These kinds are always listed. */
+/** `prune` always searches these kinds, even if the manifests no longer contain any of them. */
 export const PRUNED_KINDS: readonly ResourceKind[] = [
   CONFIG_MAP,
   SECRET,
@@ -38,8 +38,11 @@ export const PRUNED_KINDS: readonly ResourceKind[] = [
   { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' },
 ];
 
-/** The default allowlist of `kubectl apply --prune` (pkg/util/prune/prune.go), without claims, volumes and namespaces. */
-const KUBECTL_KINDS: readonly Pick<ResourceKind, 'apiVersion' | 'kind'>[] = [
+/**
+ * The default allowlist of `kubectl apply --prune` (pkg/util/prune/prune.go), without PersistentVolumeClaims,
+ * PersistentVolumes and Namespaces.
+ */
+const KUBECTL_PRUNABLE_KINDS: readonly Pick<ResourceKind, 'apiVersion' | 'kind'>[] = [
   ...PRUNED_KINDS,
   POD,
   REPLICA_SET,
@@ -50,9 +53,9 @@ const KUBECTL_KINDS: readonly Pick<ResourceKind, 'apiVersion' | 'kind'>[] = [
 export const isPrunable = (live: KubeObject): boolean =>
   lastAppliedOf(live) !== null &&
   (live.metadata.ownerReferences ?? []).length === 0 &&
-  KUBECTL_KINDS.some(({ apiVersion, kind }) => apiVersion === live.apiVersion && kind === live.kind);
+  KUBECTL_PRUNABLE_KINDS.some(({ apiVersion, kind }) => apiVersion === live.apiVersion && kind === live.kind);
 
-const describeKept = (reason: string, refs: readonly ObjectRef[]): Finding =>
+const buildPruneKeepsFinding = (reason: string, refs: readonly ObjectRef[]): Finding =>
   finding(
     'prune-keeps-object',
     'prune',
@@ -60,17 +63,22 @@ const describeKept = (reason: string, refs: readonly ObjectRef[]): Finding =>
     `If that is no longer needed, run:\n${formatDeleteCommands(refs)}`,
   );
 
-/** Lists the release's namespace. The kinds of the files that kubectl would not prune are listed too, for a warning. */
+/**
+ * Finds the objects to prune in the release's namespace. Kinds in the manifests that kubectl would not prune are also
+ * listed, so that leftovers get a warning.
+ */
 export const planPruning = async (
   { application, namespace, signal }: Planning,
-  released: readonly ObjectRef[],
+  releasedRefs: readonly ObjectRef[],
 ): Promise<Loaded<Deletions>> => {
   const { cluster, spec } = application;
   const selector = spec?.prune ?? null;
   if (selector === null) return ok({ deleted: [], warnings: [] });
-  const own = released.filter((ref) => ref.namespace === namespace && ref.kind !== 'PersistentVolumeClaim');
+  const namespacedRefs = releasedRefs.filter(
+    (ref) => ref.namespace === namespace && ref.kind !== 'PersistentVolumeClaim',
+  );
   const types = new Map(
-    [...PRUNED_KINDS, ...own].map(({ apiVersion, kind, plural }) => [
+    [...PRUNED_KINDS, ...namespacedRefs].map(({ apiVersion, kind, plural }) => [
       `${apiVersion}/${kind}`,
       { apiVersion, kind, plural },
     ]),
@@ -88,16 +96,16 @@ export const planPruning = async (
       errors.push(problemFinding(answer, `prune: ${type.plural}`, cluster.server));
     for (const live of answer.kind === 'ok' ? answer.value : []) {
       const { name, ownerReferences = [] } = live.metadata;
-      const isReleased = own.some((ref) => ref.kind === type.kind && ref.name === name);
+      const isReleased = namespacedRefs.some((ref) => ref.kind === type.kind && ref.name === name);
       if (isReleased || lastAppliedOf(live) === null || ownerReferences.length > 0) continue;
       const ref = objectRef(type, namespace, name);
       let reason: string | null = 'kubectl does not prune its kind';
-      // A Job that runs now may have ended by then.
+      // A running Job is still planned for pruning, because it may have ended by the time it is deleted.
       if (isPrunable(live)) reason = type.kind === JOB.kind ? null : await findReasonToKeep(application, live);
       if (reason === null) deleted.push(ref);
       else keptByReason.set(reason, [...(keptByReason.get(reason) ?? []), ref]);
     }
   }
   if (errors.length > 0) return problem(errors);
-  return ok({ deleted, warnings: [...keptByReason].map(([reason, refs]) => describeKept(reason, refs)) });
+  return ok({ deleted, warnings: [...keptByReason].map(([reason, refs]) => buildPruneKeepsFinding(reason, refs)) });
 };

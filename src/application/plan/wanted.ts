@@ -1,4 +1,5 @@
-// The objects that a release wants, from a chart, from manifests, from `followers`, or from the release before.
+// Determines the desired objects of a release, from a chart, from manifests, from `followers`, or from the previous
+// release.
 import { type Finding, finding } from '../../findings/finding.ts';
 import {
   DEPLOYMENT,
@@ -23,14 +24,14 @@ import { readWantedChart } from './chart.ts';
 import { isSameObject } from './compare.ts';
 import type { Planning, Wanted } from './planning.ts';
 
-// --- followers ----------------------------------------------------------------
+// The functions below resolve the `followers` input.
 
-const kindNamed = (word: string): ResourceKind | undefined =>
+const findFollowerKind = (word: string): ResourceKind | undefined =>
   FOLLOWER_KINDS.find(({ kind, plural, short }) =>
     [kind.toLowerCase(), plural, short].includes(word.toLowerCase().replace(/\.(?:apps|batch)$/, '')),
   );
 
-const findFollowers = async (
+const findFollowerWorkloads = async (
   { application, spec, namespace, signal }: Planning,
   text: string,
 ): Promise<Loaded<readonly KubeObject[]>> => {
@@ -39,82 +40,85 @@ const findFollowers = async (
   const isSelector =
     /[=(!]/.test(text) ||
     entries.every((entry) => !entry.includes('/') || /^[^/]+\.(?!apps\/|batch\/)[^/]+\//.test(entry));
-  const invalid = (message: string, advice: string): Loaded<never> =>
+  const createFollowerError = (message: string, advice: string): Loaded<never> =>
     problem([finding('follower-invalid', 'followers', message, advice)]);
   const images = spec.images.map(({ image }) => image);
-  const runsImage = (one: KubeObject): boolean => matchingImages(one, images).length > 0;
-  const named = async (entry: string): Promise<Loaded<readonly KubeObject[]>> => {
+  const runsReleasedImage = (workload: KubeObject): boolean => matchingImages(workload, images).length > 0;
+  const readNamedFollower = async (entry: string): Promise<Loaded<readonly KubeObject[]>> => {
     const [word = '', name = ''] = entry.split('/');
-    const kind = kindNamed(word);
+    const kind = findFollowerKind(word);
     if (kind === undefined || name === '')
-      return invalid(
+      return createFollowerError(
         `"${entry}" is not a Deployment, StatefulSet, DaemonSet or CronJob`,
         'Write `deployment/NAME`, or a label selector such as `app=shop`',
       );
     const ref = objectRef(kind, namespace, name);
-    const found = await cluster.read(ref, signal);
-    if (found.kind === 'missing') return invalid(`${refText(ref)} does not exist`, 'Check its name and `namespace`');
-    if (found.kind !== 'ok') return problem([problemFinding(found, refText(ref), cluster.server)]);
-    const running = imagesOf(found.value)
+    const result = await cluster.read(ref, signal);
+    if (result.kind === 'missing')
+      return createFollowerError(`${refText(ref)} does not exist`, 'Check its name and `namespace`');
+    if (result.kind !== 'ok') return problem([problemFinding(result, refText(ref), cluster.server)]);
+    const runningImages = imagesOf(result.value)
       .map(({ image }) => image)
       .join(', ');
-    return runsImage(found.value)
-      ? ok([found.value])
-      : invalid(
-          `${refText(ref)} runs ${running}, and \`image\` has no image of that repository`,
+    return runsReleasedImage(result.value)
+      ? ok([result.value])
+      : createFollowerError(
+          `${refText(ref)} runs ${runningImages}, and \`image\` has no image of that repository`,
           'Add its new image to `image`, or remove it from `followers`',
         );
   };
-  const selected = async (kind: ResourceKind): Promise<Loaded<readonly KubeObject[]>> => {
-    const found = await cluster.list(listRef(kind, namespace, text), signal);
-    return found.kind === 'ok'
-      ? ok(found.value.filter(runsImage))
-      : problem([problemFinding(found, kind.plural, cluster.server)]);
+  const listFollowersBySelector = async (kind: ResourceKind): Promise<Loaded<readonly KubeObject[]>> => {
+    const result = await cluster.list(listRef(kind, namespace, text), signal);
+    return result.kind === 'ok'
+      ? ok(result.value.filter(runsReleasedImage))
+      : problem([problemFinding(result, kind.plural, cluster.server)]);
   };
-  const results = await Promise.all(isSelector ? FOLLOWER_KINDS.map(selected) : [...new Set(entries)].map(named));
-  const findings = results.flatMap((one) => (one.ok ? [] : one.problem));
+  const results = await Promise.all(
+    isSelector ? FOLLOWER_KINDS.map(listFollowersBySelector) : [...new Set(entries)].map(readNamedFollower),
+  );
+  const findings = results.flatMap((result) => (result.ok ? [] : result.problem));
   if (findings.length > 0) return problem(findings);
-  const found = results.flatMap((one) => (one.ok ? one.value : []));
-  return found.length > 0
-    ? ok(found.filter(({ kind, metadata }) => kind !== 'Deployment' || metadata.name !== spec.deployment))
-    : invalid(
+  const followers = results.flatMap((result) => (result.ok ? result.value : []));
+  return followers.length > 0
+    ? ok(followers.filter(({ kind, metadata }) => kind !== 'Deployment' || metadata.name !== spec.deployment))
+    : createFollowerError(
         `No workload with the labels "${text}" runs the repository of \`image\``,
         'Check the selector, or write `deployment/NAME`',
       );
 };
 
-const onlyImages: Wanted['merge'] = (desired, live) => withImages(live, imagesOf(desired));
+const mergeImagesOnly: Wanted['merge'] = (desired, live) => withImages(live, imagesOf(desired));
 
-const ofFollowers = async (planning: Planning, source: Source): Promise<Loaded<Wanted>> => {
+const buildFollowersRelease = async (planning: Planning, source: Source): Promise<Loaded<Wanted>> => {
   const text = planning.application.spec?.followers ?? null;
-  const found = text === null ? ok([]) : await findFollowers(planning, text);
-  if (!found.ok) return found;
+  const followers = text === null ? ok([]) : await findFollowerWorkloads(planning, text);
+  if (!followers.ok) return followers;
   const images = planning.spec.images.map(({ image }) => image);
-  const objects = found.value.map((one) => withImages(one, matchingImages(one, images)));
-  return ok({ ...source, via: 'followers', objects, merge: onlyImages });
+  const objects = followers.value.map((workload) => withImages(workload, matchingImages(workload, images)));
+  return ok({ ...source, via: 'followers', objects, merge: mergeImagesOnly });
 };
 
-// --- rollback of `apply` and `followers` ----------------------------------------
+// The functions below plan the rollback of a release made with `apply` or `followers`.
 
-export const notUndone = (what: string, advice: string): Finding =>
-  finding('rollback-incomplete', 'command', `The rollback does not ${what}`, advice);
+export const notUndone = (skippedAction: string, advice: string): Finding =>
+  finding('rollback-incomplete', 'command', `The rollback does not ${skippedAction}`, advice);
 
-const ofRecord = async (
+const buildRollbackFromRecord = async (
   { application: { cluster }, spec, namespace, rolloutId, signal }: Planning,
   record: ReleaseRecord,
 ): Promise<Loaded<Wanted>> => {
   const key = await readRollbackKey(cluster, objectRef(DEPLOYMENT, namespace, spec.deployment));
   if (key.kind !== 'ok') return problem([problemFinding(key, 'the rollback key', cluster.server)]);
-  const changed = record.changes.filter(({ action }) => action === 'update' || action === 'restart');
-  const found = await inBatches(changed, async (change) => ({
+  const updatedChanges = record.changes.filter(({ action }) => action === 'update' || action === 'restart');
+  const reads = await inBatches(updatedChanges, async (change) => ({
     ...change,
     answer: await cluster.read(change.ref, signal),
   }));
-  const failed = found.flatMap(({ ref, answer }) =>
+  const readErrors = reads.flatMap(({ ref, answer }) =>
     answer.kind === 'ok' || answer.kind === 'missing' ? [] : [problemFinding(answer, refText(ref), cluster.server)],
   );
-  if (failed.length > 0) return problem(failed);
-  const earlier = found.map(({ ref, action, answer }) => ({
+  if (readErrors.length > 0) return problem(readErrors);
+  const previousVersions = reads.map(({ ref, action, answer }) => ({
     ref,
     action,
     object:
@@ -123,29 +127,33 @@ const ofRecord = async (
         : (readPrevious(answer.value, { digest: record.digest, key: key.value }) ??
           (action === 'restart' ? lastAppliedOf(answer.value) : null)),
   }));
-  const warn = (refs: readonly { readonly ref: ObjectRef }[], verb: string, advice: string): readonly Finding[] =>
+  const warnAboutSkippedObjects = (
+    refs: readonly { readonly ref: ObjectRef }[],
+    verb: string,
+    advice: string,
+  ): readonly Finding[] =>
     refs.length === 0
       ? []
       : [notUndone(`${verb} ${refs.map(({ ref }) => `${ref.kind} ${ref.name}`).join(', ')}`, advice)];
-  const lost = earlier.filter(
+  const unrestorable = previousVersions.filter(
     ({ ref, action, object }) =>
       object === null && action === 'update' && !(ref.kind === 'Deployment' && record.via === 'followers'),
   );
-  const objects = earlier.flatMap(({ object }) => object ?? []);
+  const objects = previousVersions.flatMap(({ object }) => object ?? []);
   return ok({
     via: record.via,
     digest: digestOf(rolloutId),
     undoes: record.digest,
-    objects: objects.filter((one, index) => objects.findIndex((other) => isSameObject('', one, other)) === index),
+    objects: objects.filter((object, index) => objects.findIndex((other) => isSameObject('', object, other)) === index),
     migrations: [],
-    merge: record.via === 'followers' ? onlyImages : applied,
+    merge: record.via === 'followers' ? mergeImagesOnly : applied,
     warnings: [
-      ...warn(
-        [...lost, ...record.changes.filter(({ action }) => action === 'delete')],
+      ...warnAboutSkippedObjects(
+        [...unrestorable, ...record.changes.filter(({ action }) => action === 'delete')],
         'restore',
         'To restore the earlier content, release the earlier commit',
       ),
-      ...warn(
+      ...warnAboutSkippedObjects(
         record.changes.filter(({ action }) => action === 'create'),
         'delete',
         'Delete what is no longer needed',
@@ -154,16 +162,20 @@ const ofRecord = async (
   });
 };
 
-const isUnreleased = (live: KubeObject): boolean => annotationOf(lastAppliedOf(live), CREATED_BY) !== undefined;
+const isFromUnpromotedRelease = (live: KubeObject): boolean =>
+  annotationOf(lastAppliedOf(live), CREATED_BY) !== undefined;
 
-/** null: an ordinary rollback of stable alone. */
+/**
+ * Loads the objects that the release should leave in the cluster. Returns null for an ordinary rollback that affects
+ * only stable.
+ */
 export const wantedOf = async (planning: Planning): Promise<Loaded<Wanted | null>> => {
   const { application, spec, namespace, stable } = planning;
   const helm = application.helm(namespace);
   if (helm !== null) return helm.ok ? readWantedChart(planning, helm.value) : helm;
   if (spec.command === 'rollback') {
     const record = recordOf(stable);
-    if (record?.via !== 'helm') return record === null ? ok(null) : ofRecord(planning, record);
+    if (record?.via !== 'helm') return record === null ? ok(null) : buildRollbackFromRecord(planning, record);
     const release = annotationOf(stable, 'meta.helm.sh/release-name') ?? 'RELEASE';
     const advice = `Add \`helm: upgrade ${release}\` to this step`;
     return problem([
@@ -173,6 +185,6 @@ export const wantedOf = async (planning: Planning): Promise<Loaded<Wanted | null
   const source = await application.source(namespace);
   if (!source.ok) return source;
   return spec.application?.apply.length
-    ? ok({ ...source.value, via: 'apply', merge: applied, isLeftOver: isUnreleased })
-    : ofFollowers(planning, source.value);
+    ? ok({ ...source.value, via: 'apply', merge: applied, isLeftOver: isFromUnpromotedRelease })
+    : buildFollowersRelease(planning, source.value);
 };

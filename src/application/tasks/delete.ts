@@ -1,4 +1,5 @@
-// The only place where a whole release deletes an object. It refuses what may hold data, whoever asks.
+// This is the only place where an application release deletes an object. Objects that may hold data are never deleted,
+// regardless of the caller.
 import { deleteRequest } from '../../kube/objects/managed.ts';
 import {
   type KubeObject,
@@ -21,72 +22,90 @@ export const VOLUME_CLAIM: ResourceKind = {
   plural: 'persistentvolumeclaims',
 };
 
-/** An operator's resource may own a StatefulSet that owns the claim. */
+/**
+ * Owner references are followed this deep, because an operator's resource may own a StatefulSet that owns the claim.
+ */
 const MAX_OWNER_DEPTH = 4;
 
-/** Returns null if an owner cannot be read. A pod owns only the claims of its ephemeral volumes. */
-const isOwnedBy = async (cluster: Cluster, object: KubeObject, uid: string, depth: number): Promise<boolean | null> => {
+/**
+ * Returns null if an owner cannot be read. Pod owners are skipped, because a pod owns only the claims of its ephemeral
+ * volumes.
+ */
+const isTransitivelyOwnedBy = async (
+  cluster: Cluster,
+  object: KubeObject,
+  uid: string,
+  depth: number,
+): Promise<boolean | null> => {
   const owners = (object.metadata.ownerReferences ?? []).filter(({ kind }) => kind !== 'Pod');
   if (owners.some((owner) => owner.uid === uid)) return true;
   if (owners.length > 0 && depth === MAX_OWNER_DEPTH) return null;
   for (const { apiVersion, kind, name } of owners) {
-    const served = await cluster.kinds([apiVersion], deadline());
-    const type = served.kind === 'ok' ? served.value.find((candidate) => candidate.kind === kind) : undefined;
+    const servedKinds = await cluster.kinds([apiVersion], deadline());
+    const type = servedKinds.kind === 'ok' ? servedKinds.value.find((candidate) => candidate.kind === kind) : undefined;
     if (type === undefined) return null;
     const namespace = type.isNamespaced ? (object.metadata.namespace ?? '') : '';
     const owner = await cluster.read(objectRef({ apiVersion, kind, plural: type.plural }, namespace, name), deadline());
     if (owner.kind === 'missing') continue;
-    const isOwned = owner.kind === 'ok' ? await isOwnedBy(cluster, owner.value, uid, depth + 1) : null;
+    const isOwned = owner.kind === 'ok' ? await isTransitivelyOwnedBy(cluster, owner.value, uid, depth + 1) : null;
     if (isOwned !== false) return isOwned;
   }
   return false;
 };
 
-/** Returns null if that cannot be found out. */
-const ownsClaim = async (cluster: Cluster, { metadata }: KubeObject): Promise<boolean | null> => {
+/** Returns null if the PersistentVolumeClaims or their owners cannot be read. */
+const ownsVolumeClaim = async (cluster: Cluster, { metadata }: KubeObject): Promise<boolean | null> => {
   const claims = await cluster.list(listRef(VOLUME_CLAIM, metadata.namespace ?? ''), deadline());
   if (claims.kind !== 'ok') return null;
-  const answers = await Promise.all(claims.value.map((claim) => isOwnedBy(cluster, claim, metadata.uid ?? '', 1)));
-  if (answers.includes(true)) return true;
-  return answers.includes(null) ? null : false;
+  const results = await Promise.all(
+    claims.value.map((claim) => isTransitivelyOwnedBy(cluster, claim, metadata.uid ?? '', 1)),
+  );
+  if (results.includes(true)) return true;
+  return results.includes(null) ? null : false;
 };
 
-/** Completes the sentence "It is not deleted, because". Returns null if the object may be deleted. */
+/** Returns a clause that completes "It was not deleted, because …", or null if the object may be deleted. */
 export const findReasonToKeep = async (application: Application, live: KubeObject): Promise<string | null> => {
   if (runsPods(live)) return (await readRunState(application, live)).isRunning ? 'it is still running' : null;
   if (isDataKind(live)) return 'it may hold data';
   if (isMarkedKeep(live)) return 'it is marked `helm.sh/resource-policy: keep`';
-  const isOwner = deletesItsClaims(live) || (await ownsClaim(application.cluster, live));
+  const isOwner = deletesItsClaims(live) || (await ownsVolumeClaim(application.cluster, live));
   if (isOwner === true) return 'its volume claims would be deleted with it';
   if (isOwner === null && mayHoldClaims(live) && live.kind !== 'StatefulSet')
     return 'it may own volume claims, which these credentials cannot list';
   return null;
 };
 
-const buildDeleteRequest = (ref: ObjectRef, live: KubeObject): Request =>
-  // The running Jobs of a CronJob would be deleted with it.
+const buildJobSafeDeleteRequest = (ref: ObjectRef, live: KubeObject): Request =>
+  // A CronJob with running Jobs is deleted with the `Orphan` policy, so that those Jobs can finish.
   deleteRequest(ref, live, hasActiveJobs(live) ? 'Orphan' : 'Background');
 
 export interface Deletion {
   readonly ref: ObjectRef;
-  /** Is asked about the object as it is now. The delete fails if the object changes after that, and is decided again. */
+  /**
+   * Decides from the live object whether to delete it. If the object then changes, the delete conflicts and this is
+   * called again.
+   */
   readonly isWanted: (live: KubeObject) => boolean | Promise<boolean>;
-  /** Begins the log line: `Deleted`, `Pruned`. */
+  /** The first word of the log line, such as `Deleted` or `Pruned`. */
   readonly verb: string;
-  /** The action's own copy of a ConfigMap or Secret holds nothing that the release's files do not. */
+  /**
+   * True for the action's own copy of a ConfigMap or Secret. The data checks are skipped, because its content is in the
+   * release's files.
+   */
   readonly isOwnCopy?: true;
 }
 
-/** An object that has to stay is a note, and no failure. */
-export const deleteObject = (work: Work, { ref, isWanted, verb, isOwnCopy }: Deletion): Promise<TaskResult> =>
+/** If the object must be kept, the task succeeds with a note instead of failing. */
+export const deleteObject = (context: Work, { ref, isWanted, verb, isOwnCopy }: Deletion): Promise<TaskResult> =>
   update(
-    work,
+    context,
     ref,
     async (live) => {
       if (live === null || live.metadata.deletionTimestamp !== undefined || !(await isWanted(live))) return null;
-      const reason = isOwnCopy ? null : await findReasonToKeep(work.application, live);
+      const reason = isOwnCopy ? null : await findReasonToKeep(context.application, live);
       if (reason !== null) return { kind: 'done', note: `${objectText(ref)} was not deleted, because ${reason}` };
-      return buildDeleteRequest(ref, live);
+      return buildJobSafeDeleteRequest(ref, live);
     },
     `${verb} ${objectText(ref)}`,
   );

@@ -1,4 +1,4 @@
-// The one real `helm upgrade` or `helm rollback` of a release, and what follows from its result.
+// Runs the single real `helm upgrade` or `helm rollback` of a release, and handles its result.
 import { withEnvDigests } from '../../kube/objects/env-digests.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
@@ -27,44 +27,52 @@ import { type LiveObject, whileKept, withLiveObjectsNotIn } from './keep.ts';
 import { findHelm, withSource } from './release-files.ts';
 import { DONE, failed, type Task, type TaskResult, update, type Work, withObject } from './task.ts';
 
-type Planned = NonNullable<PlannedApplication['helm']>;
+type HelmPlan = NonNullable<PlannedApplication['helm']>;
 
-const hasAnalysedImages = ({ rollout }: Work, stable: KubeObject): boolean => {
-  const analysed = imagesOf({ ...stable, spec: { template: rollout?.target.template } });
-  return analysed.every((wanted) =>
-    imagesOf(stable).some(({ container, image }) => container === wanted.container && isSameImage(image, wanted.image)),
+const stableRunsAnalysedImages = ({ rollout }: Work, stable: KubeObject): boolean => {
+  const analysedImages = imagesOf({ ...stable, spec: { template: rollout?.target.template } });
+  return analysedImages.every((expected) =>
+    imagesOf(stable).some(
+      ({ container, image }) => container === expected.container && isSameImage(image, expected.image),
+    ),
   );
 };
 
-const isUpdated = (work: Work, stable: KubeObject | null): boolean =>
+const isStableUpdated = (context: Work, stable: KubeObject | null): boolean =>
   stable !== null &&
-  restartlessHash(podTemplateOf(stable)) !== work.rollout?.stableTemplate &&
-  hasAnalysedImages(work, stable);
+  restartlessHash(podTemplateOf(stable)) !== context.rollout?.stableTemplate &&
+  stableRunsAnalysedImages(context, stable);
 
-/** The exit code does not say what stable runs: `--atomic` may have restored it, and `--wait` may have failed on a worker. */
-const concludeFailure = (work: Work, text: string): Promise<TaskResult> =>
-  withObject(work, work.stable, (stable) =>
-    work.rollout !== null && isUpdated(work, stable)
+/**
+ * Helm's exit code does not show which version stable runs, so stable is read. `--atomic` may have restored it, or
+ * `--wait` may have failed on a worker.
+ */
+const classifyHelmFailure = (context: Work, text: string): Promise<TaskResult> =>
+  withObject(context, context.stable, (stable) =>
+    context.rollout !== null && isStableUpdated(context, stable)
       ? { kind: 'done', failure: failed('release-incomplete', text).reason }
       : { ...failed('promote-failed', text), undoes: true },
   );
 
-/** Waits for a Helm process that an earlier run of this rollout started. `use` gets the revision that it made, if any. */
-const withOwnRevision = (
-  work: Work,
-  planned: Planned,
-  use: (own: Revision | null, stable: KubeObject | null) => Promise<TaskResult>,
+/**
+ * Waits for a Helm process that an earlier run of this rollout started. `use` receives the revision that it created, or
+ * null.
+ */
+const runWithOwnRevision = (
+  context: Work,
+  helmPlan: HelmPlan,
+  use: (ownRevision: Revision | null, stable: KubeObject | null) => Promise<TaskResult>,
 ): Promise<TaskResult> =>
-  withObject(work, work.stable, async (stable) => {
-    if (!(Number(annotationOf(stable, HELM_REVISION)) > planned.revision)) return use(null, stable);
-    const place = { namespace: work.stable.namespace, release: planned.release };
-    const timeoutMs = planned.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-    const settled = await settleOwnRevision(work.application, place, stable, { timeoutMs, log: work.log });
-    if (settled.kind === 'blocked') return failed('release-incomplete', settled.advice);
-    return settled.kind === 'settled' ? use(settled.revision, stable) : settled;
+  withObject(context, context.stable, async (stable) => {
+    if (!(Number(annotationOf(stable, HELM_REVISION)) > helmPlan.revision)) return use(null, stable);
+    const releaseRef = { namespace: context.stable.namespace, release: helmPlan.release };
+    const timeoutMs = helmPlan.timeoutMs ?? DEFAULT_TIMEOUT_MS;
+    const recovery = await settleOwnRevision(context.application, releaseRef, stable, { timeoutMs, log: context.log });
+    if (recovery.kind === 'blocked') return failed('release-incomplete', recovery.advice);
+    return recovery.kind === 'settled' ? use(recovery.revision, stable) : recovery;
   });
 
-const withHistory = async (
+const runWithHelmHistory = async (
   helm: Helm,
   use: (history: readonly Revision[]) => Promise<TaskResult>,
 ): Promise<TaskResult> => {
@@ -74,82 +82,95 @@ const withHistory = async (
   return rule === 'program-not-installed' ? failed('promote-failed', message) : { kind: 'unreachable', why: message };
 };
 
-const withRevision = async (
-  work: Work,
+const runWithHelmRevision = async (
+  context: Work,
   helm: Helm,
   number: number | undefined,
   use: (revision: Pick<InstalledRevision, 'objects' | 'rollbackHooks'>) => Promise<TaskResult>,
 ): Promise<TaskResult> => {
   if (number === undefined) return use({ objects: [], rollbackHooks: [] });
-  const revision = await work.application.revision(helm, number);
+  const revision = await context.application.revision(helm, number);
   return revision.ok ? use(revision.value) : { kind: 'unreachable', why: revision.problem[0]?.message ?? '' };
 };
 
-/** Marks stable before Helm starts, so that the next run knows a pending revision as this action's. */
-const startHelm = async (
-  work: Work,
+/**
+ * Annotates stable with the revision number before Helm starts, so that the next run can recognise a pending revision
+ * as this action's.
+ */
+const annotateStableAndRunHelm = async (
+  context: Work,
   revision: number,
-  line: string,
+  logLine: string,
   run: () => HelmAnswer<null>,
 ): Promise<TaskResult> => {
-  const mark = { [HELM_REVISION]: String(revision) };
-  const marked = await update(
-    work,
-    work.stable,
-    (live) => live && patchRequest(work.stable, live, annotated(live, mark)),
+  const annotation = { [HELM_REVISION]: String(revision) };
+  const annotateResult = await update(
+    context,
+    context.stable,
+    (live) => live && patchRequest(context.stable, live, annotated(live, annotation)),
   );
-  if (marked.kind !== 'done') return marked;
-  work.log(line);
+  if (annotateResult.kind !== 'done') return annotateResult;
+  context.log(logLine);
   const result = await run();
   return result.ok ? DONE : failed('promote-failed', result.problem.message);
 };
 
-/** Helm deletes a hook before it creates it, and no mark prevents that. Returns null if the hooks can run. */
-const explainSkippedHooks = async (work: Work, hooks: readonly LiveObject[]): Promise<string | null> => {
+/**
+ * Helm deletes an existing hook before recreating it, even if it is marked `keep`. Returns the reason to skip the
+ * rollback hooks, or null if they can run.
+ */
+const explainSkippedHooks = async (context: Work, hooks: readonly LiveObject[]): Promise<string | null> => {
   for (const { ref, live } of hooks) {
-    const reason = isRetainedHook(live) ? 'it may hold data' : await findReasonToKeep(work.application, live);
+    const reason = isRetainedHook(live) ? 'it may hold data' : await findReasonToKeep(context.application, live);
     if (reason !== null)
       return `The rollback hooks did not run. Helm would have deleted ${objectText(ref)}, and ${reason}`;
   }
   return null;
 };
 
-interface Rollback {
+interface HelmRollbackOptions {
   readonly latest: number;
   readonly target: number;
-  /** Names further objects that must stay. */
+  /** Returns true for additional objects that the rollback must not delete. */
   readonly isKept: (ref: ObjectRef) => boolean;
 }
 
-/** Helm 3 fails on an object that exists and is not in the latest revision. The failed rollback's own revision then has it. */
-const runRollback = async (
-  work: Work,
+/**
+ * Helm 3 fails on an object that exists but is not in the latest revision. The failed rollback creates a revision that
+ * has the object, so a second attempt can succeed.
+ */
+const runHelmRollbackWithRetry = async (
+  context: Work,
   helm: Helm,
-  { latest, target }: Rollback,
+  { latest, target }: HelmRollbackOptions,
   { hooks, restored }: { readonly hooks: readonly LiveObject[]; readonly restored: readonly LiveObject[] },
 ): Promise<TaskResult> => {
-  const note = await explainSkippedHooks(work, hooks);
-  const line = `Running helm rollback ${helm.command.release} ${target}`;
-  const run = (): HelmAnswer<null> => helm.rollback(target, note === null);
-  let result = await startHelm(work, latest + 1, line, run);
-  if (result.kind === 'failed' && restored.length > 0) result = await startHelm(work, latest + 2, `${line} again`, run);
+  const note = await explainSkippedHooks(context, hooks);
+  const logLine = `Running helm rollback ${helm.command.release} ${target}`;
+  const invokeHelmRollback = (): HelmAnswer<null> => helm.rollback(target, note === null);
+  let result = await annotateStableAndRunHelm(context, latest + 1, logLine, invokeHelmRollback);
+  if (result.kind === 'failed' && restored.length > 0)
+    result = await annotateStableAndRunHelm(context, latest + 2, `${logLine} again`, invokeHelmRollback);
   return result.kind === 'done' && note !== null ? { kind: 'done', note } : result;
 };
 
-/** Every `helm rollback` of the action goes through here. It keeps what may hold data. */
-const rollBack = (work: Work, helm: Helm, rollback: Rollback): Promise<TaskResult> =>
-  withRevision(work, helm, rollback.latest, (current) =>
-    withRevision(work, helm, rollback.target, (target) =>
-      withLiveObjectsNotIn(work, current.objects, target.objects, (dropped) => {
-        const retained = selectRetained(dropped.map(({ live }) => live));
-        const kept = dropped
-          .filter(({ ref, live }) => retained.includes(live) || rollback.isKept(ref))
+/**
+ * Every `helm rollback` that the action runs goes through this function, which protects objects that may hold data from
+ * deletion.
+ */
+const rollBackHelmRelease = (context: Work, helm: Helm, rollback: HelmRollbackOptions): Promise<TaskResult> =>
+  runWithHelmRevision(context, helm, rollback.latest, (current) =>
+    runWithHelmRevision(context, helm, rollback.target, (target) =>
+      withLiveObjectsNotIn(context, current.objects, target.objects, (droppedObjects) => {
+        const retainedObjects = selectRetained(droppedObjects.map(({ live }) => live));
+        const keptRefs = droppedObjects
+          .filter(({ ref, live }) => retainedObjects.includes(live) || rollback.isKept(ref))
           .map(({ ref }) => ref);
-        for (const ref of kept) work.log(`Keeping ${objectText(ref)}, which \`helm rollback\` would delete`);
-        return whileKept(work, kept, () =>
-          withLiveObjectsNotIn(work, target.rollbackHooks, [], (hooks) =>
-            withLiveObjectsNotIn(work, target.objects, current.objects, (restored) =>
-              runRollback(work, helm, rollback, { hooks, restored }),
+        for (const ref of keptRefs) context.log(`Keeping ${objectText(ref)}, which \`helm rollback\` would delete`);
+        return whileKept(context, keptRefs, () =>
+          withLiveObjectsNotIn(context, target.rollbackHooks, [], (hooks) =>
+            withLiveObjectsNotIn(context, target.objects, current.objects, (restored) =>
+              runHelmRollbackWithRetry(context, helm, rollback, { hooks, restored }),
             ),
           ),
         );
@@ -157,122 +178,147 @@ const rollBack = (work: Work, helm: Helm, rollback: Rollback): Promise<TaskResul
     ),
   );
 
-/** Returns null if Helm's own rendering has the values that the chart generated for the plan. */
-const renderWithGenerated = async (work: Work, helm: Helm, { chart }: Source): HelmAnswer<Rendering | null> => {
-  if (chart === undefined || work.plan.helm?.hasGenerated !== true) return ok(null);
-  const rendered = await helm.render(chart.isInstall);
-  if (!rendered.ok) return rendered;
-  const release = rendered.value && (await withGenerated(work.application.tools, rendered.value, chart.generated));
-  if (release === null || release === rendered.value) return ok(null);
+/** Returns null if Helm's own rendering already has the values that the chart generated during planning. */
+const renderWithGeneratedValues = async (
+  context: Work,
+  helm: Helm,
+  { chart }: Source,
+): HelmAnswer<Rendering | null> => {
+  if (chart === undefined || context.plan.helm?.hasGenerated !== true) return ok(null);
+  const renderResult = await helm.render(chart.isInstall);
+  if (!renderResult.ok) return renderResult;
+  const release =
+    renderResult.value && (await withGenerated(context.application.tools, renderResult.value, chart.generated));
+  if (release === null || release === renderResult.value) return ok(null);
   return ok({ manifest: release.manifest, hookManifests: release.hooks.map(({ manifest }) => textOf(manifest) ?? '') });
 };
 
-const upgrade = (work: Work, helm: Helm, history: readonly Revision[]): Promise<TaskResult> =>
-  withSource(work, async (source) => {
-    const runsHooks = work.plan.helm?.guardsHooks !== true && !work.plan.migrations.some(({ isHook }) => isHook);
+const upgradeHelmRelease = (context: Work, helm: Helm, history: readonly Revision[]): Promise<TaskResult> =>
+  withSource(context, async (source) => {
+    const runsHooks = context.plan.helm?.guardsHooks !== true && !context.plan.migrations.some(({ isHook }) => isHook);
     const objects = listManifestObjects(source);
-    const cleared = await clearConflicts(work, helm, objects);
-    if (cleared.kind !== 'done') return cleared;
+    const conflictResult = await clearConflicts(context, helm, objects);
+    if (conflictResult.kind !== 'done') return conflictResult;
 
-    const line = `Running helm upgrade ${helm.command.release}${runsHooks ? '' : ' with --no-hooks'}`;
-    const run = (): Promise<TaskResult> =>
-      startHelm(work, (history.at(-1)?.number ?? 0) + 1, line, async () => {
-        const rendering = await renderWithGenerated(work, helm, source);
+    const logLine = `Running helm upgrade ${helm.command.release}${runsHooks ? '' : ' with --no-hooks'}`;
+    const invokeHelmUpgrade = (): Promise<TaskResult> =>
+      annotateStableAndRunHelm(context, (history.at(-1)?.number ?? 0) + 1, logLine, async () => {
+        const rendering = await renderWithGeneratedValues(context, helm, source);
         return rendering.ok ? helm.upgrade(runsHooks, rendering.value) : rendering;
       });
-    if (!helm.command.has(...ROLLS_BACK_ON_FAILURE)) return run();
-    // Helm's own rollback would delete the objects that it adopts in this upgrade, with what the canary wrote to them.
+    if (!helm.command.has(...ROLLS_BACK_ON_FAILURE)) return invokeHelmUpgrade();
+    // Helm's automatic rollback would delete the objects that this upgrade adopts, along with any data that the canary
+    // wrote to them.
     const lastLive = history.findLast(({ wasLive }) => wasLive);
-    return withRevision(work, helm, lastLive?.number, (installed) =>
-      withLiveObjectsNotIn(work, objects, installed.objects, (adopted) =>
+    return runWithHelmRevision(context, helm, lastLive?.number, (installed) =>
+      withLiveObjectsNotIn(context, objects, installed.objects, (adoptedObjects) =>
         whileKept(
-          work,
-          adopted.map(({ ref }) => ref),
-          run,
+          context,
+          adoptedObjects.map(({ ref }) => ref),
+          invokeHelmUpgrade,
         ),
       ),
     );
   });
 
-const promote = async (work: Work, planned: Planned): Promise<TaskResult> => {
-  const { rollbackTo, release } = planned;
-  const isComplete = (revision: Revision | null | undefined): boolean =>
+const promoteWithHelm = async (context: Work, helmPlan: HelmPlan): Promise<TaskResult> => {
+  const { rollbackTo, release } = helmPlan;
+  const isTargetRevisionDeployed = (revision: Revision | null | undefined): boolean =>
     revision?.status === 'deployed' && revision.restores === (rollbackTo ?? null);
-  const result = await withOwnRevision(work, planned, async (own, stable) => {
-    if (isComplete(own)) return DONE;
-    const helm = findHelm(work);
+  const result = await runWithOwnRevision(context, helmPlan, async (ownRevision, stable) => {
+    if (isTargetRevisionDeployed(ownRevision)) return DONE;
+    const helm = findHelm(context);
     if (helm === null) {
       const text = `The run ended before Helm had finished, and this job has no \`helm\` input for ${release}. Run the workflow again`;
       return failed('promote-failed', text);
     }
-    return withHistory(helm, async (history) => {
+    return runWithHelmHistory(helm, async (history) => {
       const latest = history.at(-1);
-      // Helm's SQL driver has no record that `withOwnRevision` could read.
+      // The history is checked too, because `runWithOwnRevision` cannot read revisions stored by Helm's SQL driver.
       if (
         latest !== undefined &&
-        latest.number > planned.revision &&
+        latest.number > helmPlan.revision &&
         isOwnRevision(stable, latest) &&
-        isComplete(latest)
+        isTargetRevisionDeployed(latest)
       )
         return DONE;
-      if (rollbackTo === undefined) return upgrade(work, helm, history);
-      return rollBack(work, helm, { latest: latest?.number ?? 0, target: rollbackTo, isKept: () => false });
+      if (rollbackTo === undefined) return upgradeHelmRelease(context, helm, history);
+      return rollBackHelmRelease(context, helm, {
+        latest: latest?.number ?? 0,
+        target: rollbackTo,
+        isKept: () => false,
+      });
     });
   });
-  return result.kind === 'failed' ? concludeFailure(work, result.reason.text) : result;
+  return result.kind === 'failed' ? classifyHelmFailure(context, result.reason.text) : result;
 };
 
-/** Random values and timestamps differ between renderings, so the rollout goes on with the template that Helm wrote. */
-const adopt = (work: Work): Promise<TaskResult> =>
-  withObject(work, work.stable, (stable) => {
-    if (stable === null || !hasAnalysedImages(work, stable))
+/**
+ * Random values and timestamps differ between renderings, so the rollout continues with the pod template that Helm
+ * actually wrote.
+ */
+const adoptHelmPodTemplate = (context: Work): Promise<TaskResult> =>
+  withObject(context, context.stable, (stable) => {
+    if (stable === null || !stableRunsAnalysedImages(context, stable))
       return failed('stable-not-updated', 'After the Helm upgrade, stable does not run the images that were analysed');
     const template = podTemplateOf(
-      work.plan.restartsStable ? withPodAnnotation(stable, CONFIG_VERSION, work.rolloutId) : stable,
+      context.plan.restartsStable ? withPodAnnotation(stable, CONFIG_VERSION, context.rolloutId) : stable,
     );
-    const analysed = podTemplateOf({ ...stable, spec: { template: work.rollout?.target.template } });
+    const analysedTemplate = podTemplateOf({ ...stable, spec: { template: context.rollout?.target.template } });
     const note = "Helm rendered stable's pod spec differently from the canary's, probably from `lookup` or the time";
     return {
       kind: 'done',
       template: template as Json,
-      ...(canonical(withEnvDigests(template)['spec']) !== canonical(withEnvDigests(analysed)['spec']) && { note }),
+      ...(canonical(withEnvDigests(template)['spec']) !== canonical(withEnvDigests(analysedTemplate)['spec']) && {
+        note,
+      }),
     };
   });
 
-export const upgradeTasks = (work: Work, planned: Planned): readonly Task[] => [
-  { key: 'helm', isSavedFirst: true, run: () => promote(work, planned) },
-  ...(work.rollout === null ? [] : [{ key: 'adopt', run: () => adopt(work) }]),
+export const upgradeTasks = (context: Work, helmPlan: HelmPlan): readonly Task[] => [
+  { key: 'helm', isSavedFirst: true, run: () => promoteWithHelm(context, helmPlan) },
+  ...(context.rollout === null ? [] : [{ key: 'adopt', run: () => adoptHelmPodTemplate(context) }]),
 ];
 
-const revert = (work: Work, planned: Planned): Promise<TaskResult> =>
-  withOwnRevision(work, planned, async (_own, stable) => {
-    if (!(Number(annotationOf(stable, HELM_REVISION)) > planned.revision)) return DONE;
-    const helm = findHelm(work);
+const revertHelmUpgrade = (context: Work, helmPlan: HelmPlan): Promise<TaskResult> =>
+  runWithOwnRevision(context, helmPlan, async (_own, stable) => {
+    if (!(Number(annotationOf(stable, HELM_REVISION)) > helmPlan.revision)) return DONE;
+    const helm = findHelm(context);
     if (helm === null)
       return failed(
         'promote-failed',
         'Helm may have applied a part of the release, and this job has no `helm` input to roll it back',
       );
-    return withHistory(helm, async (history) => {
+    return runWithHelmHistory(helm, async (history) => {
       const latest = history.at(-1);
-      const target = history.findLast(({ number, wasLive }) => number <= planned.revision && wasLive);
-      if (latest === undefined || target === undefined || latest.number <= planned.revision) return DONE;
+      const target = history.findLast(({ number, wasLive }) => number <= helmPlan.revision && wasLive);
+      if (latest === undefined || target === undefined || latest.number <= helmPlan.revision) return DONE;
       if (!isOwnRevision(stable, latest) || (latest.status === 'deployed' && latest.restores === target.number))
         return DONE;
-      // Only what the upgrade itself created may go, such as a new worker of the version that failed.
-      const created = work.plan.changes.filter(({ action, when }) => action === 'create' && when !== 'before');
-      const isKept = (ref: ObjectRef): boolean => !created.some((change) => refKey(change.ref) === refKey(ref));
-      return rollBack(work, helm, { latest: latest.number, target: target.number, isKept });
+      // Only objects that the upgrade itself created may be deleted, such as a new worker of the failed version.
+      const createdChanges = context.plan.changes.filter(
+        ({ action, when }) => action === 'create' && when !== 'before',
+      );
+      const shouldKeepObject = (ref: ObjectRef): boolean =>
+        !createdChanges.some((change) => refKey(change.ref) === refKey(ref));
+      return rollBackHelmRelease(context, helm, {
+        latest: latest.number,
+        target: target.number,
+        isKept: shouldKeepObject,
+      });
     });
   });
 
-/** Undoes what this rollout's upgrade left, unless Helm has done so itself. Stable is restored even if that fails. */
-export const revertTask = (work: Work, planned: Planned): Task => ({
+/**
+ * Rolls back this rollout's Helm upgrade, unless Helm has already done so. A failure becomes a note, so that stable is
+ * still restored.
+ */
+export const revertTask = (context: Work, helmPlan: HelmPlan): Task => ({
   key: 'helm-revert',
   run: async () => {
-    const result = await revert(work, planned);
+    const result = await revertHelmUpgrade(context, helmPlan);
     if (result.kind !== 'failed') return result;
-    const advice = `Check \`helm history ${planned.release} --namespace ${work.stable.namespace}\``;
+    const advice = `Check \`helm history ${helmPlan.release} --namespace ${context.stable.namespace}\``;
     return { kind: 'done', note: `${result.reason.text}. ${advice}` };
   },
 });

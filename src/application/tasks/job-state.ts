@@ -1,4 +1,4 @@
-// How far a Job or a Pod that runs as a migration or hook has come.
+// Reads the progress of a Job or Pod that runs as a migration or a Helm hook.
 import { asKind } from '../../kube/objects/built-in.ts';
 import { jobOutcome, podTrouble } from '../../kube/objects/job-outcome.ts';
 import { type KubeObject, listRef, POD, type ResourceKind } from '../../kube/objects/objects.ts';
@@ -11,7 +11,7 @@ import { isJob } from '../objects/workloads.ts';
 import { deadline } from './task.ts';
 
 export interface RunState extends Pick<JobOutcome, 'state' | 'why'> {
-  /** Is false only if it has ended, or is known to be stuck before its first container. */
+  /** True unless the Job or Pod has ended, or is known to be stuck before its first container starts. */
   readonly isRunning: boolean;
 }
 
@@ -25,28 +25,33 @@ const hasStartedContainer = (pod: KubeObject): boolean =>
     ({ state, restartCount = 0 }) => state?.running !== undefined || restartCount > 0,
   );
 
-const isStuck = (pod: KubeObject): boolean => !hasStartedContainer(pod) && podTrouble([pod]) !== null;
+const isPodStuckPending = (pod: KubeObject): boolean => !hasStartedContainer(pod) && podTrouble([pod]) !== null;
 
-/** A Job that is suspended, or whose pods admission refuses, has none. A new Job gets its first within this time. */
-const FIRST_POD_MS = 30_000;
+/**
+ * A new Job normally gets its first pod within this time. It gets none if it is suspended, or if admission rejects its
+ * pods.
+ */
+const FIRST_POD_TIMEOUT_MS = 30_000;
 
-const hasNeverHadPods = (job: KubeObject, now: number): boolean => {
+const hasJobNeverHadPods = (job: KubeObject, now: number): boolean => {
   const { active, failed, succeeded } = fieldsOf(job['status']);
-  return !active && !failed && !succeeded && now - Date.parse(job.metadata.creationTimestamp ?? '') > FIRST_POD_MS;
+  return (
+    !active && !failed && !succeeded && now - Date.parse(job.metadata.creationTimestamp ?? '') > FIRST_POD_TIMEOUT_MS
+  );
 };
 
 const readJobState = async (cluster: Cluster, job: KubeObject, now: number): Promise<RunState> => {
   const selector = `batch.kubernetes.io/controller-uid=${job.metadata.uid}`;
-  const listed = await cluster.list(listRef(POD, job.metadata.namespace ?? '', selector), deadline());
-  const pods = listed.kind === 'ok' ? listed.value : [];
+  const listResult = await cluster.list(listRef(POD, job.metadata.namespace ?? '', selector), deadline());
+  const pods = listResult.kind === 'ok' ? listResult.value : [];
   const { state, why } = jobOutcome(job, pods);
   if (state === 'passed' || state === 'failed') return { state, why, isRunning: false };
   if (pods.some(hasStartedContainer)) return { state: 'started', why, isRunning: true };
-  const isIdle = pods.length === 0 ? hasNeverHadPods(job, now) : pods.every(isStuck);
+  const isIdle = pods.length === 0 ? hasJobNeverHadPods(job, now) : pods.every(isPodStuckPending);
   return { state, why, isRunning: !isIdle };
 };
 
-/** Helm waits for Jobs and Pods. Any other hook has passed once it exists. */
+/** Helm waits only for Jobs and Pods. Any other hook counts as passed once it exists. */
 export const readRunState = async (
   { cluster, clock }: Pick<Application, 'cluster' | 'clock'>,
   live: KubeObject,
@@ -55,5 +60,5 @@ export const readRunState = async (
   const phase = runsPods(live) ? phaseOf(live) : 'Succeeded';
   if (phase === 'Failed') return { state: 'failed', why: 'failed', isRunning: false };
   if (phase === 'Succeeded') return { state: 'passed', why: null, isRunning: false };
-  return { state: 'started', why: podTrouble([live]), isRunning: !isStuck(live) };
+  return { state: 'started', why: podTrouble([live]), isRunning: !isPodStuckPending(live) };
 };

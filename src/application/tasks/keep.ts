@@ -1,5 +1,5 @@
-// `helm rollback` deletes every object that the revision before lacks, unless the live object is marked `keep`
-// (`update` in Helm's pkg/kube/client.go). So the objects that must stay have that mark while Helm runs.
+// `helm rollback` deletes every object that the target revision lacks, unless the live object has the `keep` resource
+// policy (`update` in Helm's pkg/kube/client.go). Objects that must survive therefore get that policy while Helm runs.
 import { MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef, Request } from '../../kube/objects/objects.ts';
 import { inBatches } from '../../util/batches.ts';
@@ -8,63 +8,75 @@ import { RESOURCE_POLICY } from '../objects/retention.ts';
 import { isSameObject, locator } from '../plan/compare.ts';
 import { deadline, keyOf, problemResult, type Task, type TaskResult, update, type Work } from './task.ts';
 
-/** Tells a mark of the action from one of the user. */
-const TEMPORARY_KEEP = `${MARK_PREFIX}temporary-keep`;
+/** This annotation distinguishes a `keep` policy that the action added from one that the user set. */
+const TEMPORARY_KEEP_ANNOTATION = `${MARK_PREFIX}temporary-keep`;
 
 export interface LiveObject {
   readonly ref: ObjectRef;
   readonly live: KubeObject;
 }
 
-/** Reads the objects of `objects` that exist, and that `others` does not have. */
+/**
+ * Reads the live version of each object that exists and is not in `excludedObjects`, and passes the result to `use`.
+ */
 export const withLiveObjectsNotIn = async (
-  work: Work,
+  context: Work,
   objects: readonly KubeObject[],
-  others: readonly KubeObject[],
-  use: (found: readonly LiveObject[]) => Promise<TaskResult>,
+  excludedObjects: readonly KubeObject[],
+  use: (liveObjects: readonly LiveObject[]) => Promise<TaskResult>,
 ): Promise<TaskResult> => {
-  const { application, stable, rolloutId } = work;
-  const extra = objects.filter((object) => !others.some((other) => isSameObject(stable.namespace, object, other)));
-  const locate = await locator({ application, namespace: stable.namespace, rolloutId, signal: deadline() }, extra);
+  const { application, stable, rolloutId } = context;
+  const selectedObjects = objects.filter(
+    (object) => !excludedObjects.some((other) => isSameObject(stable.namespace, object, other)),
+  );
+  const locate = await locator(
+    { application, namespace: stable.namespace, rolloutId, signal: deadline() },
+    selectedObjects,
+  );
   if (!locate.ok) return { kind: 'unreachable', why: locate.problem[0]?.message ?? 'API discovery failed' };
-  const refs = extra.flatMap((object) => locate.value(object) ?? []);
-  const answers = await inBatches(refs, async (ref) => ({
+  const refs = selectedObjects.flatMap((object) => locate.value(object) ?? []);
+  const results = await inBatches(refs, async (ref) => ({
     ref,
     answer: await application.cluster.read(ref, deadline()),
   }));
-  const found: LiveObject[] = [];
-  for (const { ref, answer } of answers) {
-    if (answer.kind === 'ok') found.push({ ref, live: answer.value });
-    else if (answer.kind !== 'missing') return problemResult(work, ref, answer);
+  const liveObjects: LiveObject[] = [];
+  for (const { ref, answer } of results) {
+    if (answer.kind === 'ok') liveObjects.push({ ref, live: answer.value });
+    else if (answer.kind !== 'missing') return problemResult(context, ref, answer);
   }
-  return use(found);
+  return use(liveObjects);
 };
 
-const buildKeepRequest = (ref: ObjectRef, live: KubeObject | null): Request | null =>
+const buildAddKeepPolicyRequest = (ref: ObjectRef, live: KubeObject | null): Request | null =>
   live === null || annotationOf(live, RESOURCE_POLICY) === 'keep'
     ? null
-    : patchRequest(ref, live, annotated(live, { [RESOURCE_POLICY]: 'keep', [TEMPORARY_KEEP]: 'true' }));
+    : patchRequest(ref, live, annotated(live, { [RESOURCE_POLICY]: 'keep', [TEMPORARY_KEEP_ANNOTATION]: 'true' }));
 
-const buildUnkeepRequest = (ref: ObjectRef, live: KubeObject | null): Request | null =>
-  live === null || annotationOf(live, TEMPORARY_KEEP) === undefined
+const buildRemoveKeepPolicyRequest = (ref: ObjectRef, live: KubeObject | null): Request | null =>
+  live === null || annotationOf(live, TEMPORARY_KEEP_ANNOTATION) === undefined
     ? null
-    : patchRequest(ref, live, withoutAnnotations(live, [RESOURCE_POLICY, TEMPORARY_KEEP]));
+    : patchRequest(ref, live, withoutAnnotations(live, [RESOURCE_POLICY, TEMPORARY_KEEP_ANNOTATION]));
 
-/** Helm does not run unless every object has the mark. One that cannot be removed is tried again in the clean-up. */
+/**
+ * Helm is run only if every object got the `keep` policy. If removing the policy fails afterwards, the clean-up step
+ * tries again.
+ */
 export const whileKept = async (
-  work: Work,
+  context: Work,
   refs: readonly ObjectRef[],
   run: () => Promise<TaskResult>,
 ): Promise<TaskResult> => {
-  const marked = await inBatches(refs, (ref) => update(work, ref, (live) => buildKeepRequest(ref, live)));
-  const result = marked.find(({ kind }) => kind !== 'done') ?? (await run());
-  await inBatches(refs, (ref) => update(work, ref, (live) => buildUnkeepRequest(ref, live)));
+  const annotateResults = await inBatches(refs, (ref) =>
+    update(context, ref, (live) => buildAddKeepPolicyRequest(ref, live)),
+  );
+  const result = annotateResults.find(({ kind }) => kind !== 'done') ?? (await run());
+  await inBatches(refs, (ref) => update(context, ref, (live) => buildRemoveKeepPolicyRequest(ref, live)));
   return result;
 };
 
-/** Removes the mark that a killed run left. */
-export const unkeep = (work: Work, ref: ObjectRef): Task => ({
+/** Removes a temporary `keep` policy that a killed run left behind. */
+export const unkeep = (context: Work, ref: ObjectRef): Task => ({
   key: keyOf('unkeep', ref),
   title: `remove the annotation ${RESOURCE_POLICY} from ${ref.kind} ${ref.name}`,
-  run: () => update(work, ref, (live) => buildUnkeepRequest(ref, live)),
+  run: () => update(context, ref, (live) => buildRemoveKeepPolicyRequest(ref, live)),
 });

@@ -1,4 +1,4 @@
-// Tasks that write or await one object of the release.
+// Tasks that write one object of the release, or wait for it to become ready.
 import { podTrouble } from '../../kube/objects/job-outcome.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import {
@@ -49,83 +49,99 @@ import {
   withObject,
 } from './task.ts';
 
-/** The object as the release wants it: from the files, or for a rollback from its own record. null: it stays as it is. */
-const withDesired = (
-  work: Work,
+/**
+ * Gives `use` a function that returns the desired object, from the release's files or, for a rollback, from the
+ * object's saved previous version. That function returns null if the object should stay unchanged.
+ */
+const runWithDesiredObject = (
+  context: Work,
   ref: ObjectRef,
   use: (desiredOf: (live: KubeObject | null) => KubeObject | null) => Promise<TaskResult>,
 ): Promise<TaskResult> => {
-  const { undoes } = work.plan;
+  const { undoes } = context.plan;
   if (undoes !== undefined)
-    return withRollbackKey(work, (key) => use((live) => live && readPrevious(live, { digest: undoes, key })));
-  return withReleaseObjects(work, (objects) => {
-    const object = findObject(objects, ref, work.stable.namespace);
+    return withRollbackKey(context, (key) => use((live) => live && readPrevious(live, { digest: undoes, key })));
+  return withReleaseObjects(context, (objects) => {
+    const object = findObject(objects, ref, context.stable.namespace);
     return object === undefined
-      ? failed('release-incomplete', describeMissingFiles(work))
+      ? failed('release-incomplete', describeMissingFiles(context))
       : use(() => placed(object, ref));
   });
 };
 
-/** The saved state is not trusted: only an object that the action made for this rollout is deleted. */
-export const deleteCopy = (work: Work, ref: ObjectRef): Task => {
-  const isWanted = (live: KubeObject): boolean =>
-    annotationOf(live, CREATED_BY) === work.rolloutId && live.metadata.labels?.[MANAGED_BY] === MANAGER;
+/**
+ * Deletes a copy only if its metadata shows that the action created it for this rollout, because the saved state is not
+ * trusted.
+ */
+export const deleteCopy = (context: Work, ref: ObjectRef): Task => {
+  const isCopyOfThisRollout = (live: KubeObject): boolean =>
+    annotationOf(live, CREATED_BY) === context.rolloutId && live.metadata.labels?.[MANAGED_BY] === MANAGER;
   return {
     key: keyOf('remove', ref),
     title: `delete ${objectText(ref)}`,
-    run: () => deleteObject(work, { ref, isWanted, verb: 'Deleted', isOwnCopy: true }),
+    run: () => deleteObject(context, { ref, isWanted: isCopyOfThisRollout, verb: 'Deleted', isOwnCopy: true }),
   };
 };
 
 export const configRef = ({ stable }: Work, kind: ConfigCopy['kind'], name: string): ObjectRef =>
   objectRef(kind === 'Secret' ? SECRET : CONFIG_MAP, stable.namespace, name);
 
-const contentOf = ({ data, binaryData, stringData, type }: KubeObject): Fields => ({
+const pickConfigContent = ({ data, binaryData, stringData, type }: KubeObject): Fields => ({
   data,
   binaryData,
   stringData,
   type,
 });
 
-/** With `apply`, the copy also keeps the manifest of the original, so that a job without the files can promote it. */
-export const createCopy = (work: Work, { kind, name, copy }: ConfigCopy): Task => {
-  const [original, ref] = [configRef(work, kind, name), configRef(work, kind, copy)];
-  const build = (desired: KubeObject, live: KubeObject | null, installed: readonly KubeObject[]): KubeObject => {
-    const last = work.plan.via === 'helm' ? findObject(installed, original, ref.namespace) : lastAppliedOf(live);
+/**
+ * With `apply`, the config copy also stores the original's manifest, so that a job without the files can promote it.
+ */
+export const createCopy = (context: Work, { kind, name, copy }: ConfigCopy): Task => {
+  const [original, ref] = [configRef(context, kind, name), configRef(context, kind, copy)];
+  const buildConfigCopy = (
+    desired: KubeObject,
+    live: KubeObject | null,
+    installed: readonly KubeObject[],
+  ): KubeObject => {
+    const lastApplied =
+      context.plan.via === 'helm' ? findObject(installed, original, ref.namespace) : lastAppliedOf(live);
     const manifest =
-      work.plan.via === 'helm' ? {} : { [LAST_APPLIED]: annotationOf(withLastApplied(desired), LAST_APPLIED) ?? '' };
+      context.plan.via === 'helm' ? {} : { [LAST_APPLIED]: annotationOf(withLastApplied(desired), LAST_APPLIED) ?? '' };
     const metadata = {
       name: copy,
       namespace: ref.namespace,
       labels: { [MANAGED_BY]: MANAGER },
-      annotations: { ...manifest, [CREATED_BY]: work.rolloutId },
+      annotations: { ...manifest, [CREATED_BY]: context.rolloutId },
     };
     return {
       apiVersion: 'v1',
       kind,
       metadata,
-      ...contentOf(live === null ? desired : threeWayMerge(last ?? {}, desired, live)),
+      ...pickConfigContent(live === null ? desired : threeWayMerge(lastApplied ?? {}, desired, live)),
     };
   };
-  const run = async (): Promise<TaskResult> => {
-    const revision = work.plan.helm?.revision ?? 0;
-    const helm = revision === 0 ? null : findHelm(work);
-    const installed = helm === null ? null : await work.application.revision(helm, revision);
-    return withDesired(work, original, (desiredOf) =>
-      withObject(work, original, (live) => {
-        const desired = desiredOf(live) ?? live;
-        const plan = (existing: KubeObject | null): Request | null =>
+  const createConfigCopy = async (): Promise<TaskResult> => {
+    const revision = context.plan.helm?.revision ?? 0;
+    const helm = revision === 0 ? null : findHelm(context);
+    const installed = helm === null ? null : await context.application.revision(helm, revision);
+    return runWithDesiredObject(context, original, (getDesiredObject) =>
+      withObject(context, original, (live) => {
+        const desired = getDesiredObject(live) ?? live;
+        const buildCopyRequest = (existing: KubeObject | null): Request | null =>
           existing !== null || desired === null
             ? null
-            : createRequest(ref, build(desired, live, installed?.ok ? installed.value.objects : []));
-        return update(work, ref, plan, `Created ${kind} ${copy} with the new content of ${name}`);
+            : createRequest(ref, buildConfigCopy(desired, live, installed?.ok ? installed.value.objects : []));
+        return update(context, ref, buildCopyRequest, `Created ${kind} ${copy} with the new content of ${name}`);
       }),
     );
   };
-  return { key: keyOf('create', ref), run };
+  return { key: keyOf('create', ref), run: createConfigCopy };
 };
 
-/** An object that was never applied is recorded as it is. Stable's template is new by now, and its ReplicaSet has the old one. */
+/**
+ * If an object has no last-applied configuration, its live state is saved as the previous version. Stable is an
+ * exception, because its pod template is already new, and its ReplicaSet has the old one.
+ */
 const buildApplyRequest = (
   { plan, stable }: Work,
   ref: ObjectRef,
@@ -141,37 +157,38 @@ const buildApplyRequest = (
   return patchRequest(ref, live, withPrevious(next, live, previous, { digest: plan.digest, key }));
 };
 
-export const promoteCopy = (work: Work, { kind, name, copy }: ConfigCopy): Task => {
-  const ref = configRef(work, kind, name);
-  const run = (): Promise<TaskResult> =>
-    withObject(work, configRef(work, kind, copy), (found) => {
-      const desired = annotationOf(found, CREATED_BY) === work.rolloutId ? lastAppliedOf(found) : null;
+export const promoteCopy = (context: Work, { kind, name, copy }: ConfigCopy): Task => {
+  const ref = configRef(context, kind, name);
+  const applyCopyToOriginal = (): Promise<TaskResult> =>
+    withObject(context, configRef(context, kind, copy), (liveCopy) => {
+      const desired = annotationOf(liveCopy, CREATED_BY) === context.rolloutId ? lastAppliedOf(liveCopy) : null;
       if (desired === null)
         return failed('promote-failed', `${kind} ${copy}, which has the analysed config, was deleted`);
-      return withRollbackKey(work, (key) =>
+      return withRollbackKey(context, (key) =>
         update(
-          work,
+          context,
           ref,
-          (live) => buildApplyRequest(work, ref, placed(desired, ref), live, key),
+          (live) => buildApplyRequest(context, ref, placed(desired, ref), live, key),
           `Applied ${objectText(ref)}`,
         ),
       );
     });
   return {
     key: keyOf('promote', ref),
-    run: () => run().then((result) => (result.kind === 'failed' ? { ...result, undoes: true } : result)),
+    run: () =>
+      applyCopyToOriginal().then((result) => (result.kind === 'failed' ? { ...result, undoes: true } : result)),
   };
 };
 
-export const revertConfig = (work: Work, { kind, name }: ConfigCopy, wasPromoted: boolean): Task => {
-  const ref = configRef(work, kind, name);
+export const revertConfig = (context: Work, { kind, name }: ConfigCopy, wasPromoted: boolean): Task => {
+  const ref = configRef(context, kind, name);
   const note = `${objectText(ref)} keeps its new content. To restore it, apply the earlier manifest`;
   return {
     key: keyOf('revert', ref),
     run: () =>
-      withRollbackKey(work, (key) =>
-        update(work, ref, (live) => {
-          const previous = live && readPrevious(live, { digest: work.plan.digest, key });
+      withRollbackKey(context, (key) =>
+        update(context, ref, (live) => {
+          const previous = live && readPrevious(live, { digest: context.plan.digest, key });
           if (live === null || previous === null) return wasPromoted ? { kind: 'done', note } : null;
           return patchRequest(ref, live, applied(previous, live));
         }),
@@ -179,141 +196,158 @@ export const revertConfig = (work: Work, { kind, name }: ConfigCopy, wasPromoted
   };
 };
 
-const firstRecord = ({ plan: { via, digest } }: Work): string =>
+const serializeFirstReleaseRecord = ({ plan: { via, digest } }: Work): string =>
   JSON.stringify({ via, digest, isFirst: true, changes: [], migrations: [] } satisfies ReleaseRecord);
 
-/** Only the images of `live`, in the shape of its kind. */
-const imagesOnly = (live: KubeObject): Fields => {
+/** Builds a partial object that has only the images of `live`, nested as its kind requires. */
+const buildImagesOnlySpec = (live: KubeObject): Fields => {
   const containers = imagesOf(live).map(({ container, image }) => ({ name: container, image }));
   const template = { spec: { containers } };
   return { spec: live.kind === 'CronJob' ? { jobTemplate: { spec: { template } } } : { template } };
 };
 
-/** Only a job with the files and `prune` deletes: the saved state alone is not trusted with it. */
-const prune = async (work: Work, ref: ObjectRef): Promise<TaskResult> => {
-  const { cluster, spec } = work.application;
+/**
+ * Only a job that has the manifests and the `prune` input may prune, because the saved state alone is not trusted to
+ * delete objects.
+ */
+const pruneObject = async (context: Work, ref: ObjectRef): Promise<TaskResult> => {
+  const { cluster, spec } = context.application;
   const selector = spec?.prune ?? null;
-  if (selector === null || (await findSource(work)) === null)
-    return failed('release-incomplete', describeMissingFiles(work));
-  // The object may have changed hands since the plan. The API server evaluates the selector, so the labels must agree.
-  const selected = await cluster.list(
+  if (selector === null || (await findSource(context)) === null)
+    return failed('release-incomplete', describeMissingFiles(context));
+  // The object may have changed owners since the plan, so the API server evaluates the `prune` selector again. Its
+  // labels must be unchanged at the time of the delete.
+  const listResult = await cluster.list(
     { ...listRef(ref, ref.namespace, selector), fieldSelector: `metadata.name=${ref.name}` },
     deadline(),
   );
-  if (selected.kind !== 'ok') return problemResult(work, ref, selected);
-  const match = selected.value.find(({ metadata }) => metadata.name === ref.name);
-  const isWanted = (live: KubeObject): boolean =>
+  if (listResult.kind !== 'ok') return problemResult(context, ref, listResult);
+  const match = listResult.value.find(({ metadata }) => metadata.name === ref.name);
+  const isStillPrunable = (live: KubeObject): boolean =>
     live.metadata.uid === match?.metadata.uid &&
     canonical(live.metadata.labels) === canonical(match?.metadata.labels) &&
     isPrunable(live);
-  return deleteObject(work, { ref, isWanted, verb: 'Pruned' });
+  return deleteObject(context, { ref, isWanted: isStillPrunable, verb: 'Pruned' });
 };
 
-const PAST = { create: 'Created', update: 'Applied', restart: 'Restarted' } as const;
+const LOG_VERB_BY_ACTION = { create: 'Created', update: 'Applied', restart: 'Restarted' } as const;
 
-const applyChange = (work: Work, { ref, action, images }: Change): Promise<TaskResult> => {
-  if (action === 'delete') return prune(work, ref);
-  const { plan, stable, rolloutId } = work;
-  const gone = failed('release-incomplete', `${objectText(ref)} no longer exists`);
-  const write = (build: (live: KubeObject | null) => Request | TaskResult | null): Promise<TaskResult> =>
-    update(work, ref, build, `${PAST[action]} ${objectText(ref)}`);
+const applyPlannedChange = (context: Work, { ref, action, images }: Change): Promise<TaskResult> => {
+  if (action === 'delete') return pruneObject(context, ref);
+  const { plan, stable, rolloutId } = context;
+  const missingResult = failed('release-incomplete', `${objectText(ref)} no longer exists`);
+  const writeAndLogChange = (
+    buildRequest: (live: KubeObject | null) => Request | TaskResult | null,
+  ): Promise<TaskResult> => update(context, ref, buildRequest, `${LOG_VERB_BY_ACTION[action]} ${objectText(ref)}`);
   if (action === 'restart')
-    return write((live) =>
-      live === null ? gone : patchRequest(ref, live, withPodAnnotation(live, CONFIG_VERSION, rolloutId)),
+    return writeAndLogChange((live) =>
+      live === null ? missingResult : patchRequest(ref, live, withPodAnnotation(live, CONFIG_VERSION, rolloutId)),
     );
   if (images !== undefined)
-    return write((live) => {
-      if (live === null) return gone;
+    return writeAndLogChange((live) => {
+      if (live === null) return missingResult;
       const next = withImages(live, images);
       if (patchRequest(ref, live, next) === null) return null;
-      return patchRequest(ref, live, withPrevious(next, live, imagesOnly(live), { digest: plan.digest, key: null }));
+      return patchRequest(
+        ref,
+        live,
+        withPrevious(next, live, buildImagesOnlySpec(live), { digest: plan.digest, key: null }),
+      );
     });
-  return withDesired(work, ref, (desiredOf) =>
-    withRollbackKey(work, (key) =>
-      write((live) => {
+  return runWithDesiredObject(context, ref, (getDesiredObject) =>
+    withRollbackKey(context, (key) =>
+      writeAndLogChange((live) => {
         const isUndone = live !== null && plan.undoes !== undefined && isReleasedBy(live, plan.digest);
-        const desired = isUndone ? null : desiredOf(live);
+        const desired = isUndone ? null : getDesiredObject(live);
         if (desired === null) return null;
         const isNewStable = live === null && ref.kind === stable.kind && ref.name === stable.name;
         return isNewStable
-          ? createRequest(ref, annotated(withLastApplied(desired), { [RECORD]: firstRecord(work) }))
-          : buildApplyRequest(work, ref, desired, live, key);
+          ? createRequest(ref, annotated(withLastApplied(desired), { [RECORD]: serializeFirstReleaseRecord(context) }))
+          : buildApplyRequest(context, ref, desired, live, key);
       }),
     ),
   );
 };
 
-export const applyTask = (work: Work, change: Change): Task => ({
+export const applyTask = (context: Work, change: Change): Task => ({
   key: keyOf(change.action, change.ref),
   title: `${change.action} ${change.ref.kind} ${change.ref.name}`,
-  run: () => applyChange(work, change),
+  run: () => applyPlannedChange(context, change),
 });
 
-export const awaitReady = (work: Work, ref: ObjectRef, code: ReasonCode): Task => ({
+export const awaitReady = (context: Work, ref: ObjectRef, code: ReasonCode): Task => ({
   key: keyOf('await', ref),
   run: (elapsedMs) =>
-    withObject(work, ref, async (live) => {
+    withObject(context, ref, async (live) => {
       const name = objectText(ref);
       if (live === null) return failed(code, `${name} no longer exists`);
       const readiness = readinessOf(live);
       if (readiness.kind === 'ready') {
-        work.log(`${name} is ready`);
+        context.log(`${name} is ready`);
         return DONE;
       }
-      // A rolling update replaces its pods one after the other.
+      // The timeout scales with the number of replicas, because a rolling update replaces pods one after another.
       const limitMs =
-        work.readyMs *
+        context.readyMs *
         Math.max(
           1,
           Number(fieldsOf(live['spec'])['replicas'] ?? fieldsOf(live['status'])['desiredNumberScheduled']) || 1,
         );
-      const listed = await work.application.cluster.list(listRef(POD, ref.namespace, podSelectorOf(live)), deadline());
+      const podList = await context.application.cluster.list(
+        listRef(POD, ref.namespace, podSelectorOf(live)),
+        deadline(),
+      );
       const images = JSON.stringify(imagesOf(live));
-      const isCurrent = (pod: KubeObject): boolean =>
+      const runsCurrentImages = (pod: KubeObject): boolean =>
         imagesOf({ ...pod, spec: { template: pod } }).every(({ image }) => images.includes(image));
-      const pods = (listed.kind === 'ok' ? listed.value : []).filter(
+      const pods = (podList.kind === 'ok' ? podList.value : []).filter(
         (pod) => pod.metadata.deletionTimestamp === undefined,
       );
-      // Pods of the old version may be failing too, and a dependency may only just have been created.
-      const hopeless = elapsedMs < SETTLE_MS ? null : cannotStart(pods.filter(isCurrent));
-      const trouble = hopeless ?? podTrouble(pods);
-      const why = `${readiness.why}${trouble === null ? '' : `; ${work.application.secrets.hideValues(trouble)}`}`;
-      if (readiness.kind === 'failed' || hopeless !== null)
+      // Only pods of the new version count, and only after a grace period. Old pods may be failing too, and a
+      // dependency may have just been created.
+      const permanentFailure = elapsedMs < STARTUP_GRACE_MS ? null : cannotStart(pods.filter(runsCurrentImages));
+      const podProblem = permanentFailure ?? podTrouble(pods);
+      const why = `${readiness.why}${podProblem === null ? '' : `; ${context.application.secrets.hideValues(podProblem)}`}`;
+      if (readiness.kind === 'failed' || permanentFailure !== null)
         return failed(code, `${name} did not become ready (${why})`);
       if (elapsedMs >= limitMs) return failed(code, `${name} was not ready within ${formatDuration(limitMs)} (${why})`);
       return { kind: 'waiting', why: `${name} (${why})` };
     }),
 });
 
-const SETTLE_MS = 60_000;
+const STARTUP_GRACE_MS = 60_000;
 
-/** An object that an earlier attempt left is as new to stable as one that this release created. */
+/** An object that an earlier attempt left behind is recorded as created, because it is just as new to stable. */
 const toRecordedChange = ({ ref, action, when }: Change): ReleaseRecord['changes'][number] => ({
   ref,
   action: when === 'before' ? 'create' : action,
   when,
 });
 
-/** A repeated run of the same release has fewer changes, and keeps those of the first. */
-export const writeRecord = (work: Work, isComplete: boolean): Task => ({
+/** A repeated run of the same release has fewer changes, so the record keeps the changes of the first run. */
+export const writeRecord = (context: Work, isComplete: boolean): Task => ({
   key: isComplete ? 'complete' : 'record',
   run: () =>
-    update(work, work.stable, (live) => {
+    update(context, context.stable, (live) => {
       if (live === null) return null;
-      const { via, digest, isFirst, changes, migrations } = work.plan;
-      const old = recordOf(live);
-      const earlier = old?.digest === digest ? old.changes : [];
-      const added = changes.filter((one) => !earlier.some(({ ref }) => keyOf('', ref) === keyOf('', one.ref)));
+      const { via, digest, isFirst, changes, migrations } = context.plan;
+      const oldRecord = recordOf(live);
+      const earlierChanges = oldRecord?.digest === digest ? oldRecord.changes : [];
+      const addedChanges = changes.filter(
+        (change) => !earlierChanges.some(({ ref }) => keyOf('', ref) === keyOf('', change.ref)),
+      );
       const record: ReleaseRecord = {
         ...{ via, digest, template: templateDigest(live) },
-        // Helm has its own history, and a first release has nothing before it.
-        changes: via === 'helm' || isFirst ? [] : [...earlier, ...added].slice(0, 500).map(toRecordedChange),
+        // No changes are recorded for Helm, which has its own history, or for a first release, which has nothing to
+        // roll back to.
+        changes:
+          via === 'helm' || isFirst ? [] : [...earlierChanges, ...addedChanges].slice(0, 500).map(toRecordedChange),
         migrations: migrations
           .filter(({ ref, when }) => when === 'before' && ref.kind === 'Job')
           .map(({ ref }) => `Job ${ref.name}`),
         ...(isFirst && { isFirst }),
         ...(isComplete && { isComplete }),
       };
-      return patchRequest(work.stable, live, annotated(live, { [RECORD]: JSON.stringify(record) }));
+      return patchRequest(context.stable, live, annotated(live, { [RECORD]: JSON.stringify(record) }));
     }),
 });

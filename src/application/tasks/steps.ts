@@ -1,4 +1,4 @@
-// The tasks of each step, in order.
+// Lists the tasks of each step of an application release, in order.
 import { isSameConfig } from '../../kube/objects/config-names.ts';
 import type { ObjectRef } from '../../kube/objects/objects.ts';
 import type {
@@ -29,112 +29,128 @@ import { generatedRef, keepsGenerated, saveGenerated } from './release-files.ts'
 import { createRollbackKey } from './rollback-key.ts';
 import { keyOf, type Task, type Work } from './task.ts';
 
-const changesAt = ({ plan }: Work, ...when: readonly Change['when'][]): readonly Change[] =>
+const listChangesInPhases = ({ plan }: Work, ...when: readonly Change['when'][]): readonly Change[] =>
   plan.changes.filter((change) => when.includes(change.when));
 
-const testedCopies = (work: Work): readonly ConfigCopy[] =>
-  work.plan.copies.filter((copy) => changesAt(work, 'canary').some(({ ref }) => isSameConfig(copy, ref)));
+const listCanaryConfigCopies = (context: Work): readonly ConfigCopy[] =>
+  context.plan.copies.filter((copy) =>
+    listChangesInPhases(context, 'canary').some(({ ref }) => isSameConfig(copy, ref)),
+  );
 
-const migrate = (work: Work, when: Migration['when']): readonly Task[] => {
-  const migrations = work.plan.migrations.filter((one) => one.when === when);
+const listMigrationPhaseTasks = (context: Work, when: Migration['when']): readonly Task[] => {
+  const migrations = context.plan.migrations.filter((migration) => migration.when === when);
   const hooks = migrations.filter(({ isHook }) => isHook);
   return [
-    ...migrations.flatMap((one) => runMigration(work, one)),
-    ...hooks.map((one) => tidyMigration(work, one, 'hooks')),
+    ...migrations.flatMap((migration) => runMigration(context, migration)),
+    ...hooks.map((hook) => tidyMigration(context, hook, 'hooks')),
   ];
 };
 
-const awaited = (changes: readonly Change[]): readonly ObjectRef[] => {
+const listWorkloadsToAwait = (changes: readonly Change[]): readonly ObjectRef[] => {
   const refs = changes.filter(({ ref, action }) => rollsPods(ref) && action !== 'delete').map(({ ref }) => ref);
   return [...new Map(refs.map((ref) => [keyOf('', ref), ref])).values()];
 };
 
-/** The objects of a chart that the rollout has written. */
-const handOverAll = (work: Work, step: string): readonly Task[] => {
-  if (work.plan.helm === undefined) return [];
-  const target = work.rollout?.target;
-  const scalers = [target?.autoscaler, target?.hpa].flatMap((one) => one?.ref ?? []);
-  const created = step === 'promote' ? changesAt(work, 'before').map(({ ref }) => ref) : [];
-  const routes = work.plan.helm.ownsRoute ? [...(target?.routes ?? []), ...scalers] : [];
-  // Until then, the weights on a route outside the chart are still this rollout's.
-  return [work.stable, ...created, ...routes].map((ref) => handOverTask(work, ref, step));
+/** Lists the tasks that hand the chart objects written by the rollout back to Helm. */
+const listFieldHandOverTasks = (context: Work, step: string): readonly Task[] => {
+  if (context.plan.helm === undefined) return [];
+  const target = context.rollout?.target;
+  const scalers = [target?.autoscaler, target?.hpa].flatMap((scaler) => scaler?.ref ?? []);
+  const createdRefs = step === 'promote' ? listChangesInPhases(context, 'before').map(({ ref }) => ref) : [];
+  const routes = context.plan.helm.ownsRoute ? [...(target?.routes ?? []), ...scalers] : [];
+  // A route is handed over only if the chart owns it. The weights on any other route still belong to this rollout.
+  return [context.stable, ...createdRefs, ...routes].map((ref) => handOverTask(context, ref, step));
 };
 
-const awaitHelmHooks = (work: Work): readonly Task[] => {
-  const { helm, migrations } = work.plan;
+const listAwaitHelmHooksTasks = (context: Work): readonly Task[] => {
+  const { helm, migrations } = context.plan;
   if (helm === undefined || helm.rollbackTo !== undefined || migrations.some(({ isHook }) => isHook)) return [];
-  return [awaitEarlierHooks(work, helm.timeoutMs ?? work.readyMs)];
+  return [awaitEarlierHooks(context, helm.timeoutMs ?? context.readyMs)];
 };
 
-const prepare = (work: Work): readonly Task[] => [
-  ...(keepsGenerated(work) ? [saveGenerated(work)] : []),
-  ...changesAt(work, 'before').map((change) => createEarly(work, change)),
-  ...work.plan.copies.map((copy) => createCopy(work, copy)),
-  ...awaited(changesAt(work, 'before')).map((ref) => awaitReady(work, ref, 'canary-not-ready')),
-  ...awaitHelmHooks(work),
-  ...migrate(work, 'before'),
+const listPrepareTasks = (context: Work): readonly Task[] => [
+  ...(keepsGenerated(context) ? [saveGenerated(context)] : []),
+  ...listChangesInPhases(context, 'before').map((change) => createEarly(context, change)),
+  ...context.plan.copies.map((copy) => createCopy(context, copy)),
+  ...listWorkloadsToAwait(listChangesInPhases(context, 'before')).map((ref) =>
+    awaitReady(context, ref, 'canary-not-ready'),
+  ),
+  ...listAwaitHelmHooksTasks(context),
+  ...listMigrationPhaseTasks(context, 'before'),
 ];
 
-const promote = (work: Work): readonly Task[] => {
-  const { helm, via, isFirst } = work.plan;
-  if (helm !== undefined) return [...handOverAll(work, 'promote'), ...upgradeTasks(work, helm)];
-  const configTasks = testedCopies(work).map((copy) => promoteCopy(work, copy));
-  return via === 'apply' && isFirst !== true ? [createRollbackKey(work), ...configTasks] : configTasks;
+const listPromoteTasks = (context: Work): readonly Task[] => {
+  const { helm, via, isFirst } = context.plan;
+  if (helm !== undefined) return [...listFieldHandOverTasks(context, 'promote'), ...upgradeTasks(context, helm)];
+  const configTasks = listCanaryConfigCopies(context).map((copy) => promoteCopy(context, copy));
+  return via === 'apply' && isFirst !== true ? [createRollbackKey(context), ...configTasks] : configTasks;
 };
 
-const revert = (work: Work, { done }: ApplicationProgress): readonly Task[] =>
-  work.plan.helm === undefined
-    ? testedCopies(work).map((copy) =>
-        revertConfig(work, copy, done.includes(keyOf('promote', configRef(work, copy.kind, copy.name)))),
+const listRevertTasks = (context: Work, { done }: ApplicationProgress): readonly Task[] =>
+  context.plan.helm === undefined
+    ? listCanaryConfigCopies(context).map((copy) =>
+        revertConfig(context, copy, done.includes(keyOf('promote', configRef(context, copy.kind, copy.name)))),
       )
-    : [revertTask(work, work.plan.helm)];
+    : [revertTask(context, context.plan.helm)];
 
-/** All workloads are updated before any is awaited: one may need another to become ready. */
-const finish = (work: Work, { failure }: ApplicationProgress): readonly Task[] => {
-  const { via } = work.plan;
-  const isOurs = ({ action }: Change): boolean => via !== 'helm' || action === 'restart';
-  // Of stable, only the pod template is written yet.
-  const stable = via === 'apply' ? changesAt(work, 'canary').filter(({ ref }) => rollsPods(ref)) : [];
-  const rest = [
-    ...changesAt(work, 'before').map((change) => markReleased(work, change)),
-    ...[...stable, ...changesAt(work, 'after')].filter(isOurs).map((change) => applyTask(work, change)),
-    ...awaited(changesAt(work, 'after')).map((ref) => awaitReady(work, ref, 'release-incomplete')),
-    ...changesAt(work, 'last')
-      .filter(isOurs)
-      .map((change) => applyTask(work, change)),
-    ...migrate(work, 'after'),
-    writeRecord(work, true),
+/** All workloads are updated before any is awaited, because one may need another to become ready. */
+const listFinishTasks = (context: Work, { failure }: ApplicationProgress): readonly Task[] => {
+  const { via } = context.plan;
+  const isAppliedByAction = ({ action }: Change): boolean => via !== 'helm' || action === 'restart';
+  // The promotion wrote only stable's pod template, so the rest of its manifest is applied here.
+  const stableChanges =
+    via === 'apply' ? listChangesInPhases(context, 'canary').filter(({ ref }) => rollsPods(ref)) : [];
+  const remainingTasks = [
+    ...listChangesInPhases(context, 'before').map((change) => markReleased(context, change)),
+    ...[...stableChanges, ...listChangesInPhases(context, 'after')]
+      .filter(isAppliedByAction)
+      .map((change) => applyTask(context, change)),
+    ...listWorkloadsToAwait(listChangesInPhases(context, 'after')).map((ref) =>
+      awaitReady(context, ref, 'release-incomplete'),
+    ),
+    ...listChangesInPhases(context, 'last')
+      .filter(isAppliedByAction)
+      .map((change) => applyTask(context, change)),
+    ...listMigrationPhaseTasks(context, 'after'),
+    writeRecord(context, true),
   ];
-  return [writeRecord(work, false), ...(failure === undefined ? rest : [])];
+  return [writeRecord(context, false), ...(failure === undefined ? remainingTasks : [])];
 };
 
-const cleanUp = (work: Work, { started }: ApplicationProgress, isRolledBack: boolean): readonly Task[] => {
-  const { copies, migrations, helm, changes } = work.plan;
-  const early = changesAt(work, 'before');
-  const tasks = copies.map(({ kind, copy }) => deleteCopy(work, configRef(work, kind, copy)));
-  if (keepsGenerated(work)) tasks.push(deleteCopy(work, generatedRef(work)));
-  tasks.push(...migrations.map((migration) => tidyMigration(work, migration, 'clean-up', !isRolledBack)));
+const listCleanUpTasks = (context: Work, { started }: ApplicationProgress, isRolledBack: boolean): readonly Task[] => {
+  const { copies, migrations, helm, changes } = context.plan;
+  const earlyChanges = listChangesInPhases(context, 'before');
+  const tasks = copies.map(({ kind, copy }) => deleteCopy(context, configRef(context, kind, copy)));
+  if (keepsGenerated(context)) tasks.push(deleteCopy(context, generatedRef(context)));
+  tasks.push(...migrations.map((migration) => tidyMigration(context, migration, 'clean-up', !isRolledBack)));
   if (helm !== undefined && 'helm' in started) {
-    const mayBeKept = changes.filter(
+    const possiblyKeptChanges = changes.filter(
       ({ action, when }) => when === 'before' || action === 'create' || action === 'delete',
     );
-    tasks.push(...mayBeKept.map(({ ref }) => unkeep(work, ref)));
+    tasks.push(...possiblyKeptChanges.map(({ ref }) => unkeep(context, ref)));
   }
-  tasks.push(...handOverAll(work, 'clean-up'));
+  tasks.push(...listFieldHandOverTasks(context, 'clean-up'));
   if (!isRolledBack) return tasks;
 
-  if (early.length > 0) tasks.push(reportEarlyObjects(work, early));
-  const ran = migrations
+  if (earlyChanges.length > 0) tasks.push(reportEarlyObjects(context, earlyChanges));
+  const startedMigrations = migrations
     .filter((migration) => runsPods(migration.ref) && startKey(migration) in started)
     .map(({ ref }) => `${ref.kind} ${ref.name}`);
-  const note = `The migration is not rolled back. The old version keeps running against any changes made by ${ran.join(', ')}`;
-  if (ran.length > 0) tasks.push({ key: 'migration-stays', run: async () => ({ kind: 'done', note }) });
+  const note = `The migration is not rolled back. The old version keeps running against any changes made by ${startedMigrations.join(', ')}`;
+  if (startedMigrations.length > 0) tasks.push({ key: 'migration-stays', run: async () => ({ kind: 'done', note }) });
   return tasks;
 };
 
 export const tasksOf = (
-  work: Work,
+  context: Work,
   step: ApplicationStep,
   progress: ApplicationProgress,
   isRolledBack: boolean,
-): readonly Task[] => ({ prepare, promote, revert, finish, 'clean-up': cleanUp })[step](work, progress, isRolledBack);
+): readonly Task[] =>
+  ({
+    prepare: listPrepareTasks,
+    promote: listPromoteTasks,
+    revert: listRevertTasks,
+    finish: listFinishTasks,
+    'clean-up': listCleanUpTasks,
+  })[step](context, progress, isRolledBack);

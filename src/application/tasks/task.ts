@@ -1,4 +1,5 @@
-// Each step of a whole release is a list of tasks. A task reads before it writes, so any run can repeat it.
+// Each step of an application release is a list of tasks. A task reads before it writes, so any run can safely repeat
+// it.
 import type { KubeObject, ObjectRef, Request } from '../../kube/objects/objects.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import type { ApplicationProgress, PlannedApplication } from '../../rollout/model/application.ts';
@@ -14,26 +15,31 @@ export interface Work {
   readonly stable: ObjectRef;
   readonly rolloutId: string;
   readonly readyMs: Ms;
-  /** null: a release without a canary. */
+  /** The rollout's plan, or null for a release without a canary. */
   readonly rollout: Plan | null;
   readonly log: (text: string) => void;
 }
 
 export type TaskResult =
-  /** `failure`: the release goes on, and cannot end well. `template`: stable's pod template as Helm wrote it. */
+  /**
+   * The task finished. If `failure` is set, the release continues but will end as failed. `template` is stable's pod
+   * template as Helm wrote it.
+   */
   | { readonly kind: 'done'; readonly note?: string; readonly failure?: Reason; readonly template?: Json }
   | { readonly kind: 'waiting'; readonly why: string }
-  /** `undoes`: stable still has the old version, so the promotion is undone. */
+  /** The task failed. `undoes` means that stable still has the old version, so the promotion is undone. */
   | { readonly kind: 'failed'; readonly reason: Reason; readonly undoes?: true }
   | { readonly kind: 'unreachable'; readonly why: string };
 
 export interface Task {
   readonly key: string;
-  /** What is left undone without it, for people; absent: nothing worth naming. */
+  /**
+   * Describes the task in the list of remaining work that is shown after a failure. Unset if it is not worth listing.
+   */
   readonly title?: string;
-  /** It runs only when the saved state says that it has started. */
+  /** True if the task may run only after the saved state records that it has started. */
   readonly isSavedFirst?: true;
-  /** `elapsedMs`: since it first had to wait. */
+  /** Runs the task. `elapsedMs` is the time since it was first recorded as started or waiting. */
   readonly run: (elapsedMs: Ms) => Promise<TaskResult>;
 }
 
@@ -49,76 +55,88 @@ export const deadline = (): AbortSignal => AbortSignal.timeout(15_000);
 export const keyOf = (verb: string, { kind, namespace, name }: ObjectRef): string =>
   `${verb} ${kind}/${namespace}/${name}`;
 
-export const problemResult = ({ application }: Work, ref: ObjectRef, answer: CallProblem): TaskResult => {
-  const text = `${objectText(ref)}: ${application.secrets.hideValues(answer.message)}`;
-  if (answer.kind === 'forbidden') return failed('forbidden', text);
-  return answer.kind === 'invalid' ? failed('refused-by-cluster', text) : { kind: 'unreachable', why: text };
+export const problemResult = ({ application }: Work, ref: ObjectRef, error: CallProblem): TaskResult => {
+  const text = `${objectText(ref)}: ${application.secrets.hideValues(error.message)}`;
+  if (error.kind === 'forbidden') return failed('forbidden', text);
+  return error.kind === 'invalid' ? failed('refused-by-cluster', text) : { kind: 'unreachable', why: text };
 };
 
 export const withObject = async (
-  work: Work,
+  context: Work,
   ref: ObjectRef,
   use: (live: KubeObject | null) => TaskResult | Promise<TaskResult>,
 ): Promise<TaskResult> => {
-  const found = await work.application.cluster.read(ref, deadline());
-  return found.kind === 'ok' || found.kind === 'missing'
-    ? use(found.kind === 'ok' ? found.value : null)
-    : problemResult(work, ref, found);
+  const result = await context.application.cluster.read(ref, deadline());
+  return result.kind === 'ok' || result.kind === 'missing'
+    ? use(result.kind === 'ok' ? result.value : null)
+    : problemResult(context, ref, result);
 };
 
-const MAX_CONFLICTS = 5;
+const MAX_CONFLICT_RETRIES = 5;
 
-type Planned = Request | TaskResult | null;
+type WriteDecision = Request | TaskResult | null;
 
-/** Sends the request that `plan` makes from a fresh read, and then logs `line`. A plan of null means that none is needed. */
+/**
+ * Reads the object, sends the request that `buildRequest` derives from it, and logs `logLine`. A conflict is retried
+ * with a fresh read. `buildRequest` returns null if no write is needed.
+ */
 export const update = (
-  work: Work,
+  context: Work,
   ref: ObjectRef,
-  plan: (live: KubeObject | null) => Planned | Promise<Planned>,
-  line: string | null = null,
-  conflicts = 0,
+  buildRequest: (live: KubeObject | null) => WriteDecision | Promise<WriteDecision>,
+  logLine: string | null = null,
+  conflictCount = 0,
 ): Promise<TaskResult> =>
-  withObject(work, ref, async (live) => {
-    const request = await plan(live);
+  withObject(context, ref, async (live) => {
+    const request = await buildRequest(live);
     if (request === null || 'kind' in request) return request ?? DONE;
-    // The plan has checked the fields as strictly as Helm does.
-    const sent = work.plan.via === 'helm' ? { ...request, isLenient: true as const } : request;
-    const answer = await work.application.cluster.send(sent, { dryRun: false, signal: deadline() });
-    if (answer.kind === 'ok' && line !== null) work.log(line);
-    if (answer.kind === 'ok' || (answer.kind === 'missing' && request.verb === 'delete')) return DONE;
-    if (answer.kind === 'conflict' && conflicts < MAX_CONFLICTS) return update(work, ref, plan, line, conflicts + 1);
-    return problemResult(work, ref, answer);
+    // Unknown fields are tolerated for Helm releases, because the plan has already validated them as strictly as Helm
+    // does.
+    const finalRequest = context.plan.via === 'helm' ? { ...request, isLenient: true as const } : request;
+    const result = await context.application.cluster.send(finalRequest, { dryRun: false, signal: deadline() });
+    if (result.kind === 'ok' && logLine !== null) context.log(logLine);
+    if (result.kind === 'ok' || (result.kind === 'missing' && request.verb === 'delete')) return DONE;
+    if (result.kind === 'conflict' && conflictCount < MAX_CONFLICT_RETRIES)
+      return update(context, ref, buildRequest, logLine, conflictCount + 1);
+    return problemResult(context, ref, result);
   });
 
 export interface Advanced {
   readonly progress: ApplicationProgress;
-  /** Of the last task that ran. `done` with tasks left: the progress has to be saved first. */
+  /**
+   * The result of the last task that ran. If it is `done` and tasks remain, the progress must be saved before they run.
+   */
   readonly result: TaskResult;
   readonly left: readonly Task[];
 }
 
-/** Runs tasks until one has to wait or fails, or until the progress has to be saved. */
+/** Runs tasks in order until one has to wait or fails, or until the progress has to be saved. */
 export const runTasks = async (
   { application: { clock } }: Work,
   tasks: readonly Task[],
-  before: ApplicationProgress,
-  isWanted: () => boolean,
+  initialProgress: ApplicationProgress,
+  shouldContinue: () => boolean,
 ): Promise<Advanced> => {
-  let progress = before;
-  const left = tasks.filter(({ key }) => !before.done.includes(key));
-  const started = (key: string): ApplicationProgress => ({
+  let progress = initialProgress;
+  const remainingTasks = tasks.filter(({ key }) => !initialProgress.done.includes(key));
+  const withTaskStarted = (key: string): ApplicationProgress => ({
     ...progress,
     started: { [key]: clock.now(), ...progress.started },
   });
-  for (let task = left[0]; task !== undefined && isWanted(); task = left[0]) {
-    const since = progress.started[task.key];
-    if (task.isSavedFirst && since === undefined) return { progress: started(task.key), result: DONE, left };
-    const result = await task.run(clock.now() - (since ?? clock.now()));
+  for (let task = remainingTasks[0]; task !== undefined && shouldContinue(); task = remainingTasks[0]) {
+    const startedAt = progress.started[task.key];
+    if (task.isSavedFirst && startedAt === undefined)
+      return { progress: withTaskStarted(task.key), result: DONE, left: remainingTasks };
+    const result = await task.run(clock.now() - (startedAt ?? clock.now()));
     if (result.kind !== 'done')
-      return { progress: result.kind === 'waiting' ? started(task.key) : progress, result, left };
+      return {
+        progress: result.kind === 'waiting' ? withTaskStarted(task.key) : progress,
+        result,
+        left: remainingTasks,
+      };
     progress = { ...progress, done: [...progress.done, task.key], ...(result.failure && { failure: result.failure }) };
-    left.shift();
-    if (result !== DONE) return { progress, result, left };
+    remainingTasks.shift();
+    if (result !== DONE) return { progress, result, left: remainingTasks };
   }
-  return { progress, result: DONE, left };
+  return { progress, result: DONE, left: remainingTasks };
 };

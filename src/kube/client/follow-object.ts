@@ -108,7 +108,7 @@ const waitForEventOrTimeout = async (
   }
 };
 
-/** Returns null if the object does not exist, and undefined if the read failed. */
+/** Reads the object's resourceVersion. Returns null if the object does not exist, and undefined if the read failed. */
 const readResourceVersion = async ({
   cluster,
   ref,

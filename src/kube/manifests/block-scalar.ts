@@ -12,7 +12,7 @@ export interface BlockScalar {
 const BLOCK_SCALAR_HEADER = /([|>])([+-]?[1-9]?|[1-9][+-])[ \t]*(?:#[^\n]*)?\n/y;
 
 /** The first non-empty line sets a block scalar's indentation, unless a blank line before it has more spaces. */
-const detectIndent = (text: string, start: number, parentIndent: number): number => {
+const detectBlockScalarIndent = (text: string, start: number, parentIndent: number): number => {
   const leadingSpace = /[ \n]*/y;
   leadingSpace.lastIndex = start;
   const lines = (leadingSpace.exec(text)?.[0] ?? '').split('\n');
@@ -36,7 +36,7 @@ const readIndentedLines = (text: string, start: number, indent: number): { lines
  * Folds the lines of a `>` scalar by joining them with spaces. Line breaks around a more indented line are kept, and
  * each empty line becomes one line break.
  */
-const foldLines = (lines: readonly string[]): string => {
+const foldBlockScalarLines = (lines: readonly string[]): string => {
   let folded = '';
   let previous: string | null = null;
   let emptyLines = 0;
@@ -67,10 +67,11 @@ export const readBlockScalar = (text: string, offset: number, parentIndent: numb
     throw new RefusalError('invalid', offset, 'text follows `|` or `>`. Move it to the next line, or put it in quotes');
   const start = offset + header.length;
   const increment = Number(indicators.replace(/[+-]/, ''));
-  const indent = increment > 0 ? Math.max(0, parentIndent) + increment : detectIndent(text, start, parentIndent);
+  const indent =
+    increment > 0 ? Math.max(0, parentIndent) + increment : detectBlockScalarIndent(text, start, parentIndent);
   const { lines, end } = readIndentedLines(text, start, indent);
   const content = lines.slice(0, lines.findLastIndex((line) => line !== '') + 1);
-  let value = style === '|' ? content.join('\n') : foldLines(content);
+  let value = style === '|' ? content.join('\n') : foldBlockScalarLines(content);
   if (content.length > 0 && !indicators.includes('-')) value += '\n';
   if (indicators.includes('+')) value += '\n'.repeat(lines.length - content.length);
   return { value, end };

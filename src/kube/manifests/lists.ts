@@ -15,7 +15,7 @@ export interface ListedObject {
  * The API server omits `kind` and `apiVersion` from the items of a typed list such as a ConfigMapList, so they are
  * filled in.
  */
-const withItemType = (item: unknown, listKind: string, apiVersion: unknown): unknown => {
+const withKindFromList = (item: unknown, listKind: string, apiVersion: unknown): unknown => {
   if (!isFields(item) || textOf(item['kind']) || textOf(item['apiVersion'])) return item;
   return { ...item, apiVersion, kind: listKind.replace(/List$/, '') || undefined };
 };
@@ -24,17 +24,17 @@ const withItemType = (item: unknown, listKind: string, apiVersion: unknown): unk
  * Any kind with `items` is treated as a list. kubectl rejects nested lists, but their meaning is unambiguous, so they
  * are flattened.
  */
-const unwrapLists = (content: unknown, path: Path): readonly ListedObject[] => {
+const flattenKubernetesLists = (content: unknown, path: Path): readonly ListedObject[] => {
   const { apiVersion, kind, items } = fieldsOf(content);
   const listKind = textOf(kind);
   if (!listKind || !(items === null || Array.isArray(items))) return [{ content, path }];
   // Inside a list, kubectl treats an object as another list only if its `items` is an array.
   if (items === null && path.length > 0) return [{ content, path }];
   return listOf(items).flatMap((item, index) =>
-    unwrapLists(withItemType(item, listKind, apiVersion), [...path, 'items', index]),
+    flattenKubernetesLists(withKindFromList(item, listKind, apiVersion), [...path, 'items', index]),
   );
 };
 
 /** An empty document has no objects. */
 export const listObjects = (document: unknown): readonly ListedObject[] =>
-  document === null ? [] : unwrapLists(document, []);
+  document === null ? [] : flattenKubernetesLists(document, []);

@@ -133,7 +133,7 @@ const sendTokenToParser = (scan: ScanState, source: string, type: CST.TokenType 
  * same, because it knows no enclosing block. A quoted value that ends mid-line needs no new lexer, because it was lexed
  * completely and may be a key.
  */
-const needsNewLexer = (scan: ScanState, source: string, type: CST.TokenType | null): boolean => {
+const shouldRestartLexer = (scan: ScanState, source: string, type: CST.TokenType | null): boolean => {
   if (scan.flowDepth > 0) return false;
   if (type === 'flow-seq-start' || type === 'flow-map-start') return true;
   return isQuotedScalar(type) && scan.text[scan.offset + source.length] === '\n';
@@ -162,14 +162,14 @@ function* lexFromCurrentOffset(
 }
 
 /** Feeds tokens to the parser until the text ends or a new lexer must take over. */
-const runLexer = (scan: ScanState): void => {
+const feedLexerTokensToParser = (scan: ScanState): void => {
   const start = scan.offset;
   for (const { source, type } of lexFromCurrentOffset(scan)) {
     if (type === 'doc-mode') {
       sendDocumentStart(scan);
       continue;
     }
-    if (scan.offset > start && needsNewLexer(scan, source, type)) return;
+    if (scan.offset > start && shouldRestartLexer(scan, source, type)) return;
     if (type === 'block-scalar-header' && scan.flowDepth === 0) {
       sendBlockScalarToParser(scan);
       return;
@@ -201,7 +201,7 @@ export const parseTokens = (text: string): SyntaxTree => {
     dashValues: 0,
     followsPlainScalar: false,
   };
-  while (scan.offset < text.length) runLexer(scan);
+  while (scan.offset < text.length) feedLexerTokensToParser(scan);
   sendToParser(scan);
   return { tokens: [...scan.tokens, ...scan.parser.end()], blockScalars: scan.blockScalars };
 };

@@ -62,33 +62,33 @@ const MIN_BYTES_PER_NODE = 64;
 /** The API server stores these fields of a CRD's schema as floats, so it rounds them too. */
 const FLOAT_FIELDS: readonly (string | null)[] = ['maximum', 'minimum', 'multipleOf'];
 
-const throwNodeError = (kind: RefusalError['kind'], node: ParsedNode, message: string): never => {
+const throwYamlNodeError = (kind: RefusalError['kind'], node: ParsedNode, message: string): never => {
   throw new RefusalError(kind, node.range[0], message);
 };
 
 const readScalarText = ({ blockScalars }: ConversionState, node: Scalar.Parsed): string =>
   (node.source === '~' ? blockScalars.get(node.range[0]) : undefined) ?? node.source;
 
-const isPlainScalar = ({ blockScalars }: ConversionState, node: Scalar.Parsed): boolean =>
+const isPlainYamlScalar = ({ blockScalars }: ConversionState, node: Scalar.Parsed): boolean =>
   node.type === 'PLAIN' && !(node.source === '~' && blockScalars.has(node.range[0]));
 
 const resolveAliasTarget = (conversion: ConversionState, alias: Alias.Parsed): ParsedNode => {
   const target = conversion.targets.get(alias) ?? conversion.anchors.get(alias.source);
-  if (target === undefined) return throwNodeError('invalid', alias, UNKNOWN_ALIAS);
+  if (target === undefined) return throwYamlNodeError('invalid', alias, UNKNOWN_ALIAS);
   if (alias.range[0] < target.range[1])
-    throwNodeError('invalid', alias, 'an alias refers to the value that contains it');
+    throwYamlNodeError('invalid', alias, 'an alias refers to the value that contains it');
   conversion.targets.set(alias, target);
   return target;
 };
 
 /** Resolves an alias, records an anchor, and enforces the limits on nesting depth and alias expansion. */
-const enterYamlNode = (
+const resolveNodeWithinLimits = (
   conversion: ConversionState,
   node: ParsedNode,
   context: NodeContext,
 ): readonly [Exclude<ParsedNode, Alias>, NodeContext] => {
   if (isAlias(node))
-    return enterYamlNode(conversion, resolveAliasTarget(conversion, node), {
+    return resolveNodeWithinLimits(conversion, resolveAliasTarget(conversion, node), {
       ...context,
       aliasOffset: context.aliasOffset ?? node.range[0],
     });
@@ -111,9 +111,9 @@ const resolveScalarNode = (conversion: ConversionState, node: Scalar.Parsed): Sc
   const text = readScalarText(conversion, node).replace(/\p{Surrogate}/gu, '\uFFFD');
   if (node.tag !== undefined) {
     const value = resolveTaggedScalar(node.tag, text);
-    return value === undefined ? throwNodeError('invalid', node, 'a value does not fit its `!!` tag') : value;
+    return value === undefined ? throwYamlNodeError('invalid', node, 'a value does not fit its `!!` tag') : value;
   }
-  if (!isPlainScalar(conversion, node)) return text;
+  if (!isPlainYamlScalar(conversion, node)) return text;
   const value = resolvePlainScalar(text);
   return conversion.format === 'json' && typeof value === 'string' ? Number(text) : value;
 };
@@ -121,21 +121,21 @@ const resolveScalarNode = (conversion: ConversionState, node: Scalar.Parsed): Sc
 const convertScalarToJson = (conversion: ConversionState, node: Scalar.Parsed, { key }: NodeContext): Json => {
   const value = resolveScalarNode(conversion, node);
   if (typeof value === 'bigint' && wouldLoseDigits(value) && !conversion.mayRound && !FLOAT_FIELDS.includes(key))
-    throwNodeError(
+    throwYamlNodeError(
       'unsupported',
       node,
       'an integer above 2^53 would be rounded. Put it in quotes, or use a smaller number',
     );
   if (typeof value !== 'bigint' && typeof value !== 'number') return value;
   if (!Number.isFinite(Number(value)))
-    throwNodeError('invalid', node, 'a number is infinite or NaN, which JSON does not allow. Put it in quotes');
+    throwYamlNodeError('invalid', node, 'a number is infinite or NaN, which JSON does not allow. Put it in quotes');
   // Adding zero turns -0 into 0, as kubectl does.
   return Number(value) + 0;
 };
 
-const isMergeKey = (conversion: ConversionState, key: ParsedNode): boolean => {
+const isYamlMergeKey = (conversion: ConversionState, key: ParsedNode): boolean => {
   if (!isScalar(key) || readScalarText(conversion, key) !== '<<') return false;
-  return key.tag === undefined ? isPlainScalar(conversion, key) : ['!', `${STANDARD_TAG}merge`].includes(key.tag);
+  return key.tag === undefined ? isPlainYamlScalar(conversion, key) : ['!', `${STANDARD_TAG}merge`].includes(key.tag);
 };
 
 const setMapEntry = (entries: Map<string, MapEntry>, key: string, entry: MapEntry, keyNode: ParsedNode): void => {
@@ -146,7 +146,7 @@ const setMapEntry = (entries: Map<string, MapEntry>, key: string, entry: MapEntr
     previous.keyType !== entry.keyType &&
     canonical(previous.value) !== canonical(entry.value)
   )
-    throwNodeError('unsupported', keyNode, 'two keys differ only in type, such as `1` and `"1"`. Remove one');
+    throwYamlNodeError('unsupported', keyNode, 'two keys differ only in type, such as `1` and `"1"`. Remove one');
   entries.set(key, entry);
 };
 
@@ -161,16 +161,16 @@ const readMergedMaps = (
   context: NodeContext,
 ): readonly ReadonlyMap<string, MapEntry>[] => {
   const message = 'the value of `<<` must be a map, or a list of maps';
-  if (value === null) return throwNodeError('invalid', key, message);
-  enterYamlNode(conversion, key, context);
-  if (isSeq(value)) enterYamlNode(conversion, value, context);
+  if (value === null) return throwYamlNodeError('invalid', key, message);
+  resolveNodeWithinLimits(conversion, key, context);
+  if (isSeq(value)) resolveNodeWithinLimits(conversion, value, context);
   const maps = (isSeq(value) ? value.items : [value]).map((item) => {
-    const [node, childContext] = enterYamlNode(conversion, item, {
+    const [node, childContext] = resolveNodeWithinLimits(conversion, item, {
       ...context,
       depth: context.depth + 1,
       within: 'map',
     });
-    return isMap(node) ? readMapEntries(conversion, node, childContext) : throwNodeError('invalid', key, message);
+    return isMap(node) ? readMapEntries(conversion, node, childContext) : throwYamlNodeError('invalid', key, message);
   });
   return maps.reverse();
 };
@@ -180,13 +180,13 @@ const readMapKey = (
   keyNode: ParsedNode,
   context: NodeContext,
 ): { key: string; keyType: string } => {
-  const [node] = enterYamlNode(conversion, keyNode, context);
+  const [node] = resolveNodeWithinLimits(conversion, keyNode, context);
   if (!isScalar(node))
-    return throwNodeError('invalid', keyNode, 'a map or list is used as a key. Put the value in quotes');
+    return throwYamlNodeError('invalid', keyNode, 'a map or list is used as a key. Put the value in quotes');
   const value = resolveScalarNode(conversion, node);
   const key =
     formatKey(value) ??
-    throwNodeError('invalid', keyNode, 'a key is empty, null or too large a number. Put it in quotes');
+    throwYamlNodeError('invalid', keyNode, 'a key is empty, null or too large a number. Put it in quotes');
   return { key, keyType: typeof value };
 };
 
@@ -199,7 +199,7 @@ const readMapEntries = (
   const entries = new Map<string, MapEntry>();
   const explicitValues = new Map<string, Json>();
   for (const { key: keyNode, value: valueNode } of map.items) {
-    if (isMergeKey(conversion, keyNode)) {
+    if (isYamlMergeKey(conversion, keyNode)) {
       for (const mergedMap of readMergedMaps(conversion, keyNode, valueNode, context))
         for (const [key, entry] of mergedMap) setMapEntry(entries, key, entry, keyNode);
       continue;
@@ -227,7 +227,7 @@ const convertNodeToJson = (
   outerContext: NodeContext,
 ): Json => {
   if (sourceNode === null) return null;
-  const [node, context] = enterYamlNode(conversion, sourceNode, outerContext);
+  const [node, context] = resolveNodeWithinLimits(conversion, sourceNode, outerContext);
   if (isScalar(node)) return convertScalarToJson(conversion, node, context);
   if (isMap(node))
     return Object.fromEntries([...readMapEntries(conversion, node, context)].map(([key, { value }]) => [key, value]));

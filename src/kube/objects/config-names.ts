@@ -21,13 +21,17 @@ const KIND_BY_REFERENCE_KEY: ReadonlyMap<string, ConfigName['kind']> = new Map([
   ['imagePullSecrets', 'Secret'],
 ]);
 
-const mapConfigNames = (value: unknown, rename: (config: ConfigName) => string, kind?: ConfigName['kind']): unknown => {
-  if (Array.isArray(value)) return value.map((item) => mapConfigNames(item, rename, kind));
+const mapConfigReferenceNames = (
+  value: unknown,
+  rename: (config: ConfigName) => string,
+  kind?: ConfigName['kind'],
+): unknown => {
+  if (Array.isArray(value)) return value.map((item) => mapConfigReferenceNames(item, rename, kind));
   if (!isFields(value)) return value;
   const entries = Object.entries(value).map(([key, child]) =>
     kind !== undefined && (key === 'name' || key === 'secretName') && typeof child === 'string'
       ? [key, rename({ kind, name: child })]
-      : [key, mapConfigNames(child, rename, KIND_BY_REFERENCE_KEY.get(key))],
+      : [key, mapConfigReferenceNames(child, rename, KIND_BY_REFERENCE_KEY.get(key))],
   );
   return Object.fromEntries(entries);
 };
@@ -37,7 +41,7 @@ export const isSameConfig = (config: ConfigName, other: { readonly kind: string;
 
 export const configNamesOf = (podSpec: Fields): readonly ConfigName[] => {
   const configs: ConfigName[] = [];
-  mapConfigNames(podSpec, (config) => {
+  mapConfigReferenceNames(podSpec, (config) => {
     configs.push(config);
     return config.name;
   });
@@ -49,7 +53,7 @@ export const withConfigCopies = (
   podSpec: Fields,
   copies: readonly (ConfigName & { readonly copy: string })[] = [],
 ): Fields =>
-  mapConfigNames(
+  mapConfigReferenceNames(
     podSpec,
     (config) => copies.find((candidate) => isSameConfig(candidate, config))?.copy ?? config.name,
   ) as Fields;

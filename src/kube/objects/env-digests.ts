@@ -30,10 +30,10 @@ const mapEnvAndHeaderValues = (template: Fields, mapValue: (value: string) => st
   return { ...template, spec: { ...spec, ...Object.fromEntries(mappedLists) } };
 };
 
-const toEnvDigest = (value: string): string =>
+const hashEnvValue = (value: string): string =>
   value.startsWith(DIGEST_PREFIX) ? value : `${DIGEST_PREFIX}${shortHash(value)}`;
 
-export const withEnvDigests = (template: Fields): Fields => mapEnvAndHeaderValues(template, toEnvDigest);
+export const withEnvDigests = (template: Fields): Fields => mapEnvAndHeaderValues(template, hashEnvValue);
 
 export const hasEnvDigests = (value: unknown): boolean => JSON.stringify(value).includes(DIGEST_PREFIX);
 
@@ -42,7 +42,7 @@ export const withEnvValues = (template: Fields, otherTemplates: readonly Fields[
   const valuesByDigest = new Map<string, string>();
   for (const otherTemplate of otherTemplates)
     mapEnvAndHeaderValues(otherTemplate, (value) => {
-      valuesByDigest.set(toEnvDigest(value), value);
+      valuesByDigest.set(hashEnvValue(value), value);
       return value;
     });
   return mapEnvAndHeaderValues(template, (value) => valuesByDigest.get(value) ?? value);

@@ -15,7 +15,8 @@ export interface ObjectRef extends ResourceKind {
   readonly namespace: string;
   readonly name: string;
   /**
-   * True to check only that the object exists. The result then has only its name, because the object may be a Secret.
+   * If true, the read only checks that the object exists. The result has just its name, because the object may be a
+   * Secret.
    */
   readonly nameOnly?: true;
 }
@@ -33,7 +34,7 @@ export interface ListRef extends ResourceKind {
    * watch.
    */
   readonly fieldSelector?: string;
-  /** True to fetch only the names of the objects. */
+  /** If true, only the names of the objects are fetched. */
   readonly nameOnly?: true;
 }
 

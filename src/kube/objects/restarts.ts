@@ -27,14 +27,14 @@ const setFieldOrOmitIfEmpty = (fields: Fields, key: string, value: object): Fiel
   return Object.keys(value).length === 0 ? rest : { ...fields, [key]: value };
 };
 
-const withAnnotations = (template: Fields, annotations: Fields): Fields =>
+const withTemplateAnnotations = (template: Fields, annotations: Fields): Fields =>
   setFieldOrOmitIfEmpty(
     template,
     'metadata',
     setFieldOrOmitIfEmpty(fieldsOf(template['metadata']), 'annotations', annotations),
   );
 
-const withContainers = (template: Fields, containers: readonly Fields[]): Fields =>
+const withTemplateContainers = (template: Fields, containers: readonly Fields[]): Fields =>
   setFieldOrOmitIfEmpty(template, 'spec', setFieldOrOmitIfEmpty(fieldsOf(template['spec']), 'containers', containers));
 
 /**
@@ -51,7 +51,7 @@ export const withoutRestartMarkers = (template: Fields): Fields => {
       listOf(container['env']).filter((variable) => !isReloaderVariable(variable)),
     ),
   );
-  return withContainers(withAnnotations(template, Object.fromEntries(annotations)), containers);
+  return withTemplateContainers(withTemplateAnnotations(template, Object.fromEntries(annotations)), containers);
 };
 
 /**
@@ -71,11 +71,11 @@ export const withRestartMarkersOf = (template: Fields, live: Fields): Fields => 
   const annotatedTemplate =
     markers.length === 0
       ? template
-      : withAnnotations(template, { ...Object.fromEntries(markers), ...getTemplateAnnotations(template) });
+      : withTemplateAnnotations(template, { ...Object.fromEntries(markers), ...getTemplateAnnotations(template) });
   if (!getTemplateContainers(live).some(({ env }) => listOf(env).some(isReloaderVariable))) return annotatedTemplate;
   const findLiveContainer = (container: Fields): Fields | undefined =>
     getTemplateContainers(live).find(({ name }) => name === container['name']);
-  return withContainers(
+  return withTemplateContainers(
     annotatedTemplate,
     getTemplateContainers(template).map((container) => withReloaderVariables(container, findLiveContainer(container))),
   );
