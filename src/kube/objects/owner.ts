@@ -27,7 +27,7 @@ const GITOPS_CONTROLLERS: readonly (readonly [manager: RegExp, tool: Owner['tool
 ];
 
 /** Names appear in reports and snippets, so anything that is not a valid Kubernetes name is dropped. */
-const asValidName = (text: string | undefined): string | null =>
+const asValidKubernetesName = (text: string | undefined): string | null =>
   text !== undefined && /^[a-z0-9]([-a-z0-9._]{0,251}[a-z0-9])?$/.test(text) ? text : null;
 
 /**
@@ -86,7 +86,7 @@ const findArgoCdOwner = (
   annotations: MetadataMap,
   isFieldManager: boolean,
 ): Owner | null => {
-  const set = asValidName(labels['argocd.argoproj.io/application-set-name']);
+  const set = asValidKubernetesName(labels['argocd.argoproj.io/application-set-name']);
   const trackedApplication = parseArgoTrackingId(object, annotations['argocd.argoproj.io/tracking-id']);
   if (trackedApplication !== null) return { tool: 'argo-cd', ...parseArgoApplicationName(trackedApplication), set };
   const label =
@@ -106,15 +106,15 @@ const parseArgoTrackingId = ({ apiVersion, kind, metadata }: KubeObject, id: str
 const parseArgoApplicationName = (text: string): Pick<Owner, 'name' | 'namespace'> => {
   const [first, second] = text.split('_');
   return second === undefined
-    ? { name: asValidName(first), namespace: null }
-    : { name: asValidName(second), namespace: asValidName(first) };
+    ? { name: asValidKubernetesName(first), namespace: null }
+    : { name: asValidKubernetesName(second), namespace: asValidKubernetesName(first) };
 };
 
 const findKustomizationOwner = (labels: MetadataMap, annotations: MetadataMap): Owner | null => {
   const name = labels['kustomize.toolkit.fluxcd.io/name'];
   if (name === undefined || isReconcileDisabled('kustomization', labels, annotations)) return null;
-  const namespace = asValidName(labels['kustomize.toolkit.fluxcd.io/namespace']);
-  return { tool: 'kustomization', name: asValidName(name), namespace, set: null };
+  const namespace = asValidKubernetesName(labels['kustomize.toolkit.fluxcd.io/namespace']);
+  return { tool: 'kustomization', name: asValidKubernetesName(name), namespace, set: null };
 };
 
 /**
@@ -125,8 +125,8 @@ const findHelmReleaseOwner = (labels: MetadataMap, annotations: MetadataMap): Ow
   const name = labels['helm.toolkit.fluxcd.io/name'];
   if (name === undefined) return null;
   const tool = isReconcileDisabled('helm-release', labels, annotations) ? 'helm' : 'helm-release';
-  const namespace = asValidName(labels['helm.toolkit.fluxcd.io/namespace']);
-  return { tool, name: asValidName(name), namespace, set: null };
+  const namespace = asValidKubernetesName(labels['helm.toolkit.fluxcd.io/namespace']);
+  return { tool, name: asValidKubernetesName(name), namespace, set: null };
 };
 
 /**
@@ -142,8 +142,8 @@ const findConfigSyncOwner = (labels: MetadataMap, annotations: MetadataMap): Own
 const findHelmOwner = (labels: MetadataMap, annotations: MetadataMap, isFieldManager: boolean): Owner | null => {
   const release = annotations['meta.helm.sh/release-name'];
   if (release === undefined && !(isFieldManager && labels['app.kubernetes.io/managed-by'] === 'Helm')) return null;
-  const namespace = asValidName(annotations['meta.helm.sh/release-namespace']);
-  return { tool: 'helm', name: asValidName(release), namespace, set: null };
+  const namespace = asValidKubernetesName(annotations['meta.helm.sh/release-namespace']);
+  return { tool: 'helm', name: asValidKubernetesName(release), namespace, set: null };
 };
 
 /**
